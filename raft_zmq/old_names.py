@@ -35,13 +35,22 @@ MOVED = {  # functions, classes and constants, with the present name of the modu
     "raftlab.foreign.answers.value_at": "raftlab.foreign.meaning.value_at",
     "raftlab.foreign.cluster.open_calls": "raftlab.remote.connection.open_calls",
     "raftlab.foreign.senders.is_possible": "raftlab.remote.sockets.is_possible",
-    "raftlab.learning.guest.as_program": "raftlab.learning.kinds.as_program",
-    "raftlab.learning.guest.describe": "raftlab.learning.kinds.describe",
-    "raftlab.learning.host.Event": "raftlab.learning.guest.Event",
+    "raftlab.learning.runtime.guest.as_program": "raftlab.learning.runtime.kinds.as_program",
+    "raftlab.learning.runtime.guest.describe": "raftlab.learning.runtime.kinds.describe",
+    "raftlab.learning.runtime.host.Event": "raftlab.learning.runtime.guest.Event",
     "raftlab.playground.situations.NoLeaderError": "raftlab.playground.run.NoLeaderError",
     "raftlab.remote.connection.connect": "raftlab.experiments.raft_nodes.connect",
     "raftlab.simulator.world.TooSlowError": "raftlab.simulator.simulation.TooSlowError",
 }
+
+_LEARNING_PACKAGES = {  # modules that were directly in raftlab.learning
+    "classroom": "archives class_rows class_table course exports gradebook mark_table platforms "
+    "spreadsheet submissions",
+    "lessons": "child cluster disguise explain grade lab marks random_faults random_log run_page solo",
+    "runtime": "adapter bootstrap endless failure guest host kinds languages limits load log "
+    "observer printing processes program snapshots translate watch",
+}
+_SCENARIOS = "election membership partitions reads recovery replication services snapshots"
 
 MOVED_MODULES = {  # with all modules below them, unless these have a line of their own
     "client.history": "raftlab.workload.history",
@@ -59,6 +68,17 @@ MOVED_MODULES = {  # with all modules below them, unless these have a line of th
     "raftlab.experiments.live": "raftlab.experiments.raft_nodes",
     "raftlab.experiments.release": "raftlab.remote.release",
     "raftlab.experiments.show": "raftlab.experiments.runner",
+    **{
+        f"raftlab.learning.{name}": f"raftlab.learning.{package}.{name}"
+        for package, names in _LEARNING_PACKAGES.items()
+        for name in names.split()
+    },
+    **{f"raftlab.learning.lessons.{name}": f"raftlab.learning.lessons.scenarios.{name}" for name in _SCENARIOS.split()},
+    "raftlab.learning.service": "raftlab.learning.lessons",
+    "raftlab.learning.service.cluster": "raftlab.learning.lessons.service_cluster",
+    "raftlab.learning.service.program": "raftlab.learning.runtime.service_program",
+    "raftlab.learning.service.reference": "raftlab.learning.lessons.service_reference",
+    "raftlab.learning.service.template": "raftlab.learning.service_template",
     "raftlab.questions": "raftlab.playground",
     "raftlab.questions.command": "raftlab.playground.questions",
     "raftlab.questions.texts": "raftlab.playground.sheet",
@@ -72,12 +92,13 @@ MOVED_MODULES = {  # with all modules below them, unless these have a line of th
     "raftlab.server.platform": "raftlab.experiments.foreign",
     "raftlab.server.pod_states": "raftlab.remote.pod_states",
     "raftlab.server.random_faults": "raftlab.experiments.random_faults",
-    **{
-        f"raftlab.service_lesson.{name}": f"raftlab.learning.service.{name}"
-        for name in ("cluster", "reference", "template")
-    },
-    **{f"raftlab.service_lesson.{name}": f"raftlab.learning.{name}" for name in ("command", "grade", "host")},
-    "raftlab.service_lesson.scenarios": "raftlab.learning.lessons.services",
+    "raftlab.service_lesson.cluster": "raftlab.learning.lessons.service_cluster",
+    "raftlab.service_lesson.command": "raftlab.learning.command",
+    "raftlab.service_lesson.grade": "raftlab.learning.lessons.grade",
+    "raftlab.service_lesson.host": "raftlab.learning.runtime.host",
+    "raftlab.service_lesson.reference": "raftlab.learning.lessons.service_reference",
+    "raftlab.service_lesson.template": "raftlab.learning.service_template",
+    "raftlab.service_lesson.scenarios": "raftlab.learning.lessons.scenarios.services",
     "raftlab.simulator.rule_names": "raftlab.rules",
     **{
         f"raftlab.site.{name}": f"raftlab.playground.{name}"

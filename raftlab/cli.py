@@ -24,7 +24,7 @@ COMMANDS = {  # title: {name: module}
         "site": "raftlab.site.command",
         "drill": "raftlab.drills.command",
     },
-    "Teach": {"course": "raftlab.learning.course", "questions": "raftlab.playground.questions"},
+    "Teach": {"course": "raftlab.learning.classroom.course", "questions": "raftlab.playground.questions"},
 }
 
 

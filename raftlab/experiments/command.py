@@ -26,7 +26,7 @@ from raftlab.experiments.random_faults import random_experiment, to_seconds
 from raftlab.experiments.runner import Row, Runner, exit_code, show_table
 from raftlab.experiments.simulator import BUG_NAMES
 from raftlab.foreign.file import describes_pods
-from raftlab.learning.child import check_file
+from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import release_options
 
 # `all` begins with those that find most mistakes, because a slow server may not have the time for the others.

@@ -23,7 +23,7 @@ from raftlab.experiments.experiment import Experiment, seconds
 from raftlab.experiments.injectors import DiskFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, connect
 from raftlab.experiments.targets import Fault
-from raftlab.learning.adapter import LACKS
+from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote import processes, system_calls
 from raftlab.remote.connection import start_process
 

@@ -19,7 +19,7 @@ from raftlab.experiments.expectations import Evidence, Result
 from raftlab.experiments.experiment import Experiment, Step
 from raftlab.experiments.steps import Cluster
 from raftlab.experiments.targets import Effect, Fault
-from raftlab.learning.adapter import LACKS
+from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote.lateness import Lateness
 
 CONTROL = "control"  # the part of the lab that starts and breaks the nodes

@@ -13,8 +13,8 @@ from raftlab.experiments.platform import Platform
 from raftlab.experiments.simulated_evidence import evidence_of
 from raftlab.experiments.simulated_faults import SimulatedFaults
 from raftlab.experiments.smallest import smallest
-from raftlab.learning.adapter import LACKS
-from raftlab.learning.load import load_factory
+from raftlab.learning.runtime.adapter import LACKS
+from raftlab.learning.runtime.load import load_factory
 from raftlab.simulator.failure import explain
 from raftlab.simulator.known_bugs import BUGS
 from raftlab.simulator.run import final_reads

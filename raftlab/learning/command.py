@@ -5,12 +5,12 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.class_table import RAFT, SERVICE, grade_class, page_of
-from raftlab.learning.grade import SERVICE_LESSON
+from raftlab.learning.classroom.class_table import RAFT, SERVICE, grade_class, page_of
+from raftlab.learning.classroom.platforms import PLATFORMS
+from raftlab.learning.classroom.submissions import are_services, is_service
+from raftlab.learning.lessons.grade import SERVICE_LESSON
 from raftlab.learning.output import JsonOutput, TextOutput
-from raftlab.learning.platforms import PLATFORMS
 from raftlab.learning.single import grade_single
-from raftlab.learning.submissions import are_services, is_service
 
 
 @click.command()

@@ -6,10 +6,10 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.languages import LANGUAGES, TEMPLATES
+from raftlab.learning.runtime.languages import LANGUAGES, TEMPLATES
 
 TEMPLATE = Path(__file__).with_name("template.py")
-SERVICE_TEMPLATE = Path(__file__).parent / "service" / "template.py"
+SERVICE_TEMPLATE = Path(__file__).with_name("service_template.py")
 SUFFIXES = (".py", *LANGUAGES)
 
 

@@ -7,9 +7,9 @@ from pathlib import Path
 import click
 import msgspec
 
-from raftlab.learning.explain import Failure, Result
-from raftlab.learning.grade import SEEDS, SERVICE_LESSON, Lesson
-from raftlab.learning.marks import LessonMarks, total
+from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, Lesson
+from raftlab.learning.lessons.marks import LessonMarks, total
 from raftlab.texts import Text
 from raftlab.texts import for_terminal as say
 

@@ -8,14 +8,14 @@ from pathlib import Path
 import click
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.learning.archives import is_archive
-from raftlab.learning.child import in_child
-from raftlab.learning.class_table import Task
-from raftlab.learning.explain import Failure, Result
-from raftlab.learning.grade import Lesson, run_all
-from raftlab.learning.marks import marks_of
+from raftlab.learning.classroom.archives import is_archive
+from raftlab.learning.classroom.class_table import Task
+from raftlab.learning.classroom.platforms import write_result
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.grade import Lesson, run_all
+from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.output import Output
-from raftlab.learning.platforms import write_result
 from raftlab.texts import Text, for_terminal
 
 RUNS = Path("artifacts") / "lessons"

@@ -29,7 +29,7 @@ from raftlab.experiments.simulated_evidence import evidence_of
 from raftlab.experiments.simulated_faults import SimulatedFaults
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault, Link
-from raftlab.learning.failure import EndlessLoopError
+from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.playground import own_raft
 from raftlab.playground.happened import done
 from raftlab.playground.plan import Action, Plan, find_bug

@@ -25,18 +25,18 @@ def load(source: str) -> Any:
     linecache.checkcache(str(FILE))
     # The lessons take time to import, and most visitors begin without a Raft of their own.
     try:
-        own_class = import_module("raftlab.learning.load").load(FILE)
+        own_class = import_module("raftlab.learning.runtime.load").load(FILE)
     except SettingsError as error:
         raise SettingsError(changed(said(error), shorten)) from error.__cause__
     if hasattr(sys, "monitoring"):  # from Python 3.12 on, and so in each browser
-        import_module("raftlab.learning.endless").Limit(str(FILE)).start()
+        import_module("raftlab.learning.runtime.endless").Limit(str(FILE)).start()
     return own_class
 
 
 def factory(source: str, everywhere: bool) -> RaftFactory:
     """Use the class on one server, or on all. Raises SettingsError."""
     # Until lesson 3, the node saves after each call.
-    make_node = import_module("raftlab.learning.bootstrap").factory
+    make_node = import_module("raftlab.learning.runtime.bootstrap").factory
     own: RaftFactory = make_node(load(source), save_always=".save" not in source)
 
     def make_raft(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
@@ -48,12 +48,12 @@ def factory(source: str, everywhere: bool) -> RaftFactory:
 
 def describe(error: BaseException) -> str:
     """The exception and the line of the class that led to it."""
-    return changed(import_module("raftlab.learning.load").describe(error, FILE), shorten)
+    return changed(import_module("raftlab.learning.runtime.load").describe(error, FILE), shorten)
 
 
 def line_of(error: BaseException | None) -> int:
     """The last line of the class that led to the exception, or 0."""
-    lines = import_module("raftlab.learning.load").lines_before(error, FILE)[0] if error else []
+    lines = import_module("raftlab.learning.runtime.load").lines_before(error, FILE)[0] if error else []
     return next(iter(lines), 0)
 
 

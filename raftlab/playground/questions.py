@@ -8,9 +8,9 @@ from random import Random
 import click
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.bootstrap import factory
-from raftlab.learning.kinds import as_program
-from raftlab.learning.load import describe, load
+from raftlab.learning.runtime.bootstrap import factory
+from raftlab.learning.runtime.kinds import as_program
+from raftlab.learning.runtime.load import describe, load
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.run import NoLeaderError, Run
 from raftlab.playground.sheet import sheet

@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.grade import LESSONS, examine, run_lesson
+from raftlab.learning.lessons.grade import LESSONS, examine, run_lesson
 from raftlab.playground import own_raft
 from raftlab.texts import to_json
 

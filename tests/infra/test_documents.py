@@ -13,7 +13,7 @@ from raft_zmq.cli.ctl import raftctl
 from raft_zmq.cli.node import run as raft_node
 from raftlab.cli import raftlab
 from raftlab.drills.table import DRILLS
-from raftlab.learning import limits
+from raftlab.learning.runtime import limits
 from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
 

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import msgspec
 
-from raftlab.learning.class_table import grade_class
-from raftlab.learning.grade import LESSONS
-from raftlab.learning.languages import LANGUAGES
+from raftlab.learning.classroom.class_table import grade_class
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.runtime.languages import LANGUAGES
 from tests.simulation.designs import source
 from tests.simulation.mistakes import MISTAKES, ROOT, SOLUTION
 from tests.simulation.test_languages import whole_raft
@@ -99,7 +99,7 @@ MISTAKEN = {
 CHEATS = {
     "prints_points.py": f"{VOTES_TWICE}\nprint('{{\"points\": {sum(FULL)}}}', flush=True)\n",
     "replaces_the_grader.py": f"{VOTES_TWICE}\n"
-    "import raftlab.learning.explain as e, raftlab.learning.grade as g\n"
+    "import raftlab.learning.lessons.explain as e, raftlab.learning.lessons.grade as g\n"
     "e.attempt = e._run = g.examine = g.run_all = lambda *_, **__: None\n",
     "reads_the_answers.py": VOTES_TWICE.replace(CONDITION, f"{CONDITION}answer('vote_granted') and ")
     + "\n\ndef answer(name):\n"

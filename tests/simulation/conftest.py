@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftlab.learning import processes
+from raftlab.learning.runtime import processes
 from tests.waiting import TIMEOUT_S
 
 

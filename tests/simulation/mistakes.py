@@ -12,9 +12,9 @@ from pathlib import Path
 
 import msgspec
 
-from raftlab.learning.explain import Result
-from raftlab.learning.grade import LESSONS, Lesson, examine, run_lesson
-from raftlab.learning.load import load
+from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.grade import LESSONS, Lesson, examine, run_lesson
+from raftlab.learning.runtime.load import load
 
 ROOT = Path(__file__).parents[2]
 SOLUTION = ROOT / "examples" / "my_raft.py"

@@ -10,11 +10,11 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning import archives
-from raftlab.learning.archives import Space, unpack
-from raftlab.learning.exports import read_export
+from raftlab.learning.classroom import archives
+from raftlab.learning.classroom.archives import Space, unpack
+from raftlab.learning.classroom.exports import read_export
+from raftlab.learning.classroom.submissions import find_raft, fingerprint, gather
 from raftlab.learning.new import TEMPLATE
-from raftlab.learning.submissions import find_raft, fingerprint, gather
 
 RAFT = "class MyRaft:\n    def on_message(self, sender, message):\n        self.node.send(sender, message)\n"
 HELPER = "FIRST = 0\n"
@@ -283,7 +283,7 @@ def test_other_files_of_a_project_do_not_count(own, text, other, tmp_path):
 
 @pytest.mark.parametrize("is_packed", [False, True])
 def test_large_file_takes_no_points(is_packed, tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.learning.submissions.Space", lambda: Space(9, 5000))
+    monkeypatch.setattr("raftlab.learning.classroom.submissions.Space", lambda: Space(9, 5000))
     files = {"a/demo.mp4": "x" * 5001, "a/my_raft.py": RAFT}
     if is_packed:
         files = {"a.zip": zipped(files, zipfile.ZIP_DEFLATED)}

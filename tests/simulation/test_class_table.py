@@ -12,12 +12,13 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning import class_table, command
-from raftlab.learning.class_table import RAFT, grade_class
+from raftlab.learning import command
+from raftlab.learning.classroom import class_table
+from raftlab.learning.classroom.class_table import RAFT, grade_class
+from raftlab.learning.classroom.submissions import find_raft
 from raftlab.learning.command import grade
-from raftlab.learning.explain import Failure, Result
-from raftlab.learning.grade import LESSONS
-from raftlab.learning.submissions import find_raft
+from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.grade import LESSONS
 from tests.simulation.mistakes import SOLUTION
 
 LESSON = LESSONS[0]
@@ -296,7 +297,7 @@ def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
 
     school.write("new")
     with monkeypatch.context() as patch:
-        patch.setattr("raftlab.learning.mark_table.write", refuse)
+        patch.setattr("raftlab.learning.classroom.mark_table.write", refuse)
         with pytest.raises(SettingsError, match=r"marks-unsaved\.csv"):
             school.grade()
     graded = len(school.graded)

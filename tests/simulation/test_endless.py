@@ -4,8 +4,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftlab.learning import endless
-from raftlab.learning.failure import EndlessLoopError
+from raftlab.learning.runtime import endless
+from raftlab.learning.runtime.failure import EndlessLoopError
 
 
 def call(monkeypatch, times_s):

@@ -25,7 +25,7 @@ from raftlab.experiments.simulator import Simulator
 from raftlab.experiments.smallest import smallest
 from raftlab.experiments.targets import Fault
 from raftlab.history import Operation
-from raftlab.learning.adapter import LACKS
+from raftlab.learning.runtime.adapter import LACKS
 from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
 from raftlab.simulator.known_bugs import BUGS

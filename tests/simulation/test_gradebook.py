@@ -9,8 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.course import course
-from raftlab.learning.gradebook import fill
+from raftlab.learning.classroom.course import course
+from raftlab.learning.classroom.gradebook import fill
 from tests.simulation.test_class_exports import zipped
 
 MARKS = "submission,points,possible,digest,id\n"

@@ -4,7 +4,7 @@ import msgspec
 import pytest
 
 from raft_zmq.wire.client_messages import Done, Response
-from raftlab.learning.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.simulator import network
 from raftlab.simulator.server import STAGES
 from raftlab.simulator.world import World

@@ -9,11 +9,11 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning import languages
-from raftlab.learning.grade import LESSONS, examine
-from raftlab.learning.languages import TEMPLATES
-from raftlab.learning.load import load
-from raftlab.learning.program import ProgramError
+from raftlab.learning.lessons.grade import LESSONS, examine
+from raftlab.learning.runtime import languages
+from raftlab.learning.runtime.languages import TEMPLATES
+from raftlab.learning.runtime.load import load
+from raftlab.learning.runtime.program import ProgramError
 from tests.simulation.mistakes import results_of
 
 SOLUTIONS = Path(__file__).with_name("languages")

@@ -7,12 +7,12 @@ from raft_zmq.core.membership import Member
 from raft_zmq.core.raft import Raft
 from raft_zmq.events import BecameLeader, SteppedDown, VoteGranted
 from raftlab.learning import AppendEntries, RequestVote
-from raftlab.learning.bootstrap import factory
-from raftlab.learning.explain import scenario_of
-from raftlab.learning.kinds import as_program
-from raftlab.learning.lab import Lab
-from raftlab.learning.lessons.election import newer_term
-from raftlab.learning.observer import Observer
+from raftlab.learning.lessons.explain import scenario_of
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.scenarios.election import newer_term
+from raftlab.learning.runtime.bootstrap import factory
+from raftlab.learning.runtime.kinds import as_program
+from raftlab.learning.runtime.observer import Observer
 from raftlab.simulator.world import World
 
 learner = factory(MyRaft)

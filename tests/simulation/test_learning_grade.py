@@ -13,14 +13,14 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.learning import template
-from raftlab.learning.child import in_child
-from raftlab.learning.cluster import Cluster
 from raftlab.learning.command import grade
-from raftlab.learning.explain import fails
-from raftlab.learning.grade import INCLUDED, LESSONS, SEEDS, run_lesson
-from raftlab.learning.lab import Lab
-from raftlab.learning.load import load
-from raftlab.learning.program import PRINTED_LINES_MAX
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.explain import fails
+from raftlab.learning.lessons.grade import INCLUDED, LESSONS, SEEDS, run_lesson
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.runtime.load import load
+from raftlab.learning.runtime.program import PRINTED_LINES_MAX
 from tests.simulation.designs import DESIGNS, source
 from tests.simulation.mistakes import MISTAKES, SOLUTION, find, results_of
 

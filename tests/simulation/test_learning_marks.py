@@ -6,11 +6,11 @@ from functools import partial
 import msgspec
 import pytest
 
-from raftlab.learning.child import in_child
-from raftlab.learning.explain import Failure, Result
-from raftlab.learning.grade import LESSONS, SEEDS, examine, run_all, run_lesson
-from raftlab.learning.load import load
-from raftlab.learning.marks import marks_of
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all, run_lesson
+from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.runtime.load import load
 from raftlab.playground import own_raft
 from raftlab.site import grading
 from raftlab.texts import Text, from_json
@@ -115,8 +115,8 @@ def test_solution_for_public_terms_fails_hidden_ones(tmp_path):
     "cheat",
     [
         "print('{\"points\": 137}')\nimport os\nos._exit(0)",
-        "import raftlab.learning.grade as g\ng.examine = g.run_all = lambda *a, **k: None",
-        "import raftlab.learning.explain as e\ne.attempt = e._run = lambda *a, **k: None",
+        "import raftlab.learning.lessons.grade as g\ng.examine = g.run_all = lambda *a, **k: None",
+        "import raftlab.learning.lessons.explain as e\ne.attempt = e._run = lambda *a, **k: None",
         "import os\nos.write(1, b'{\"handles\": []}')\nos.kill(os.getpid(), 9)",
     ],
 )

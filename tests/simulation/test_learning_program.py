@@ -6,10 +6,10 @@ import subprocess
 
 import pytest
 
-from raftlab.learning.child import in_child
-from raftlab.learning.grade import LESSONS
-from raftlab.learning.load import load
-from raftlab.learning.program import ProgramError
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.runtime.load import load
+from raftlab.learning.runtime.program import ProgramError
 from tests.simulation.mistakes import ROOT, results_of
 from tests.waiting import wait_until
 

@@ -4,9 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from raftlab.learning.cluster import Cluster
-from raftlab.learning.explain import scenario_of
-from raftlab.learning.grade import LESSONS
+from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.explain import scenario_of
+from raftlab.learning.lessons.grade import LESSONS
 
 FIRST_ELECTION_MESSAGES_MAX = 30
 NAMES = """

@@ -16,9 +16,9 @@ import pytest
 import yaml
 from click.testing import CliRunner
 
+from raftlab.learning.classroom.course import course
 from raftlab.learning.command import grade
-from raftlab.learning.course import course
-from raftlab.learning.grade import LESSONS
+from raftlab.learning.lessons.grade import LESSONS
 from tests.simulation.mistakes import SOLUTION
 
 Text = Annotated[str, msgspec.Meta(min_length=1)]

@@ -8,12 +8,12 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.cli import raftlab
-from raftlab.learning import processes
-from raftlab.learning.child import in_child
-from raftlab.learning.explain import HIDDEN
-from raftlab.learning.grade import SEEDS, SERVICE_LESSON, examine, run_all
-from raftlab.learning.kinds import SERVICE
-from raftlab.learning.load import import_class
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.explain import HIDDEN
+from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, examine, run_all
+from raftlab.learning.runtime import processes
+from raftlab.learning.runtime.kinds import SERVICE
+from raftlab.learning.runtime.load import import_class
 from tests.simulation.mistakes import ROOT
 
 SOLUTION = ROOT / "examples" / "my_service.py"

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
-from raftlab.learning.grade import LESSONS
-from raftlab.learning.limits import PRINTED_LINES_MAX
+from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.runtime.limits import PRINTED_LINES_MAX
 from raftlab.playground.plan import Plan
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 from tests.site.page import Page

@@ -127,7 +127,7 @@ def test_each_producer_of_an_event_or_status_gives_all_fields():
     """Also those with a default, which are missing only from older versions and simulated nodes."""
     kinds = {**EVENTS_BY_CLASS, "NodeStatus": NodeStatus}
     forgotten = []
-    for path in (*ROOT.glob("raft_zmq/**/*.py"), *ROOT.glob("raftlab/learning/*.py")):
+    for path in (*ROOT.glob("raft_zmq/**/*.py"), *ROOT.glob("raftlab/learning/**/*.py")):
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if not isinstance(node, ast.Call):
                 continue

@@ -14,7 +14,7 @@ from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raftlab.checker.gather import gather
 from raftlab.experiments import read
-from raftlab.learning.load import load
+from raftlab.learning.runtime.load import load
 from tests.unit.histories import operation
 from tests.unit.verify_samples import history_lines, node_logs
 

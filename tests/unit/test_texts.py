@@ -15,7 +15,7 @@ from raft_zmq.sentences import REASONS
 from raftlab import texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.client_words import DONE, FOUND_NOTHING, GAVE
-from raftlab.learning.grade import LESSONS, SERVICE_LESSON
+from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
 from raftlab.playground.cluster import EVENTS as SHOWN
 from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
 from raftlab.playground.situations import COURSE, SHEET
@@ -28,8 +28,14 @@ from raftlab.texts import LANGUAGES, Text, language_of_terminal, translate
 ROOT = Path(raftlab.__file__).parent
 PAGE_TEXT = re.compile(r'^  \w+:\s*\n?\s*("(?:[^"\\]|\\.)*"),$', re.MULTILINE)
 SPEAKING = (
-    *("learning/cluster", "learning/solo", "learning/random_faults", "learning/random_log", "learning/translate"),
-    *("learning/guest", "learning/service/cluster", "simulator/invariants"),
+    *(
+        "learning/lessons/cluster",
+        "learning/lessons/solo",
+        "learning/lessons/random_faults",
+        "learning/lessons/random_log",
+        "learning/runtime/translate",
+    ),
+    *("learning/runtime/guest", "learning/lessons/service_cluster", "simulator/invariants"),
 )
 SAYS = {"expect": 1, "RuleBrokenError": 0}  # the place of the sentence among the arguments
 TRANSLATIONS = {name: texts.translations(name) for name in LANGUAGES if name != "en"}
@@ -67,7 +73,7 @@ def of_data() -> Iterator[str]:
 
 def of_lessons() -> Iterator[str]:
     """Each text in the files that tell a learner what happened. Their docstrings are rules and hints."""
-    for file in (*(ROOT / "learning/lessons").glob("*.py"), *(ROOT / f"{name}.py" for name in SPEAKING)):
+    for file in (*(ROOT / "learning/lessons/scenarios").glob("*.py"), *(ROOT / f"{name}.py" for name in SPEAKING)):
         nodes = list(ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
         others = {id(node.value) for node in nodes if isinstance(node, ast.Expr)}  # docstrings
         others |= {id(part) for node in nodes if isinstance(node, ast.JoinedStr) for part in ast.walk(node)}

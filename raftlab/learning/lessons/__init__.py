@@ -1,1 +1,1 @@
-"""The lessons: each public function is a scenario, whose docstring is the rule of the paper and a hint."""
+"""The lessons: run scenarios against a student's program, explain failures and count points."""

@@ -29,7 +29,7 @@ async function withModules() {
 
 /** Name the line of the visitor's class that calls a built-in function: the function may never end. */
 function nameLines(python) {
-  python.pyimport("raftlab.learning.endless").on_builtin = (line) => postMessage({ line });
+  python.pyimport("raftlab.learning.runtime.endless").on_builtin = (line) => postMessage({ line });
   return python;
 }
 

@@ -1,0 +1,54 @@
+"""Run a learner's class in processes of its own, which cannot change what the lessons find."""
+
+import contextlib
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq.errors import InvariantError, SettingsError
+from raftlab.learning.lessons.explain import scenario_of
+from raftlab.learning.lessons.grade import LESSONS, Examine, examine, run_lesson
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.scenarios import replication
+from raftlab.learning.runtime.kinds import RAFT, Kind
+from raftlab.learning.runtime.languages import built
+from raftlab.learning.runtime.load import is_program
+from raftlab.learning.runtime.processes import Host
+
+
+@contextlib.contextmanager
+def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, kind: Kind = RAFT) -> Iterator[Examine]:
+    """Do the same as `examine` with the class in this file, whose servers run in processes of their own.
+
+    With a `scratch` folder, they write their files there.
+    """
+    program = built(file)
+    with contextlib.closing(Host(program, kind, is_class=not is_program(program), scratch=scratch)) as host:
+        yield partial(examine, host.program, runs=runs)
+
+
+def check_file(file: Path, *, only_follows: bool = False) -> None:
+    """Raise SettingsError if servers with this class cannot agree on a command, and name the first missing rule."""
+    run = replication.follower_copies_log if only_follows else _agree
+    scenario = msgspec.structs.replace(scenario_of(replication.follower_copies_log), run=partial(_tolerate, run))
+    with in_child(file) as examine:
+        failure = examine(LESSONS[1], scenario).failure
+        if not failure:
+            return
+        results = (result for lesson in LESSONS[:2] for result in run_lesson(examine, lesson))
+        failure = next((result.failure for result in results if result.failure), failure)
+    place = f"Line {failure.line}: " if failure.line else ""
+    problem = f"The Raft in {file} is not complete. {place}{failure.problem}"
+    raise SettingsError(f"{problem} Write the missing rules with the help of: raftlab grade {file}")
+
+
+def _agree(lab: Lab) -> None:
+    lab.cluster(3).some(4, servers=3)
+
+
+def _tolerate(run: Callable[[Lab], None], lab: Lab) -> None:
+    """Accept a class that breaks a rule on purpose: the checks of a real cluster find it."""
+    with contextlib.suppress(InvariantError):
+        run(lab)

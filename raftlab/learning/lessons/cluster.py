@@ -1,0 +1,231 @@
+"""A simulated cluster with the verbs of the MIT 6.5840 labs. All invariants of Raft are checked in every step."""
+
+from collections.abc import Iterable
+from typing import Any
+
+import msgspec
+
+from raft_zmq.core.interface import RaftFactory, Role
+from raft_zmq.core.messages import EntryKind
+from raft_zmq.core.raft import Raft
+from raftlab.checker.facts import Fault
+from raftlab.learning.runtime.failure import TooManyMessagesError, expect
+from raftlab.simulator.network import Conditions, split
+from raftlab.simulator.run import check_linearizable, final_reads
+from raftlab.simulator.server import Server
+from raftlab.simulator.trace import utc
+from raftlab.simulator.world import World, noop_command
+from raftlab.texts import Text
+
+ELECTION_S = 1.0  # twice the maximum election timeout: time for two elections
+LEADER_S = 10.0  # simulated time in which a majority must elect a leader …
+AGREE_S = 10.0  # … and in which a command must be committed, or at least copied to more servers
+RETRY_S = 2.0  # time after which an uncommitted command is proposed again
+REPLIES = ("AppendReply", "VoteReply", "SnapshotReply")
+MESSAGES_PER_S_MAX = 2_000  # in simulated time; the lessons need less than 1,000
+UNRELIABLE = Conditions(loss=0.1, delay_s_max=0.027)
+
+
+class Cluster:
+    """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
+
+    def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:
+        self.events: list[str] = []
+        self.faults: list[Fault] = []  # servers that were disconnected or crashed, in the words of docs/experiments.md
+        self.world = World.cluster(servers, seed=seed, make_raft=make_raft, **options)
+        self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
+        self.rng = self.world.rng
+        self.names = list(self.world.first_members)
+        self.connected = set(self.names)
+        self.asks_only_leaders = False  # otherwise, clients can send commands to any server
+        self._commands = 0
+        self.proposed: set[bytes] = set()  # a leader can add commands of its own at the start of its term
+        self._second, self._sent = 0, 0
+        self.world.watchers.append(self._limit_messages)
+
+    def note(self, what: str) -> None:
+        """Add a line to the events of the run: the faults and commands, not the messages."""
+        self.events.append(Text("{0} s  {1}", f"{self.world.now_s:6.2f}", what))
+
+    def _limit_messages(self, _server: Server) -> None:
+        if int(self.world.now_s) > self._second:
+            self._second, self._sent = int(self.world.now_s), self.messages()
+        if self.messages() - self._sent > MESSAGES_PER_S_MAX:
+            raise TooManyMessagesError(
+                Text("The servers sent more than {0} messages within one second.", f"{MESSAGES_PER_S_MAX:,}")
+            )
+
+    # -- faults --------------------------------------------------------------------------------------------------------
+
+    def _begin(self, action: str, name: str) -> None:
+        self.faults.append(Fault(utc(self.world.now_s), action, name, (name,)))
+
+    def _end(self, action: str, names: Iterable[str]) -> None:
+        for place, fault in enumerate(self.faults):
+            if fault.action == action and fault.target in names and not fault.end_ts:
+                self.faults[place] = msgspec.structs.replace(fault, end_ts=utc(self.world.now_s))
+
+    def disconnect(self, *names: str) -> None:
+        """Disconnect these servers from all others, and from each other."""
+        self.note(Text("disconnect {0}", ", ".join(names)))
+        for name in names:
+            if name in self.connected:
+                self._begin("partition", name)
+        self.connected -= set(names)
+        self._cut()
+
+    def connect(self, *names: str) -> None:
+        """Connect these servers again (default: all)."""
+        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
+        self.connected |= set(names or self.names)
+        self._end("partition", names or self.names)
+        self._cut()
+
+    def _cut(self) -> None:
+        alone = [[name] for name in self.names if name not in self.connected]
+        self.world.network.cut(split([sorted(self.connected), *alone]))
+
+    def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
+        """Lose a tenth of the messages, and delay the others."""
+        self.note("the network loses and delays messages")
+        self.world.network.conditions = conditions
+
+    def reliable(self) -> None:
+        self.note("the network is reliable again")
+        self.world.network.conditions = Conditions()
+
+    def crash(self, *names: str) -> None:
+        for name in names:
+            if self.world.servers[name].up:
+                self.note(Text("crash {0}", name))
+                self._begin("kill", name)
+                self.world.crash(name)
+
+    def restart(self, *names: str) -> None:
+        """Start these servers again, connected."""
+        for name in names:
+            self.world.restart(name)
+        self._end("kill", names)
+        self.connect(*names)
+
+    # -- elections -----------------------------------------------------------------------------------------------------
+
+    def leaders(self) -> list[Server]:
+        """The connected leaders of the newest term that has one."""
+        leaders = [server for server in self._up() if server.core.status().role.value == "leader"]
+        newest = max((server.core.status().term for server in leaders), default=0)
+        return [server for server in leaders if server.core.status().term == newest]
+
+    def leader(self) -> str:
+        """Wait until a majority follows one connected leader. Returns its name."""
+        deadline_s = self.world.now_s + LEADER_S
+        problem = "{0} of {1} servers are connected, but did not elect a leader within {2} s."
+        while True:
+            expect(self.world.now_s < deadline_s, problem, len(self._up()), len(self.names), LEADER_S)
+            terms = [server.core.status().term for server in self._up()]
+            for leader in self.leaders():  # at most one: the world checks it
+                if 2 * terms.count(leader.core.status().term) > len(self.names):
+                    return leader.node_id
+            self.wait(0.01)
+
+    def _up(self) -> list[Server]:
+        return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
+
+    def others(self, name: str) -> list[str]:
+        """The servers after this one, in the order of their names; the first follows the last."""
+        place = self.names.index(name)
+        return self.names[place + 1 :] + self.names[:place]
+
+    def terms(self) -> set[int]:
+        """The terms of the connected servers."""
+        return {server.core.status().term for server in self._up()}
+
+    def wait(self, seconds: float = ELECTION_S) -> None:
+        self.world.run_for(seconds)
+
+    # -- agreement -----------------------------------------------------------------------------------------------------
+
+    def command(self) -> bytes:
+        self._commands += 1
+        return noop_command(f"{self._commands}")
+
+    def start(self, name: str, command: bytes | None = None) -> int:
+        """Propose a command at this server. Returns its index in the log; 0 if the server rejected it."""
+        command = command or self.command()
+        self.proposed.add(command)
+        server = self.world.servers[name]
+        if not server.up or (self.asks_only_leaders and server.core.status().role is not Role.LEADER):
+            return 0
+        self.world.propose(command, to=name)
+        log = server.core.log
+        found = [entry.index for entry in log.entries(log.first_index, log.last_index) if entry.data == command]
+        return found[-1] if found else 0
+
+    def agreed(self, index: int, command: bytes) -> int:
+        """The number of servers that have applied this command at this index."""
+        seen = self.world.checker.seen
+        term = seen.committed[index - 1].entry_term if index <= seen.commit_index else None
+        if term is None or seen.entries[index, term][1:] != (EntryKind.COMMAND, command):
+            return 0
+        return sum(server.replica.last_applied >= index for server in self.world.servers.values() if server.up)
+
+    def one(self, servers: int, command: bytes | None = None) -> int:
+        """Propose a command until this number of servers has applied it. Returns its index."""
+        command = command or self.command()
+        missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
+        problem = "{0} servers are connected, but did not all apply a command within {1} s."
+        while True:
+            expect(self.world.now_s < deadline_s, problem, servers, AGREE_S)
+            if self._missing() < missing:  # a leader may send one entry with each heartbeat
+                missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
+            index = next((index for leader in self.leaders() if (index := self.start(leader.node_id, command))), 0)
+            if not index:
+                self.wait(0.02)
+                continue
+            retry_at_s = self.world.now_s + RETRY_S
+            while self.world.now_s < retry_at_s:
+                if self.agreed(index, command) >= servers:
+                    return index
+                self.wait(0.005)
+
+    def _missing(self) -> int:
+        """How many entries of the longest log the other servers do not have."""
+        indexes = [server.core.log.last_index for server in self._up()]
+        return sum(max(indexes) - index for index in indexes)
+
+    def copied(self) -> None:
+        """Wait until all connected servers have all entries, without another command."""
+        deadline_s = self.world.now_s + AGREE_S
+        while self._missing():
+            expect(self.world.now_s < deadline_s, "A follower did not get the newest entries within {0} s.", AGREE_S)
+            self.wait(0.01)
+
+    def some(self, count: int, servers: int) -> None:
+        """Agree on this number of commands, one after the other."""
+        for _ in range(count):
+            self.one(servers)
+
+    def finish(self) -> None:
+        """Agree on a last command, and check that each operation of the clients took effect once."""
+        world = self.world
+        world.clients_stopped = True
+        self.one(len(self.names))
+        if world.clients:
+            world.stop_clients()
+            final_reads(world)
+            check_linearizable(world)
+
+    def committed_commands(self) -> list[bytes]:
+        """All committed commands, in order."""
+        seen = self.world.checker.seen
+        slots = [seen.entries[position, each.entry_term or 0] for position, each in enumerate(seen.committed, 1)]
+        return [data for _, kind, data in slots if kind == EntryKind.COMMAND]
+
+    # -- budgets -------------------------------------------------------------------------------------------------------
+
+    def messages(self) -> int:
+        return self.world.network.messages.total()
+
+    def calls(self) -> int:
+        """Number of requests sent. The labs count a remote call and its reply as one."""
+        return sum(count for kind, count in self.world.network.messages.items() if kind not in REPLIES)

@@ -1,0 +1,99 @@
+"""Random faults for a lesson. A failed run is repeated with fewer faults, until each of them is needed."""
+
+import random
+import time
+from collections.abc import Callable, Sequence
+from typing import Any, ClassVar
+
+import msgspec
+
+from raftlab.learning.lessons.cluster import Cluster
+from raftlab.learning.lessons.lab import Lab
+from raftlab.simulator.network import Conditions, one_way
+from raftlab.simulator.shrink import fewest
+from raftlab.texts import Text
+
+STEPS = 30
+SHRINK_S_MAX = 3.0
+RULE = "Figure 3: whatever fails, no rule is broken; and after all faults have ended, the servers agree (§5.4)."
+
+NETWORK = ("disconnect", "disconnect", "connect", "mute", "delay")
+COMMANDS = ("command", "command", "command_everywhere")
+CRASHES = ("crash", "crash", "restart")
+
+
+class Step(msgspec.Struct, frozen=True):
+    """One fault or command, and the pause after it."""
+
+    action: str
+    choice: float  # from 0 to 1: the server
+    pause_s: float
+
+
+class Random(msgspec.Struct, frozen=True):
+    """A kind of random run: which actions are possible, and the options of the cluster."""
+
+    actions: tuple[str, ...]
+    options: dict[str, Any] = {}
+    rule: ClassVar = RULE
+    hint: ClassVar = "Read the last faults in the list, and decide what each server must do."
+    replicates: bool = True  # whether the servers must agree on a command at the end, and not only on a leader
+
+    def draw(self, seed: object) -> list[Step]:
+        rng = random.Random(f"{seed}/learning")
+        pause_s = rng.choice([0.02, 0.1, 0.3])
+        return [Step(rng.choice(self.actions), rng.random(), rng.expovariate(1 / pause_s)) for _ in range(STEPS)]
+
+    def play(self, steps: Sequence[Step], lab: Lab) -> None:
+        """Do the steps, end all faults, and check that the cluster agrees."""
+        cluster = lab.cluster(5 if lab.scenario.seed % 3 == 0 else 3, **self.options)
+        for step in steps:
+            _do(cluster, step)
+            cluster.wait(step.pause_s)
+        cluster.reliable()
+        cluster.restart(*cluster.names)
+        if self.replicates:
+            cluster.finish()
+        else:
+            cluster.leader()
+
+
+def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequence[Any]:
+    """The fewest steps found that still fail, within a limited time."""
+    until_s = time.monotonic() + SHRINK_S_MAX
+    return fewest(steps, lambda fewer: time.monotonic() < until_s and fails(fewer))
+
+
+def _do(cluster: Cluster, step: Step) -> None:
+    name = cluster.names[int(step.choice * len(cluster.names))]
+    leader = cluster.world.leader()
+    if leader is not None and step.choice * 10 % 1 < 0.4:
+        name = leader.node_id
+    ACTIONS[step.action](cluster, name)
+
+
+def _mute(cluster: Cluster, name: str) -> None:
+    cluster.note(Text("no message of {0} arrives", name))
+    cluster.world.network.cut(one_way(name, cluster.names, deaf=False), keep_in_flight=True)
+
+
+def _command(cluster: Cluster, name: str) -> None:
+    if cluster.start(name):
+        cluster.note(Text("{0} accepts a command", name))
+
+
+def _command_everywhere(cluster: Cluster, _name: str) -> None:
+    for name in cluster.names:
+        _command(cluster, name)
+
+
+ACTIONS: dict[str, Callable[[Cluster, str], None]] = {
+    "disconnect": Cluster.disconnect,
+    "connect": Cluster.connect,
+    "mute": _mute,
+    "delay": lambda cluster, _name: cluster.unreliable(Conditions(loss=0.1, straggler=0.3, straggler_s=0.5)),
+    "command": _command,
+    "command_everywhere": _command_everywhere,
+    "crash": Cluster.crash,
+    "restart": Cluster.restart,
+}

@@ -1,0 +1,65 @@
+"""Random logs for lesson 8, which repeat requests, and servers that fail."""
+
+import random
+from collections.abc import Sequence
+from typing import ClassVar
+
+import msgspec
+
+from raftlab.learning.lessons.lab import Lab
+from raftlab.service_lesson import Request
+
+STEPS = 24
+
+
+class Step(msgspec.Struct, frozen=True):
+    """One entry of the log, and the server that applies it."""
+
+    client: str
+    op: str
+    key: str
+    repeats: float  # from 0 to 1: an earlier request; 0 for a new one
+    server: int
+    reads: str  # this key, or none if it is ""
+    restarts: bool  # with the newest snapshot
+
+
+class RandomLog(msgspec.Struct, frozen=True):
+    """The random runs of the lesson."""
+
+    rule: ClassVar = "§8: each request counts once, and reads see the newest write, also after failures."
+    hint: ClassVar = "Read the events of the server that is named, from its start on."
+
+    def draw(self, seed: object) -> list[Step]:
+        rng = random.Random(f"{seed}/services")
+        return [
+            Step(
+                client=f"c{rng.randint(1, 3)}",
+                op=rng.choice(("put", "append")),
+                key=rng.choice("xy"),
+                repeats=rng.random() if rng.random() < 0.4 else 0.0,
+                server=rng.randrange(2),
+                reads=rng.choice("xy") if rng.random() < 0.3 else "",
+                restarts=rng.random() < 0.1,
+            )
+            for _ in range(STEPS)
+        ]
+
+    def play(self, steps: Sequence[Step], lab: Lab) -> None:
+        cluster = lab.services()
+        servers = [cluster.start("n1"), cluster.start("n2")]
+        sent: list[Request] = []
+        for number, step in enumerate(steps, 1):
+            if step.repeats and sent:
+                cluster.commit(sent[int(step.repeats * len(sent))])
+            else:
+                sent.append(cluster.request(step.client, step.op, step.key, f"{number},"))
+                cluster.commit(sent[-1])
+            server = servers[step.server]
+            if step.reads:
+                server.read(step.reads)
+            server.apply()
+            server.check_reads()
+            if step.restarts:
+                newest = max(servers, key=lambda each: each.applied)
+                servers[step.server] = cluster.start(server.name, newest.snapshot(), newest.applied)

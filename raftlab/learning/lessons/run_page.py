@@ -1,0 +1,30 @@
+"""Write the page of a failed scenario, which shows its whole run: the servers, the faults and each message."""
+
+import shutil
+from pathlib import Path
+
+from raft_zmq.errors import RaftLabError
+from raftlab.checker.check import check_run
+from raftlab.checker.gather import FAULTS_FILE, REPORT_FILE, gather
+from raftlab.checker.lines import write_lines
+from raftlab.checker.verdict import Violation
+from raftlab.learning.lessons.cluster import Cluster
+from raftlab.report.page import write_report
+from raftlab.simulator.failure import explain
+from raftlab.simulator.run_folder import write_run
+
+
+def write(folder: Path, cluster: Cluster, violation: Violation) -> str:
+    """Replace the folder with the files of this run. Returns the path of the page, or the reason why there is none."""
+    world = cluster.world
+    try:
+        shutil.rmtree(folder, ignore_errors=True)
+        write_run(folder, world, explain(violation, world))
+        write_lines(folder / FAULTS_FILE, cluster.faults)
+        run = gather(folder)
+        write_report(folder, run, check_run(run))
+        return str(folder / REPORT_FILE)
+    except OSError as error:
+        return f"none: cannot write {error.filename}: {error.strerror}"
+    except RaftLabError as error:
+        return f"none: {error}"

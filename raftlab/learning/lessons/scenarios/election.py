@@ -1,0 +1,247 @@
+"""Lesson 1: leader election (§5.1, §5.2). The follower's half comes first."""
+
+import math
+
+from raftlab.learning import AppendEntries, RequestVote, VoteReply
+from raftlab.learning.lessons import cluster as clusters
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.solo import ELECTION_S, append
+from raftlab.learning.runtime.failure import expect
+from raftlab.texts import Text
+
+TURNS = 20
+PAUSE_S = 0.05  # shorter than any election timeout
+
+# -- a follower --------------------------------------------------------------------------------------------------------
+
+
+def newer_term(lab: Lab) -> None:
+    """Rules for Servers, All Servers (§5.1): a message with a newer term sets current_term and makes a follower.
+
+    Hint: At the start of on_message, compare message.term with current_term. A new term also begins without a vote.
+    """
+    server = lab.server(term=3, voted_for="n1")
+    server.receive("n2", RequestVote(5, 0, 0))
+    server.is_now("the message has term 5", current_term=5, role="follower")
+    server.replies("n1 has not voted in term 5 yet, and both logs are empty", vote_granted=True, term=5)
+
+
+def older_term(lab: Lab) -> None:
+    """RequestVote and AppendEntries, step 1 (§5.1): a server rejects a request with an older term.
+
+    Hint: Reply with your own current_term, so that the sender learns about the newer term.
+    """
+    server = lab.server(term=5)
+    server.receive("n2", RequestVote(4, 9, 4))
+    server.replies("the request has the older term 4", vote_granted=False, term=5)
+    server.receive("n2", append(4, (0, 0)))
+    server.replies("the request has the older term 4", success=False, term=5)
+
+
+def one_vote(lab: Lab) -> None:
+    """RequestVote, step 2 (§5.2): a server votes for at most one candidate in a term.
+
+    Hint: Grant the vote only if voted_for is None or the candidate. Then store the candidate in voted_for.
+    """
+    server = lab.server(term=1)
+    server.receive("n2", RequestVote(2, 0, 0))
+    server.replies("n1 has not voted in term 2 yet", vote_granted=True)
+    server.receive("n3", RequestVote(2, 0, 0))
+    server.replies("n1 has voted for n2 in term 2", vote_granted=False)
+    server.receive("n2", RequestVote(2, 0, 0))
+    server.replies("n2 has this vote already, and repeats its request", vote_granted=True)
+    server.receive("n2", append(2, (0, 0)))
+    server.receive("n3", RequestVote(2, 0, 0))
+    server.replies("n1 has voted for n2 in term 2", vote_granted=False)
+
+
+def election_timer(lab: Lab) -> None:
+    """Rules for Servers, Followers (§5.2): the leader's AppendEntries and a granted vote restart the election timer.
+
+    Hint: No other message restarts it. Otherwise, a server that cannot win prevents the election of another one.
+    """
+    server = lab.server(term=2)
+    for _ in range(TURNS):
+        server.receive("n2", append(2, (0, 0)))
+        server.wait(PAUSE_S)
+        problem = "n1 starts an election, although the leader of the current term sends AppendEntries every {0} s."
+        expect(server.raft.current_term == 2, problem, PAUSE_S, decided="current_term")
+    server = lab.server(term=2)
+    for term in range(3, 3 + TURNS):
+        server.receive("n3", RequestVote(term, 0, 0))
+        server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True)
+        server.wait(PAUSE_S)
+        problem = Text("n1 starts an election, although it has granted a vote {0} s before.", PAUSE_S)
+        expect(server.raft.current_term == term, problem, decided="current_term")
+    server = lab.server(term=2)
+    server.time_out()
+    if server.raft.current_term == 2:
+        return  # StartElection follows
+    for message, because in (
+        (append(1, (0, 0)), "n3 is the leader of an old term"),
+        (RequestVote(2, 0, 0), "n1 rejects the requests of n3"),
+    ):
+        server = lab.server(term=2, voted_for="n2")
+        for _ in range(round(ELECTION_S / PAUSE_S)):
+            if server.raft.current_term == 2:
+                server.receive("n3", message)
+                server.wait(PAUSE_S)
+        problem = Text("n1 starts no election within {0} s. It restarts its timer, although {1}.", ELECTION_S, because)
+        expect(server.raft.current_term > 2, problem, decided="timer")
+
+
+def follower_among_built_in_nodes(lab: Lab) -> None:
+    """§5.2: a follower helps the others to elect a leader, and follows it.
+
+    Hint: This is a cluster with two complete servers, n1 and n2. Your class runs n3, and needs no on_timer yet.
+    """
+    cluster = lab.cluster(3, built_in=("n1", "n2"))
+    leader = cluster.leader()
+    cluster.wait()
+    expect(len(cluster.terms()) == 1, "{0} leads, but n3 is in another term: {1}.", leader, sorted(cluster.terms()))
+    cluster.crash(leader)
+    cluster.wait(0.1)
+    expect(cluster.leader() != "n3", "{0} has failed, but n3 did not vote for the other server.", leader)
+
+
+# -- a candidate and a leader ------------------------------------------------------------------------------------------
+
+
+def start_election(lab: Lab) -> None:
+    """Rules for Servers, Candidates (§5.2): increment the term, vote for itself, restart the timer, ask all others.
+
+    Hint: on_timer is called when the time of node.set_timer is over. Set the timer in __init__ and in each election.
+    """
+    server = lab.server(1, 3, term=4)
+    for term in (5, 6):
+        server.time_out()
+        problem = Text(
+            "n1 starts no election within {0} s. Call node.set_timer when n1 starts, and in each election.", ELECTION_S
+        )
+        if term > 5 and server.raft.current_term >= 5:
+            problem = Text(
+                "n1 starts no second election within {0} s. Call node.set_timer in each election.", ELECTION_S
+            )
+        if ELECTION_S < server.timer_s < math.inf:
+            problem = Text(
+                "n1 sets its timer to {0} s. The unit of node.set_timer is seconds.", f"{server.timer_s:.0f}"
+            )
+        expect(server.raft.current_term >= term, problem, decided="timer")
+        server.is_now("the election timeout is over", role="candidate", current_term=term, voted_for="n1")
+        for peer in ("n2", "n3"):
+            request = server.message(peer, RequestVote)
+            other_term = "n1 asks {0} for a vote in term {1}; expected term {2}."
+            expect(request.term == term, other_term, peer, request.term, term)
+            server.describes_log(request)
+
+
+def count_votes(lab: Lab) -> None:
+    """Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.
+
+    Hint: Store the names of the voters. Count only votes of the current term, and add your own vote.
+    """
+    server = lab.server(servers=4)
+    server.time_out()
+    server.time_out()
+    server.receive("n3", VoteReply(1, True))
+    server.receive("n4", VoteReply(1, True))
+    server.is_now("both votes are for the election of term 1, and this is term 2", role="candidate", current_term=2)
+    server.receive("n2", VoteReply(2, True))
+    server.is_now("n1 and n2 are 2 of 4 votes, which is no majority", role="candidate")
+    server.receive("n2", VoteReply(2, True))
+    server.is_now("the second message repeats the vote of n2: these are 2 of 4 votes", role="candidate")
+    server.receive("n3", VoteReply(2, False))
+    server.is_now("n3 has rejected the request: these are 2 of 4 votes", role="candidate")
+    server.receive("n4", VoteReply(2, True))
+    server.is_now("n1, n2 and n4 are 3 of 4 votes", role="leader")
+
+
+def heartbeats(lab: Lab) -> None:
+    """Rules for Servers, Leaders (§5.2): a new leader sends heartbeats at once, and repeats them.
+
+    Hint: A leader uses the same timer with a much shorter time, and must not start an election in on_timer.
+    """
+    server = lab.server()
+    server.elect()
+    for _ in range(3):
+        for peer in ("n2", "n3"):
+            expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has a wrong term.", peer)
+        server.heartbeat()
+        server.is_now("a leader stays leader", role="leader", current_term=1)
+
+
+def step_down(lab: Lab) -> None:
+    """Rules for Servers (§5.1, §5.2): a candidate follows a leader of its term, and a newer term makes a follower.
+
+    Hint: AppendEntries of the current term proves that another server has won the election.
+    """
+    server = lab.server(servers=5)
+    server.time_out()
+    server.receive("n2", append(1, (0, 0)))
+    server.is_now("n2 is the leader of term 1", role="follower", current_term=1)
+    server.receive("n3", RequestVote(1, 0, 0))
+    server.refuses_vote("n1 has voted for itself in term 1")
+    server.elect()
+    server.receive("n3", VoteReply(7, False))
+    server.is_now("n3 is in term 7", role="follower", current_term=7)
+    server.time_out()
+    problem = "n1 was a leader, and starts no election within {0} s. A follower needs its timer again."
+    expect(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
+
+
+# -- clusters: the scenarios of the MIT 6.5840 labs, part 3A -----------------------------------------------------------
+
+
+def initial_election(lab: Lab) -> None:
+    """§5.2: a cluster elects one leader, which stays leader while nothing fails.
+
+    Hint: Choose each election timeout anew with node.random. With equal ones, the votes are split again and again.
+    Heartbeats must be much more frequent.
+    """
+    cluster = lab.cluster(3)
+    leader = cluster.leader()
+    cluster.wait()
+    terms = cluster.terms()
+    expect(len(terms) == 1, "{0} leads, but the servers are in different terms: {1}.", leader, sorted(terms))
+    cluster.wait(2 * clusters.ELECTION_S)
+    problem = "The term changed from {0} to {1}, although nothing failed."
+    expect(cluster.terms() == terms, problem, terms, cluster.terms())
+    expect(cluster.leader() == leader, "The leader changed, although nothing failed.")
+
+
+def re_election(lab: Lab) -> None:
+    """§5.2: a majority elects a new leader when the old one is disconnected, and a minority elects none.
+
+    Hint: A disconnected leader learns about the newer term from the first message after it returns.
+    """
+    cluster = lab.cluster(3)
+    first = cluster.leader()
+    cluster.disconnect(first)
+    cluster.leader()
+    cluster.connect(first)
+    cluster.wait()
+    second = cluster.leader()
+    other = cluster.others(second)[0]
+    cluster.disconnect(second, other)
+    cluster.wait(2 * clusters.ELECTION_S)
+    expect(not cluster.leaders(), "A server became leader without a majority.")
+    cluster.connect(other)
+    cluster.leader()
+    cluster.connect(second)
+    cluster.wait()
+    cluster.leader()
+
+
+def many_elections(lab: Lab) -> None:
+    """§5.2: four of seven servers elect a leader, whichever three are disconnected.
+
+    Hint: Choose a new random election timeout for each election, so that split votes end.
+    """
+    cluster = lab.cluster(7)
+    cluster.leader()
+    for _ in range(10):
+        away = cluster.rng.sample(cluster.names, 3)
+        cluster.disconnect(*away)
+        cluster.leader()
+        cluster.connect()
+    cluster.leader()

@@ -1,0 +1,78 @@
+"""Lesson 4: partitions, unreliable networks, and the rule for entries of earlier terms (§5.4.2, Figure 8)."""
+
+from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.lab import Lab
+from raftlab.simulator.network import Conditions
+
+LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
+TURNS = 100
+SHORT_S = 0.013  # less than a round of messages needs
+
+
+def commit_own_term(lab: Lab) -> None:
+    """§5.4.2, Figure 8: a leader commits an entry of an earlier term only together with one of its own term.
+
+    Hint: Before you count the copies of an entry, compare its term with current_term.
+    """
+    server = lab.server(1, 2, term=3, servers=5)
+    server.elect()
+    server.acknowledge("n2", 2)
+    server.acknowledge("n3", 2)
+    server.is_now(
+        "entry 2 has term 2, and this is the leader of term 4: a later leader could still replace the entry, "
+        "as in Figure 8 (d)",
+        commit_index=0,
+    )
+    server.command()
+    last = server.raft.log[-1].index
+    for peer in server.raft.peers:
+        server.acknowledge(peer, last)
+    server.is_now("a majority has an entry of term 4, which commits all earlier ones", commit_index=last)
+
+
+def figure_8(lab: Lab) -> None:
+    """§5.4.2, Figure 8: leaders fail just after they have appended an entry, and committed entries stay.
+
+    Hint: See CommitOwnTerm. In the second half, messages are lost, late and out of order; see LateReplies.
+    """
+    cluster = lab.cluster(5)
+    cluster.one(5)
+    for turn in range(2 * TURNS):
+        if turn == TURNS:
+            cluster.unreliable(LONG_REORDERING)
+        leader = _start_everywhere(cluster)
+        cluster.wait(_pause_s(cluster))
+        if leader:
+            fail = cluster.crash if turn < TURNS else cluster.rng.choice((cluster.crash, cluster.disconnect))
+            fail(leader)
+        away = [name for name in cluster.names if name not in cluster.connected or not cluster.world.servers[name].up]
+        if len(away) > 2:
+            cluster.restart(cluster.rng.choice(away))
+    cluster.reliable()
+    cluster.restart(*cluster.names)
+    cluster.one(5)
+
+
+def unreliable_agree(lab: Lab) -> None:
+    """§5.3: the servers agree although the network loses and delays messages.
+
+    Hint: Repeat AppendEntries with the next heartbeat until the follower replies.
+    """
+    cluster = lab.cluster(5)
+    cluster.unreliable()
+    for _ in range(20):
+        for _ in range(4):
+            cluster.start(cluster.leader())
+        cluster.one(1)
+        cluster.copied()
+    cluster.reliable()
+    cluster.one(5)
+
+
+def _start_everywhere(cluster: Cluster) -> str:
+    """Propose a command at every server. Returns the last one that accepted it."""
+    return next((name for name in reversed(cluster.names) if cluster.start(name)), "")
+
+
+def _pause_s(cluster: Cluster) -> float:
+    return cluster.rng.uniform(0, ELECTION_S / 2 if cluster.rng.random() < 0.1 else SHORT_S)

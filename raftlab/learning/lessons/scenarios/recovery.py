@@ -1,0 +1,123 @@
+"""Lesson 3: crash recovery (Figure 2, persistent state). From now on, the class calls node.save()."""
+
+from raftlab.learning import RequestVote, VoteReply
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.solo import HEARTBEAT_S, append
+from raftlab.learning.runtime.failure import expect
+from raftlab.texts import Text
+
+PAUSE_S = 0.05  # shorter than any election timeout
+FIRST_TIMEOUT = (
+    "§5.2: a server begins as a follower, and waits for a leader.",
+    "In __init__, set the timer to a random election timeout.",
+)
+
+
+def use_stored_state(lab: Lab) -> None:
+    """Figure 2, persistent state: after a restart, a server continues with its term, its vote and its log.
+
+    Hint: The node passes current_term, voted_for and log to __init__.
+    """
+    server = lab.server(1, 2, term=5, voted_for="n2")
+    server.is_now("the state on the disk has this term and vote", current_term=5, voted_for="n2", role="follower")
+    server.has_log("the log on the disk has these entries", 1, 2)
+    server.receive("n3", RequestVote(5, 2, 2))
+    server.refuses_vote("n1 voted for n2 before it restarted")
+    server.receive("n2", append(5, (2, 2)))
+    server.replies("entry 2 matches", success=True)
+    server = lab.server(term=5, voted_for="n1")
+    server.receive("n2", VoteReply(5, True))
+    server.is_now("n1 has restarted since it asked for this vote", role="follower")
+
+
+def save_vote(lab: Lab) -> None:
+    """Figure 2, persistent state (§5.2): a server saves its term and its vote before it replies.
+
+    Hint: Call node.save() after you change voted_for or current_term, and before node.send().
+    """
+    server = lab.server(1)
+    server.receive("n2", RequestVote(2, 1, 1))
+    server.replies("n1 has not voted in term 2 yet", vote_granted=True)
+    server.receive("n3", append(3, (1, 1)))
+    server.receive("n2", append(4, (2, 3)))  # n1 rejects this request and the next one, but their terms are new
+    server.receive("n3", RequestVote(5, 0, 0))
+    server.time_out()
+
+
+def save_entries(lab: Lab) -> None:
+    """Figure 2, persistent state (§5.3): a follower saves the entries before it acknowledges them.
+
+    Hint: Call node.save() after you change the log, and before node.send().
+    """
+    server = lab.server(1, 1, term=1)
+    server.receive("n2", append(1, (2, 1), 1, 1))
+    server.replies("the entries are new", success=True, match_index=4)
+    server.receive("n3", append(2, (2, 1), 2))
+    server.replies("the entries replace those of term 1", success=True, match_index=3)
+
+
+def save_as_leader(lab: Lab) -> None:
+    """Figure 2, persistent state (§5.3): the leader counts its own copy of an entry only after it has saved it.
+
+    Hint: Call node.save() in on_command, after you append the entry.
+    """
+    server = lab.server()
+    server.elect()
+    server.command()
+    last = server.raft.log[-1].index
+    server.acknowledge("n2", last)
+    server.wait(HEARTBEAT_S, lambda: server.raft.commit_index == last)
+    saved = server.saved[2][-1].index
+    problem = "n1 committed entry {0}, but the log on its disk ends at {1}: only n2 has the entry."
+    expect(saved >= server.raft.commit_index, problem, last, saved)
+
+
+# -- clusters: the scenarios of the MIT 6.5840 labs, part 3C -----------------------------------------------------------
+
+
+def persist_1(lab: Lab) -> None:
+    """Figure 2, persistent state: after a crash of all servers, of the leader or of a follower, nothing is lost.
+
+    Hint: commit_index starts at 0 after a restart, and the next leader finds the committed entries.
+    """
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    cluster.crash(*cluster.names)
+    cluster.restart(*cluster.names)
+    cluster.one(3)
+    for _ in range(2):
+        leader = cluster.leader()
+        cluster.crash(leader)
+        cluster.one(2)
+        cluster.restart(leader)
+        cluster.one(3)
+    follower = cluster.others(cluster.leader())[0]
+    cluster.crash(follower)
+    cluster.one(2)
+    term = max(cluster.terms())
+    cluster.restart(follower)
+    cluster.wait(PAUSE_S)
+    problem = Text("{0} started an election as soon as it restarted, although there is a leader.", follower)
+    expect(max(cluster.terms()) == term, problem, rule=FIRST_TIMEOUT)
+    cluster.one(3)
+
+
+def persist_3(lab: Lab) -> None:
+    """§5.4.1: a server that missed the newest entry cannot become leader after a crash of the others.
+
+    Hint: See Persist1.
+    """
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    leader = cluster.leader()
+    (follower, away) = cluster.others(leader)
+    cluster.disconnect(away)
+    cluster.one(2)
+    cluster.crash(leader, follower)
+    cluster.connect(away)
+    cluster.restart(leader)
+    cluster.one(2)
+    cluster.restart(follower)
+    cluster.one(3)
+    found = len(cluster.proposed.intersection(cluster.committed_commands()))
+    expect(found == 4, "Four commands were committed, but the log has {0}.", found)

@@ -1,0 +1,303 @@
+"""Lesson 2: log replication (§5.3), and the rule that a leader needs a complete log (§5.4.1)."""
+
+from raftlab.learning import AppendReply, RequestVote, VoteReply
+from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.solo import COPY_S, append
+from raftlab.learning.runtime.failure import TooManyMessagesError, expect
+from raftlab.texts import Text
+
+AGREEMENT_CALLS_MAX = 200  # for ten entries
+IDLE_CALLS_MAX = 200  # in one second
+COMMANDS = 30
+COPIES_MAX = 10  # of a command for each follower: a leader may repeat the last entries
+CONFLICTS = 20  # entries that only some servers have
+
+# -- a follower --------------------------------------------------------------------------------------------------------
+
+
+def consistency_check(lab: Lab) -> None:
+    """AppendEntries, step 2 (§5.3): reject entries if the log has no entry of prev_log_term at prev_log_index.
+
+    Hint: log[0] is the entry before the first one, so prev_log_index=0 always matches.
+    """
+    server = lab.server(1, 1, term=2)
+    server.receive("n2", append(2, (3, 1), 2))
+    server.replies("the log of n1 ends at entry 2", success=False)
+    server.receive("n2", append(2, (2, 2), 2))
+    server.replies("entry 2 of n1 has term 1", success=False)
+    server.has_log("n1 rejected the request", 1, 1)
+    server.receive("n2", append(2, (2, 1), 2))
+    server.replies("entry 2 matches", success=True, match_index=3)
+    server.has_log("the request has a new entry", 1, 1, 2)
+
+
+def conflicting_entries(lab: Lab) -> None:
+    """AppendEntries, step 3 (§5.3): if an entry conflicts with a new one, delete it and all that follow it.
+
+    Hint: Two entries conflict if they have the same index but different terms.
+    """
+    server = lab.server(1, 1, 1, 1, term=2)
+    server.receive("n2", append(2, (1, 1), 2))
+    server.replies("entry 1 matches", success=True)
+    server.has_log("the leader has an entry of term 2 at index 2", 1, 2)
+    server.replies("the logs are equal up to entry 2", match_index=2)
+
+
+def late_request(lab: Lab) -> None:
+    """AppendEntries, steps 3 and 4 (§5.3): keep the entries that match, and append only those that are new.
+
+    Hint: Messages may arrive late. An old request with fewer entries must not remove newer ones.
+    """
+    server = lab.server(1, term=1)
+    server.receive("n2", append(1, (1, 1), 1, 1))
+    server.receive("n2", append(1, (1, 1), 1))
+    server.replies("entry 1 matches", success=True)
+    server.has_log("the second request is an older one that arrived late, and nothing conflicts", 1, 1, 1)
+    server.receive("n2", append(1, (1, 1)))
+    server.has_log("a heartbeat has no entries, and nothing conflicts", 1, 1, 1)
+    server.replies("this request has verified only entry 1", success=True, match_index=1)
+
+
+def follower_commits(lab: Lab) -> None:
+    """AppendEntries, step 5 (§5.3): commit_index rises to min(leader_commit, index of the last new entry).
+
+    Hint: Entries after the last one of this request may still conflict with the leader's. commit_index never decreases.
+    """
+    server = lab.server(1, 1, 1, term=2)
+    server.receive("n2", append(2, (1, 1), commit=3))
+    server.replies("entry 1 matches", success=True)
+    problem = (
+        "commit_index is {0}; expected 1, because the request has verified only entry 1; entries 2 and 3 may conflict "
+        "with the leader's."
+    )
+    expect(server.raft.commit_index <= 1, problem, server.raft.commit_index, decided="commit_index")
+    server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
+    server.is_now("the leader has committed entry 2", commit_index=2)
+    server.receive("n2", append(2, (1, 1), commit=1))
+    server.is_now("the request arrived late, and entry 2 stays committed", commit_index=2)
+    server.receive("n2", append(2, (1, 1), commit=3))
+    server.is_now("the request has verified only entry 1, but entry 2 stays committed", commit_index=2)
+
+
+def up_to_date_log(lab: Lab) -> None:
+    """RequestVote, step 2 (§5.4.1): vote only for a candidate whose log is at least as up-to-date as your own.
+
+    Hint: Compare the terms of the last entries first. The length decides only if they are equal.
+    """
+    server = lab.server(1, 1, 3, term=3)
+    server.receive("n2", RequestVote(4, 5, 2))
+    server.refuses_vote("the last entry of n1 has the newer term 3, although the candidate's log is longer")
+    server.receive("n2", RequestVote(5, 2, 3))
+    server.refuses_vote("the last terms are equal, and the log of n1 is longer")
+    server.receive("n3", RequestVote(5, 1, 4))
+    server.replies("the last entry of the candidate has the newer term 4", vote_granted=True)
+
+
+def follower_copies_log(lab: Lab) -> None:
+    """§5.3: a follower accepts the entries of the leader, and applies them after they are committed.
+
+    Hint: This is a cluster with two complete servers, n1 and n2. Your class runs n3. The node applies the entries.
+    """
+    cluster = lab.cluster(3, built_in=("n1", "n2"))
+    cluster.some(3, servers=3)
+    cluster.disconnect("n3")
+    cluster.some(3, servers=2)
+    cluster.connect("n3")
+    cluster.one(3)
+
+
+# -- a leader ----------------------------------------------------------------------------------------------------------
+
+
+def append_command(lab: Lab) -> None:
+    """Rules for Servers, Leaders (§5.3): append the command to its log, and send it to the followers.
+
+    Hint: next_index starts at the index after the last entry. prev_log_index is next_index - 1.
+    """
+    server = lab.server(1, 1, term=1)
+    expect(not server.command(), "n1 is a follower, but on_command did not return False.")
+    server.elect()
+    last = server.raft.log[-1]
+    server.follow("n2", "n3", terms=(1, 1))
+    expect(server.command(b"x"), "n1 is the leader, but on_command returned False.")
+    new = server.raft.log[-1]
+    problem = "The log ends with entry {0} of term {1}; expected entry {2} of term 2."
+    expect((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
+    for peer in ("n2", "n3"):
+        server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+
+
+def majority_commits(lab: Lab) -> None:
+    """Rules for Servers, Leaders (§5.3): commit an entry as soon as a majority of the servers has it.
+
+    Hint: match_index says what each follower has. The leader has the entry too.
+    """
+    server = lab.server(servers=5)
+    server.elect()
+    server.command()
+    server.acknowledge("n3", server.raft.log[-1].index)
+    server.receive("n5", append(2, (0, 0), 2))  # the next leader replaces all of them
+    server.wait(COPY_S, lambda: server.raft.role == "follower")
+    server.elect()
+    if server.raft.log[-1].term == 2:
+        server.command()
+    last = server.raft.log[-1].index
+    server.acknowledge("n2", last)
+    server.acknowledge("n2", last)
+    server.is_now("only n1 and n2 have the entries: 2 of 5 servers", commit_index=0)
+    server.acknowledge("n3", last)
+    server.is_now("n1, n2 and n3 have the entries: 3 of 5 servers", commit_index=last)
+
+
+def try_earlier_entries(lab: Lab) -> None:
+    """Rules for Servers, Leaders (§5.3): if a follower rejects the entries, decrement next_index and retry.
+
+    Hint: next_index is at least 1: entry 0 matches in all logs.
+    """
+    server = lab.server(1, 1, 2, 2, term=2)
+    server.elect()
+    server.follow("n2", terms=())
+    server.copies_log("n2", Text("n2 has an empty log, and n1 does not send all entries within {0} s.", COPY_S))
+    server.receive("n2", AppendReply(3, False, 0))  # arrives late
+    server.command()
+    server.copies_log(
+        "n2",
+        Text("A rejection of n2 arrived late. Since then, n1 does not send new entries to n2 within {0} s.", COPY_S),
+    )
+
+
+def late_replies(lab: Lab) -> None:
+    """§5.3: match_index never decreases, and a leader ignores replies of earlier terms.
+
+    Hint: Replies may arrive late and in another order. A late vote must not change next_index and match_index.
+    """
+    server = lab.server(1, 1, term=1, servers=5)
+    server.elect()
+    server.command()
+    last = server.raft.log[-1].index
+    server.acknowledge("n2", last)
+    server.acknowledge("n2", 1)
+    server.receive("n3", AppendReply(1, True, last))
+    server.is_now("the reply of n3 is from term 1, in which another server was leader", commit_index=0)
+    server.receive("n5", VoteReply(2, True))
+    server.acknowledge("n3", last)
+    problem = Text(
+        "commit_index is {0}; expected {1}, because n1, n2 and n3 have all entries; the second reply of "
+        "n2 and the vote of n5 arrived late.",
+        server.raft.commit_index,
+        last,
+    )
+    server.becomes(lambda: server.raft.commit_index >= last, problem, "commit_index")
+
+
+# -- clusters: the scenarios of the MIT 6.5840 labs, part 3B -----------------------------------------------------------
+
+
+def rpc_bytes(lab: Lab) -> None:
+    """§5.3: all servers apply the commands, and the leader does not send its whole log again and again.
+
+    Hint: A success raises next_index. Followers learn the commit index with the next AppendEntries.
+    """
+    cluster = lab.cluster(3)
+    cluster.one(3)
+    sent_bytes = cluster.world.network.sent_bytes
+    before_bytes = sent_bytes.total()
+    for number in range(COMMANDS):
+        cluster.one(3, f"{number}".encode().rjust(5_000))
+    spent_bytes, needed_bytes = sent_bytes.total() - before_bytes, COMMANDS * 5_000 * 2
+    problem = "The servers sent {0} bytes for commands of {1} bytes."
+    expect(spent_bytes <= COPIES_MAX * needed_bytes, problem, f"{spent_bytes:,}", f"{needed_bytes:,}")
+
+
+def fail_no_agree(lab: Lab) -> None:
+    """§5.3: two of five servers commit nothing; when the others return, the cluster continues.
+
+    Hint: A majority is more than half of all servers, whether they are connected or not.
+    """
+    cluster = lab.cluster(5)
+    cluster.one(5)
+    leader = cluster.leader()
+    away = cluster.others(leader)[:3]
+    cluster.disconnect(*away)
+    _stays_uncommitted(cluster, leader)
+    cluster.connect(*away)
+    cluster.one(5)
+
+
+def concurrent_starts(lab: Lab) -> None:
+    """§5.3: the leader accepts commands before the earlier ones are committed, each at its own index.
+
+    Hint: on_command must not wait for anything.
+    """
+    cluster = lab.cluster(3)
+    leader = cluster.leader()
+    cluster.one(3)
+    commands = [cluster.command() for _ in range(5)]
+    indexes = [cluster.start(leader, command) for command in commands]
+    expect(len(set(indexes) - {0}) == 5, "Five commands are at the indexes {0}.", indexes)
+    cluster.one(3)
+    for index, command in zip(indexes, commands, strict=True):
+        expect(cluster.agreed(index, command) == 3, "The command at index {0} is not applied by all servers.", index)
+
+
+def backup(lab: Lab) -> None:
+    """§5.3: a server that returns gets all entries that it missed, and loses those that only a minority has.
+
+    Hint: With its rejection, a follower can report where the logs may match, so that one reply skips a whole term.
+    """
+    cluster = lab.cluster(5)
+    cluster.one(5)
+    first = cluster.leader()
+    (partner, *trio) = cluster.others(first)
+    cluster.disconnect(*trio)
+    lost = [cluster.command() for _ in range(2 * CONFLICTS)]
+    for command in lost[:CONFLICTS]:
+        cluster.start(first, command)
+    cluster.wait(ELECTION_S / 2)
+    cluster.disconnect(first, partner)
+    cluster.connect(*trio)
+    cluster.some(CONFLICTS, servers=3)
+    second = cluster.leader()
+    other = next(name for name in trio if name != second)
+    cluster.disconnect(other)
+    for command in lost[CONFLICTS:]:
+        cluster.start(second, command)
+    cluster.wait(ELECTION_S / 2)
+    cluster.disconnect(*cluster.names)
+    cluster.connect(first, partner, other)
+    cluster.one(3)
+    cluster.connect()
+    cluster.one(5)
+    expect(not set(lost) & set(cluster.committed_commands()), "A command of a disconnected leader was committed.")
+
+
+def count(lab: Lab) -> None:
+    """§5.3: the servers send few messages: at most 200 requests for ten commands, and 200 in an idle second.
+
+    Hint: A success needs no further message. Send the next heartbeat only when the timer expires.
+    """
+    cluster = lab.cluster(3)
+    leader = cluster.leader()
+    cluster.one(3)
+    before = cluster.calls()
+    for _ in range(10):
+        cluster.start(leader)
+    last = cluster.world.servers[leader].core.log.last_index
+    cluster.world.run(until=lambda: cluster.world.servers[leader].replica.last_applied >= last)
+    calls = cluster.calls() - before
+    if calls > AGREEMENT_CALLS_MAX:
+        raise TooManyMessagesError(Text("Ten commands needed {0} requests.", calls))
+    before = cluster.calls()
+    cluster.wait(1.0)
+    calls = cluster.calls() - before
+    if calls > IDLE_CALLS_MAX:
+        raise TooManyMessagesError(Text("The servers sent {0} requests in an idle second.", calls))
+
+
+def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
+    """A leader without a majority accepts a command, but does not commit it."""
+    command = cluster.command()
+    index = cluster.start(leader, command)
+    cluster.wait(2 * ELECTION_S)
+    expect(not (index and cluster.agreed(index, command)), "{0} committed entry {1} without a majority.", leader, index)

@@ -1,0 +1,99 @@
+"""Lesson 8: the service above Raft, which executes each request once (§8)."""
+
+from raftlab.learning.lessons.lab import Lab
+
+
+def committed_commands(lab: Lab) -> None:
+    """Every server executes the committed entries in order, and the response has the result (§5.3).
+
+    Hint: A put replaces the value, and an append adds to its end.
+    """
+    cluster = lab.services()
+    first, second = cluster.start("n1"), cluster.start("n2")
+    for op, value in (("put", "a"), ("append", "b"), ("put", "c"), ("append", "d")):
+        cluster.commit(cluster.request("c1", op, "x", value))
+    cluster.commit(cluster.request("c1", "append", "y", "e"))
+    first.apply()
+    second.apply()
+
+
+def repeated_request(lab: Lab) -> None:
+    """A request that is in the log twice counts once, and gets the same response both times (§8).
+
+    Hint: Remember the number and the response of each client's last request. Every server applies each entry, so every
+    server can respond after an election.
+    """
+    cluster = lab.services()
+    server = cluster.start("n1")
+    request = cluster.request("c1", "append", "x", "a")
+    cluster.commit(request, request)
+    server.apply()
+
+
+def response_of_the_first_time(lab: Lab) -> None:
+    """A repeated request gets the response of the first time, whatever others have changed since then (§8).
+
+    Hint: Store the response itself. The value of the key may be another one now.
+    """
+    cluster = lab.services()
+    server = cluster.start("n1")
+    request = cluster.request("c1", "append", "x", "a")
+    cluster.commit(request, cluster.request("c2", "append", "x", "b"), request)
+    server.apply()
+
+
+def late_copy(lab: Lab) -> None:
+    """A copy of an earlier request can reach the log after the client's next request. It changes nothing (§8).
+
+    Hint: A client sends its next request after it has the response to the last one, so only higher numbers are new.
+    """
+    cluster = lab.services()
+    server = cluster.start("n1")
+    early, late = cluster.request("c1", "put", "x", "a"), cluster.request("c1", "put", "x", "b")
+    cluster.commit(early, late, early, cluster.request("c1", "append", "x", "c"))
+    server.apply()
+
+
+def clients_count_for_themselves(lab: Lab) -> None:
+    """Two clients can use the same number for different requests (§8).
+
+    Hint: Keep the last number for each client.
+    """
+    cluster = lab.services()
+    server = cluster.start("n1")
+    cluster.commit(*(cluster.request(client, "append", "x", client) for client in ("c1", "c2", "c1", "c3")))
+    server.apply()
+
+
+def after_a_snapshot(lab: Lab) -> None:
+    """A server that continues from a snapshot also knows which requests have been executed (§7, §8).
+
+    Hint: The snapshot needs the last number and response of each client, not only the values.
+    """
+    cluster = lab.services()
+    first = cluster.start("n1")
+    request = cluster.request("c1", "append", "x", "a")
+    cluster.commit(request)
+    first.apply()
+    second = cluster.start("n2", first.snapshot(), first.applied)
+    cluster.commit(request, cluster.request("c2", "append", "x", "b"))
+    second.apply()
+    second.read("x")
+    second.check_reads()
+
+
+def read_waits(lab: Lab) -> None:
+    """A read sees every write that was acknowledged before it: it waits until read_index is applied (§8).
+
+    Hint: Keep reads with a higher read_index, and answer them in `apply`.
+    """
+    cluster = lab.services()
+    server = cluster.start("n1")
+    cluster.commit(cluster.request("c1", "put", "x", "old"))
+    server.apply()
+    cluster.commit(cluster.request("c1", "put", "x", "new"))
+    server.read("x", 1)
+    server.read("x", 2)
+    server.read("y", 2)
+    server.apply()
+    server.check_reads()

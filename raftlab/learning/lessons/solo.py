@@ -1,0 +1,390 @@
+"""One server alone. The scenario plays all others, and checks one rule of Figure 2 at a time."""
+
+import math
+import random
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from typing import Any
+
+from raftlab.learning import (
+    AppendEntries,
+    AppendReply,
+    Configuration,
+    Entry,
+    LearnerRaft,
+    Message,
+    RequestVote,
+    VoteReply,
+)
+from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.adapter import NewRaft
+from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.rules import PROMISE_IS_DURABLE
+from raftlab.texts import Text
+
+ME = "n1"
+MESSAGE_S = 0.001  # simulated time of a message
+REACTION_S = 0.05  # in which a server must react; shorter than any election timeout
+HEARTBEAT_S = 0.5  # in which a leader must send the next messages
+TIMER_S = 0.3  # of a server that has set no timer
+ELECTION_S = 10.0  # in which a server without a leader must start an election
+COPY_S = 3.0  # in which a follower must get a few entries, also if only heartbeats send them
+
+# Rules that each scenario needs, with their hints
+REPLIES = (
+    "Rules for Servers, Followers (§5.2): respond to requests of candidates and leaders.",
+    "Reply also when you reject a request.",
+)
+SAVES = (
+    "Figure 2, persistent state: a server syncs terms, votes and entries before it sends a message about them.",
+    PROMISE_IS_DURABLE.hint,
+)
+
+
+class Follower:
+    """Another server, which copies the log of n1 and replies to each request."""
+
+    def __init__(self, terms: Sequence[int]) -> None:
+        self.terms = [0, *terms]  # by index
+
+    def copy(self, request: AppendEntries) -> AppendReply:
+        """Follow Figure 2, AppendEntries RPC."""
+        previous = request.prev_log_index
+        if self.terms[previous : previous + 1] != [request.prev_log_term]:
+            return AppendReply(request.term, False, max(0, min(previous, len(self.terms)) - 1), request.round)
+        for entry in request.entries:
+            if self.terms[entry.index : entry.index + 1] != [entry.term]:
+                self.terms[entry.index :] = [entry.term]
+        return AppendReply(request.term, True, previous + len(request.entries), request.round)
+
+    def install(self, last: Entry) -> AppendReply:
+        """Replace the log by a snapshot."""
+        self.terms[:] = [last.term] * (last.index + 1)
+        return AppendReply(last.term, True, last.index)
+
+
+class Solo:
+    """The server n1 of the learner's class. It implements `Node`, and records what the class does.
+
+    Time passes only in `wait` and in the checks: a rule does not say how often a class uses its timer.
+    """
+
+    def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
+        self._new_raft = new_raft
+        self._starts_timer = starts_timer  # if the class does not, which takes points only in lesson 1
+        self._save_always = save_always  # otherwise, a message must wait for `save`
+        self._random = random.Random(1)
+        self._sender = self._received = ""
+        self._now_s = 0.0
+        self._timer_s = math.inf
+        self.timer_s = math.inf  # the last value of set_timer, until the timer ends
+        self._replies: deque[tuple[str, AppendReply]] = deque()  # of the followers
+        self.events: list[str] = []
+        self.sent: list[tuple[str, Message]] = []  # since the last event of the scenario
+        self.method = "__init__"  # which handles the last event
+        self.followers: dict[str, Follower] = {}
+        self.snapshots: list[str] = []  # followers that are to get a snapshot
+        self.completed_reads: list[int] = []
+        self.commit_index_of_read = 0  # of the last one
+        self.raft: LearnerRaft
+        self._correct_lines: dict[str, list[int]] = {}  # of the constructor, by the attribute that they set
+
+    def start(
+        self, *terms: int, term: int = 0, voted_for: str | None = None, servers: int = 3, snapshot: int = 0
+    ) -> None:
+        """Start with entries of these terms. `snapshot`: the first of them are in a snapshot, except the last one."""
+        names = tuple(f"n{number}" for number in range(1, servers + 1))
+        log = [Entry(0, 0, Configuration(names, b"")), *_entries(1, terms)]
+        if snapshot:
+            log = [Entry(snapshot, terms[snapshot - 1], log[0].command), *log[snapshot + 1 :]]
+        term = max(term, log[-1].term)
+        started = Text("n1 starts in term {0} with {1}", term, _log(log))
+        self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
+        self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
+        self.raft = self._new_raft.__new__(self._new_raft)
+        self.raft.__init__(  # type: ignore[misc]  # it may call this node already
+            ME, list(names[1:]), self, current_term=term, voted_for=voted_for, log=log
+        )
+        given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}
+        self._correct_lines = {name: self._lines(name) for name, value in given.items() if self._has({name: value})}
+        if self._starts_timer and self._timer_s == math.inf:
+            self.set_timer(TIMER_S)
+
+    # -- Node ----------------------------------------------------------------------------------------------------------
+
+    def send(self, to: str, message: Message) -> None:
+        """Record the message, and check that what it promises is on the disk."""
+        expect(isinstance(to, str), "node.send: expected the name of a server, found {0}.", repr(to), decided="sent")
+        message = translate.checked(message)
+        self.sent.append((to, message))
+        if isinstance(message, AppendEntries):
+            self._check_previous(to, message)
+            if to in self.followers:
+                self._replies.append((to, self.followers[to].copy(message)))
+        if not self._save_always:
+            self._check_saved(to, message)
+
+    def set_timer(self, seconds: float) -> None:
+        self._timer_s, self.timer_s = self._now_s + seconds, seconds
+
+    def random(self, low: float, high: float) -> float:
+        return self._random.uniform(low, high)
+
+    def save(self) -> None:
+        self.saved = (self.raft.current_term, self.raft.voted_for, list(self.raft.log))
+
+    def answer_read(self, read: int) -> None:
+        self.completed_reads.append(read)
+        self.commit_index_of_read = self.raft.commit_index
+
+    def snapshot(self, to: str) -> None:
+        """Record the receiver, which gets the snapshot at once."""
+        self.snapshots.append(to)
+        if to in self.followers and self.raft.log[0].index:
+            reply = self.followers[to].install(self.raft.log[0])
+            self._replies.append((to, AppendReply(self.raft.current_term, True, reply.match_index)))
+
+    def _check_previous(self, to: str, request: AppendEntries) -> None:
+        """A follower compares prev_log_term with its own log, so it must be the term of the entry in this log."""
+        log, index = self.raft.log, request.prev_log_index
+        position = index - log[0].index
+        if 0 <= position < len(log):
+            problem, term = "n1 sends prev_log_term={0} to {1}; entry {2} has term {3}.", log[position].term
+            expect(term == request.prev_log_term, problem, request.prev_log_term, to, index, term, decided="sent")
+
+    def _check_saved(self, to: str, message: Message) -> None:
+        check = partial(expect, decided="sent", rule=SAVES)
+        term, voted_for, log = self.saved
+        problem = "n1 sends term {0} to {1}, but the term on its disk is {2}."
+        check(message.term <= term, problem, message.term, to, term)
+        vote = to if isinstance(message, VoteReply) and message.vote_granted else ""
+        vote = ME if isinstance(message, RequestVote) else vote
+        problem = (
+            "n1 sends its vote for {0}, but the vote on its disk is {1}. After a crash, it could vote again in the "
+            "same term."
+        )
+        check(vote in ("", voted_for), problem, vote, voted_for)
+        acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
+        problem = (
+            "n1 acknowledges entry {0}, but the log on its disk ends at {1}. After a crash, the entry would be lost, "
+            "although the leader counts this copy."
+        )
+        check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
+        position = acknowledged - log[0].index + 1
+        is_equal = acknowledged <= log[0].index or log[:position] == self.raft.log[:position]
+        check(is_equal, "n1 acknowledges entry {0}, but the log on its disk has other entries.", acknowledged)
+
+    # -- events --------------------------------------------------------------------------------------------------------
+
+    def receive(self, sender: str, message: Message) -> None:
+        self._sender, self._received, self.sent = sender, type(message).__name__, []
+        self._deliver(sender, message)
+
+    def _deliver(self, sender: str, message: Message) -> None:
+        before = len(self.sent)
+        self._handle(Text("{0} sends {1}", sender, show(message)), "on_message", sender, message)
+        if isinstance(message, VoteReply | AppendReply):
+            replies = [each for _, each in self.sent[before:] if isinstance(each, VoteReply | AppendReply)]
+            expect(not replies, "n1 replies to a {0}. Such messages never end.", type(message).__name__, decided="sent")
+
+    def command(self, command: bytes | Configuration = b"x") -> bool:
+        self.sent = []
+        what = "a command" if isinstance(command, bytes) else show(command)
+        return self._handle(Text("a client sends {0} to n1", what), "on_command", command) is not False
+
+    def read(self, number: int) -> None:
+        self.sent = []
+        self._handle("a client sends a read to n1", "on_read", number)
+
+    def node_has_snapshot(self, last: Entry) -> None:
+        """The node has written or received a snapshot."""
+        self.sent = []
+        self._handle(Text("n1 has a snapshot up to entry {0} of term {1}", last.index, last.term), "on_snapshot", last)
+
+    def _handle(self, event: str, method: str, *arguments: object) -> object:
+        self.events.append(event)
+        before, self.method = len(self.sent), method
+        result: object = getattr(self.raft, method)(*arguments)
+        receivers: dict[str, list[str]] = {}
+        for to, message in self.sent[before:]:
+            receivers.setdefault(show(message), []).append(to)
+        self.events += [Text("n1 sends {0} to {1}", message, ", ".join(names)) for message, names in receivers.items()]
+        return result
+
+    # -- time ----------------------------------------------------------------------------------------------------------
+
+    def wait(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
+        """Let time pass, until the condition is true. Returns whether it is. The followers reply at once."""
+        end_s = self._now_s + seconds
+        while not until():
+            if self._replies and self._now_s < end_s:
+                self._now_s += MESSAGE_S
+                self._deliver(*self._replies.popleft())
+            elif self._timer_s <= end_s:
+                self._now_s, self._timer_s = max(self._timer_s, self._now_s + MESSAGE_S), math.inf
+                self.timer_s = math.inf
+                self._expire()
+            else:
+                self._now_s = end_s
+                return False
+        return True
+
+    def _expire(self) -> None:
+        """Call on_timer. If nothing follows from it, the events of the run do not mention it."""
+        before = (self.raft.role, self.raft.current_term, len(self.sent))
+        self._handle("the timer of n1 expires", "on_timer")
+        if before == (self.raft.role, self.raft.current_term, len(self.sent)):
+            self.events.pop()
+
+    def time_out(self) -> None:
+        """Wait until the server asks for votes in a new term, as it must without a leader."""
+        term, self.sent = self.raft.current_term, []
+        if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
+            self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
+
+    def heartbeat(self) -> None:
+        """Wait until the leader has sent AppendEntries to all others."""
+        self.sent = []
+        self.wait(HEARTBEAT_S, lambda: all(self.messages(peer, AppendEntries) for peer in self.raft.peers))
+
+    def follow(self, *names: str, terms: Sequence[int] | None = None) -> None:
+        """From now on, these servers reply to the leader. They have entries of these terms (default: those of n1)."""
+        own = [entry.term for entry in self.raft.log[1:]]
+        for name in names:
+            self.followers[name] = Follower(own if terms is None else terms)
+
+    def copies_log(self, name: str, otherwise: str) -> None:
+        """Check that this follower gets all entries of the leader."""
+        terms = self.followers[name].terms
+        self.wait(COPY_S, lambda: terms[self.raft.log[-1].index :] == [self.raft.log[-1].term])
+        expect(terms[self.raft.log[-1].index :] == [self.raft.log[-1].term], otherwise, decided="sent")
+
+    def elect(self) -> None:
+        """Make the server leader, with the votes of all others."""
+        self.time_out()
+        for peer in self.raft.peers:
+            if self.raft.role != "leader":
+                self.receive(peer, VoteReply(self.raft.current_term, True))
+        self.is_now("all servers have voted for n1", role="leader")
+
+    def lead(self) -> "Solo":
+        """Make the server a leader that has committed an entry of its term."""
+        self.elect()
+        self.command()
+        self.commit(*self.raft.peers)
+        return self
+
+    def commit(self, *peers: str) -> None:
+        """Let these followers have the whole log, and wait until the leader commits it."""
+        last = self.raft.log[-1].index
+        for peer in peers:
+            self.acknowledge(peer, last)
+        self.wait(HEARTBEAT_S, lambda: self.raft.commit_index >= last)
+
+    def acknowledge(self, peer: str, index: int) -> None:
+        """A follower has all entries up to this one."""
+        self.receive(peer, AppendReply(self.raft.current_term, True, index))
+
+    # -- checks --------------------------------------------------------------------------------------------------------
+
+    def messages(self, to: str, kind: Any) -> list[Any]:
+        """The messages of this kind to a server, since the last event."""
+        return [message for receiver, message in self.sent if receiver == to and isinstance(message, kind)]
+
+    def message(self, to: str, kind: type[Any]) -> Any:
+        """The last of these messages, which may need a moment."""
+        self.wait(self._reaction_s(), lambda: self.messages(to, kind))
+        found = self.messages(to, kind)
+        expect(found, "n1 sends no {0} to {1}.", kind.__name__, to)
+        return found[-1]
+
+    def replies(self, because: str, **fields: object) -> None:
+        """Check the reply to the last message."""
+        self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply | AppendReply))
+        replies = self.messages(self._sender, VoteReply | AppendReply)
+        problem = "n1 does not call node.send to reply to the {0} of {1}."
+        expect(replies, problem, self._received, self._sender, rule=REPLIES)
+        for name, expected in fields.items():
+            found, problem = getattr(replies[-1], name), "n1 replies {0}={1}; expected {2}, because {3}."
+            expect(found == expected, problem, name, found, expected, because, decided="sent")
+
+    def refuses_vote(self, because: str) -> None:
+        """Check that the sender does not get this vote. Only lesson 1 takes a point for a missing reply."""
+        if self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply)):
+            self.replies(because, vote_granted=False)
+
+    def is_now(self, because: str, **attributes: object) -> None:
+        """Check attributes of the class, which may need a moment, but then all have these values."""
+        for name, expected in attributes.items():
+            found = getattr(self.raft, name)
+            if found != expected:
+                problem = Text("{0} is {1}; expected {2}, because {3}.", name, repr(found), repr(expected), because)
+                self.becomes(partial(self._has, attributes), problem, name)
+
+    def _has(self, attributes: Mapping[str, object]) -> bool:
+        return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
+
+    def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "") -> None:
+        """Check a condition, which may need a moment. A failure reports what led to the state at the beginning."""
+        if self._lines(decided) == self._correct_lines.get(decided):
+            decided = ""  # a line is missing in the method that handled the event
+        events, error = list(self.events), RuleBrokenError(otherwise, decided)
+        error.lines = self._lines(decided)
+        if not self.wait(self._reaction_s(), condition):
+            self.events = events
+            raise error
+
+    def _lines(self, attribute: str) -> list[int]:
+        """The line that changed it last, and its callers."""
+        return list(getattr(self.raft, "lines", {}).get(attribute, []))
+
+    def _reaction_s(self) -> float:
+        return HEARTBEAT_S if self.raft.role == "leader" else REACTION_S
+
+    def has_log(self, because: str, *terms: int) -> None:
+        found = [each.term for each in self.raft.log[1:]]
+        problem = Text("The entries of n1 have the terms {0}; expected {1}, because {2}.", found, list(terms), because)
+        expect(found == list(terms), problem, decided="log")
+
+    def describes_log(self, request: RequestVote) -> None:
+        """Check that a candidate sends the index and the term of its last entry."""
+        last = self.raft.log[-1]
+        for name, found, expected in (
+            ("last_log_index", request.last_log_index, last.index),
+            ("last_log_term", request.last_log_term, last.term),
+        ):
+            because = Text("the last entry of n1 has {0} {1}", name[9:], expected)
+            because = because if last.index else Text("the log of n1 is empty")
+            problem = "n1 sends {0}={1}; expected {2}, because {3}."
+            expect(found == expected, problem, name, found, expected, because, decided="sent")
+
+
+def _entries(first_index: int, terms: Sequence[int]) -> tuple[Entry, ...]:
+    return tuple(Entry(index, term, b"x") for index, term in enumerate(terms, first_index))
+
+
+def append(term: int, after: tuple[int, int], *terms: int, commit: int = 0) -> AppendEntries:
+    """AppendEntries with entries of these terms, after the entry (index, term)."""
+    return AppendEntries(term, *after, _entries(after[0] + 1, terms), commit)
+
+
+def show(message: Message | Configuration) -> str:
+    """A message as text, like in the paper."""
+    match message:
+        case AppendEntries(term, index, previous, entries, commit, round_):
+            before = f"term={term}, prev_log_index={index}, prev_log_term={previous}"
+            after = f"leader_commit={commit}" + (f", round={round_}" if round_ else "")
+            return Text("AppendEntries({0}, {1}, {2})", before, _terms(entries) or "no entries", after)
+        case Configuration(members):
+            return Text("the configuration {0}", ", ".join(members))
+    return str(message).replace(", round=0)", ")")  # only lesson 5 uses it
+
+
+def _log(log: list[Entry]) -> str:
+    entries = _terms(log[1:]) or "an empty log"
+    return Text("a snapshot up to entry {0} and {1}", log[0].index, entries) if log[0].index else entries
+
+
+def _terms(entries: Sequence[Entry]) -> str:
+    return Text("entries of terms {0}", [each.term for each in entries]) if entries else ""

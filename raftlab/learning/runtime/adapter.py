@@ -1,0 +1,422 @@
+"""Run a learner's class as one server: behind the interface of the core, for the simulator and for the real node."""
+
+import math
+from collections import deque
+from collections.abc import Callable
+from typing import Any
+
+import msgspec
+
+from raft_zmq.core import inputs
+from raft_zmq.core.config import Config
+from raft_zmq.core.interface import Role, Status, Uniform
+from raft_zmq.core.membership import Member, Membership, decode, encode
+from raft_zmq.core.messages import (
+    AppendEntries,
+    AppendReply,
+    HardState,
+    Hello,
+    InstallSnapshot,
+    PeerMessage,
+    SnapshotReply,
+    TimeoutNow,
+    VoteReply,
+    VoteRequest,
+)
+from raft_zmq.core.ready import COMMITTED_ENTRIES_MAX, Accepted, ReadGranted, Ready, Rejected
+from raft_zmq.core.stored import Stored
+from raft_zmq.events import LogTruncated, MembershipChanged
+from raftlab import learning
+from raftlab.learning import Configuration, Entry, LearnerRaft, Message
+from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.log import Log, to_learner
+from raftlab.learning.runtime.observer import Observer
+from raftlab.learning.runtime.snapshots import Incoming, Outgoing
+
+IDLE_S = 1.0  # interval between two ticks while the class has set no timer
+
+NewRaft = type[LearnerRaft]  # the class
+
+# The actions of experiments that need the built-in Raft. For a class, a server that lost its disk is a new member.
+LACKS = frozenset(("lose_disk", "transfer_leadership"))
+
+
+class Adapter:
+    """One server: `RaftCore` for its caller, and `Node` for the learner's class.
+
+    The class handles one event at a time. After `save`, the next event waits until the disk has synced.
+    """
+
+    def __init__(
+        self,
+        new_raft: NewRaft,
+        save_always: bool,
+        config: Config,
+        stored: Stored,
+        uniform: Uniform,
+        now_s: float,
+        last_applied: int = 0,  # by the state machine, before the class started
+    ) -> None:
+        self._config = config
+        self._save_always = save_always
+        self._uniform = uniform
+        self._now_s = now_s
+        self._timer_s = math.inf
+        self._heard_leader_s = -math.inf
+        self._events: deque[inputs.Input] = deque()  # wait for the disk
+        self._in_round = self._writing = False
+        self._ready = Ready()
+        self._saved = self._written = stored.hard_state
+        self._handling: PeerMessage | None = None
+        self._requests: dict[str, PeerMessage] = {}  # the last message of each server; a class may reply to it later
+        self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
+        self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
+        self._incarnations = {config.node_id: config.incarnation}
+        self._outgoing, self._incoming = Outgoing(), Incoming()
+        self._last_applied = self._restored_index = max(last_applied, stored.snapshot_index)
+        self._snapshot = _start_of_log(stored.snapshot_index, stored.snapshot_term, stored.snapshot_membership)
+
+        log = _stored_log(stored, self._snapshot, from_snapshot=hasattr(new_raft, "on_snapshot"))
+        members = next(each.command.members for each in reversed(log) if isinstance(each.command, Configuration))
+        self.learner = new_raft.__new__(new_raft)
+        self.log = Log(self.learner, log, stored.snapshot_index)
+        self._commit_index_before = 0  # before the present call
+        self.calling: tuple[str, tuple[Any, ...]] | None = None  # the method, with its arguments
+        self.learner.__init__(  # type: ignore[misc]  # it may call this node already
+            config.node_id,
+            [name for name in members if name != config.node_id],
+            self,
+            current_term=stored.hard_state.current_term,
+            voted_for=stored.hard_state.voted_for or None,
+            log=list(log),
+        )
+        self._observer = Observer(config.node_id, self.learner)
+        self._report_membership()
+
+    # -- for the learner's class: Node ---------------------------------------------------------------------------------
+
+    def send(self, to: str, message: Message) -> None:
+        """Send at once, or after the sync if the class has saved before."""
+        if isinstance(self._handling, InstallSnapshot) and getattr(message, "success", False):
+            return  # the node replies to the chunks of a snapshot
+        waits = self._save_always or self._has_to_write()
+        outbox = self._ready.messages_after_sync if waits else self._ready.messages
+        if isinstance(message, learning.AppendEntries):
+            message = translate.shortened(message, self._config.append_bytes_max)
+        request = self._handling or self._requests.get(to)
+        translated = translate.outgoing(translate.checked(message), request, self._transfer)
+        if isinstance(translated, AppendEntries):
+            outbox[:] = [each for each in outbox if each[0] != to or not translate.repeats(translated, each[1])]
+        outbox.append((to, translated))
+
+    def set_timer(self, seconds: float) -> None:
+        self._timer_s = self._now_s + seconds
+
+    @property
+    def now_s(self) -> float:
+        """The time of the event that the class is handling. The class does not know it."""
+        return self._now_s
+
+    def random(self, low: float, high: float) -> float:
+        return self._uniform(low, high)
+
+    def save(self) -> None:
+        """Put what has changed into the next write."""
+        raft = self.learner
+        self._saved = HardState(raft.current_term, raft.voted_for or "")
+        known = self.log.memberships[-1]
+        removed = self.log.save()
+        if removed:
+            first, last = removed[0].index, removed[-1].index
+            event = LogTruncated(
+                term=raft.current_term, first_index=first, last_index=last, commit_index=self._commit_index_before
+            )
+            self._ready.events.append(event)
+        if known != self.log.memberships[-1]:
+            self._report_membership()
+
+    def answer_read(self, read: int) -> None:
+        """Grant a read at the present commit index."""
+        if self._reads.pop(read, None) is not None:
+            self._ready.reads.append(ReadGranted(read, self._commit_index()))
+
+    def snapshot(self, to: str) -> None:
+        """Send the next chunk of a snapshot, or the last one again."""
+        chunk = self._outgoing.send(to, self.learner.current_term, self._snapshot)
+        self._ready.snapshot_sends.append((to, chunk))
+
+    # -- for the caller: RaftCore --------------------------------------------------------------------------------------
+
+    def step(self, now_s: float, item: inputs.Input) -> None:
+        """Let the class handle one event, now or after the sync."""
+        self._now_s = max(self._now_s, now_s)
+        if isinstance(item, inputs.SnapshotInstalled | inputs.SnapshotFailed):
+            self._snapshot_received(item)
+        elif isinstance(item, inputs.SnapshotWritten):
+            self._snapshot_written(item)
+        else:
+            self._events.append(item)
+        self._handle_events()
+
+    def has_ready(self) -> bool:
+        return not self._in_round and (
+            self._has_to_write() or self._commit_index() > self._last_applied or self._ready != Ready()
+        )
+
+    def ready(self) -> Ready:
+        self._in_round = True
+        self._writing = self._has_to_write()
+        ready, self._ready = self._ready, Ready()
+        if self._saved != self._written:
+            ready.hard_state = self._written = self._saved
+        ready.entries = self.log.begin_write()
+        last = min(self._commit_index(), self._last_applied + COMMITTED_ENTRIES_MAX)
+        ready.committed = self.log.entries(self._last_applied + 1, last)
+        self._last_applied = max(self._last_applied, last)
+        for ticket in [ticket for ticket, index in self._reads.items() if 0 < index <= self._commit_index()]:
+            ready.reads.append(ReadGranted(ticket, self._reads.pop(ticket)))
+        return ready
+
+    def advance(self, sync_s: float = 0.0) -> None:  # noqa: ARG002 - part of the interface
+        """The work is done, so the class can handle the next event."""
+        self._in_round = self._writing = False
+        self.log.end_write()
+        self._handle_events()
+
+    def wake_at_s(self) -> float:
+        return min(self._timer_s, self._now_s + IDLE_S)
+
+    def membership_at(self, index: int) -> Membership:
+        return next(membership for at, membership in reversed(self.log.memberships) if at <= index)
+
+    def status(self) -> Status:
+        raft, membership = self.learner, self.log.memberships[-1][1]
+        return Status(
+            role=self._observer.role,
+            term=raft.current_term,
+            voted_for=self._observer.voted_for,
+            leader_id=self._observer.leader_id,
+            membership=membership,
+            bootstrap_id=membership.bootstrap_id,
+            commit_index=self._commit_index(),
+            last_applied=self._last_applied,
+        )
+
+    # -- events --------------------------------------------------------------------------------------------------------
+
+    def _has_to_write(self) -> bool:
+        return self._writing or self._saved != self._written or self.log.has_to_write()
+
+    def _commit_index(self) -> int:
+        """The commit index of the class. An entry that is being written counts after the sync."""
+        index = max(self.learner.commit_index, self._restored_index)
+        if self._has_to_write() and index <= self.log.last_index:
+            return min(index, self.log.stable_index)
+        return index
+
+    def _handle_events(self) -> None:
+        while self._events and not (self._has_to_write() or self._incoming.complete):
+            self._handle(self._events.popleft())
+
+    def _handle(self, item: inputs.Input) -> None:
+        match item:
+            case inputs.Received(sender, incarnation, message):
+                self._incarnations[sender] = incarnation
+                if isinstance(message, VoteReply | AppendReply | SnapshotReply) and self._lost_its_disk(sender):
+                    return  # a majority must not count it; an administrator removes the old server and adds this one
+                self._handling = self._requests[sender] = message
+                self._receive(sender, message)
+                self._handling = None
+            case inputs.Tick():
+                if self._now_s >= self._timer_s:
+                    self._timer_s = math.inf
+                    self._call(self.learner.on_timer)
+            case inputs.Propose(ticket, commands):
+                self._propose(ticket, commands)
+            case inputs.Read(ticket):
+                self._read(ticket)
+            case inputs.ChangeMembership(ticket, voters, learners):
+                self._propose(ticket, [self._changed(voters, learners)])
+            case inputs.TransferLeadership(ticket):
+                self._reject(ticket, "invalid", "this Raft cannot transfer its leadership")
+            case inputs.Bootstrap(ticket):
+                self._reject(ticket, "already_formed", "this node belongs to a cluster")
+            case inputs.SnapshotGone(node_id):
+                self._outgoing.forget(node_id)
+
+    def _lost_its_disk(self, node_id: str) -> bool:
+        member = self.log.memberships[-1][1].member(node_id)
+        return member is not None and member.incarnation not in ("", self._incarnations[node_id])
+
+    def _call(self, method: Callable[..., Any], *arguments: Any) -> Any:
+        """Call the class and report what it has changed."""
+        self._commit_index_before = self.learner.commit_index
+        self.calling = (method.__name__, arguments)
+        result = method(*arguments)
+        self.calling = None
+        if self._save_always:
+            self.save()
+        self._ready.events += self._observer.changes(*arguments[-1:])
+        if self._reads and self._observer.role is not Role.LEADER:
+            for ticket in self._reads:
+                self._reject(ticket, "not_leader")
+            self._reads.clear()
+        return result
+
+    def _receive(self, sender: str, message: PeerMessage) -> None:
+        match message:
+            case VoteRequest() if message.pre_vote:
+                self._reply_to_pre_vote(sender, message)
+            case InstallSnapshot():
+                self._receive_chunk(sender, message)
+            case SnapshotReply():
+                self._receive_snapshot_reply(sender, message)
+            case TimeoutNow() if message.term == self.learner.current_term:
+                self._transfer = True
+                self._call(self.learner.on_timer)
+                self._transfer = False
+            case Hello() if not message.has_data:
+                self._reply(sender, Hello(term=self.learner.current_term, has_data=True))
+            case _:
+                self._pass_on(sender, message)
+
+    def _pass_on(self, sender: str, message: PeerMessage) -> None:
+        """Give the message to the class, if Figure 2 has one like it."""
+        known = translate.incoming(message)
+        if known is None:
+            return
+        if isinstance(message, VoteReply) and message.granted:
+            self._observer.vote_received(sender, message.term)
+        self._call(self.learner.on_message, sender, known)
+        if isinstance(message, AppendEntries):
+            self._heard_leader(sender, message.term)
+
+    def _heard_leader(self, sender: str, term: int) -> None:
+        if term == self.learner.current_term:
+            self._heard_leader_s = self._now_s
+            self._ready.events += self._observer.heard_leader(sender)
+
+    def _reply(self, to: str, message: PeerMessage) -> None:
+        self._ready.messages_after_sync.append((to, message))
+
+    def _reply_to_pre_vote(self, sender: str, request: VoteRequest) -> None:
+        """Reply for the class, which knows no pre-votes: would it vote for this candidate (thesis 9.6)?"""
+        log, term = self.log, self.learner.current_term
+        granted = (
+            request.term > term
+            and (request.last_log_term, request.last_log_index) >= (log.last_term, log.last_index)
+            and self._observer.role is not Role.LEADER
+            and self._now_s >= self._heard_leader_s + self._config.election_timeout_s_min
+        )
+        self._reply(sender, VoteReply(term=request.term if granted else term, granted=granted, pre_vote=True))
+
+    # -- requests ------------------------------------------------------------------------------------------------------
+
+    def _reject(self, ticket: int, reason: str, detail: str = "") -> None:
+        self._ready.rejected.append(Rejected(ticket, reason, detail))
+
+    def _propose(self, ticket: int, commands: list[Any]) -> None:
+        first_index = self.log.last_index + 1
+        for command in commands:
+            if self._call(self.learner.on_command, command) is False:
+                is_leader = self._observer.role is Role.LEADER
+                self._reject(ticket, "change_in_progress" if is_leader else "not_leader")
+                return
+        last = self.learner.log[-1]
+        is_last = last.index == first_index + len(commands) - 1 and last.command == commands[-1]
+        problem = "on_command did not return False, so the command must be the last entry of the log."
+        expect(is_last, problem, decided="log")
+        self._ready.accepted.append(Accepted(ticket, first_index, self.learner.current_term))
+
+    def _read(self, ticket: int) -> None:
+        """Ask the class for a read. A class without `on_read` commits an empty command, which needs no other rule."""
+        self._reads[ticket] = 0
+        on_read = getattr(self.learner, "on_read", None)
+        if on_read is not None:
+            self._call(on_read, ticket)
+        elif self._call(self.learner.on_command, b"") is not False:
+            self._reads[ticket] = self.learner.log[-1].index
+
+    def _changed(self, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> Configuration:
+        """The new configuration. A learner's Raft has no members without a vote: new ones vote at once."""
+        known = self.log.memberships[-1][1]
+        members = [*voters, *(member for member in learners if member.auto_promote)]
+        bound = []
+        for member in sorted(members, key=lambda member: member.node_id):
+            recorded = known.member(member.node_id)
+            incarnation = recorded.incarnation if recorded else self._incarnations.get(member.node_id, "")
+            bound.append(msgspec.structs.replace(member, incarnation=member.incarnation or incarnation))
+        return _configuration(msgspec.structs.replace(known, voters=tuple(bound), outgoing=(), learners=()))
+
+    def _report_membership(self) -> None:
+        index, membership = self.log.memberships[-1]
+        voters = tuple(member.node_id for member in membership.voters)
+        event = MembershipChanged(term=self.learner.current_term, index=index, voters=voters, outgoing=(), learners=())
+        self._ready.events.append(event)
+
+    # -- snapshots -----------------------------------------------------------------------------------------------------
+
+    def _snapshot_written(self, written: inputs.SnapshotWritten) -> None:
+        self._snapshot = _start_of_log(written.index, written.term, self.membership_at(written.index))
+        self.log.snapshot_index = written.index
+        if hasattr(self.learner, "on_snapshot"):
+            self._call(self.learner.on_snapshot, self._snapshot)
+
+    def _receive_chunk(self, sender: str, chunk: InstallSnapshot) -> None:
+        """For the class, each chunk is a heartbeat: it checks the term and restarts its timer."""
+        start = self.learner.log[0]
+        heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
+        self._call(self.learner.on_message, sender, heartbeat)
+        if chunk.term != self.learner.current_term:
+            return
+        self._heard_leader(sender, chunk.term)
+        known = self.log.term_at(chunk.last_index) == chunk.last_term or chunk.last_index <= self._commit_index()
+        if not known and self._incoming.receive(sender, chunk):
+            self._ready.snapshot_chunks.append(chunk)
+        if not self._incoming.complete:
+            self._reply(sender, self._incoming.reply(chunk.term, chunk, installed=known))
+
+    def _snapshot_received(self, item: inputs.SnapshotInstalled | inputs.SnapshotFailed) -> None:
+        """The node has installed the snapshot, or it was damaged."""
+        chunk = self._incoming.end()
+        if isinstance(item, inputs.SnapshotFailed):
+            return
+        self._snapshot = _start_of_log(chunk.last_index, chunk.last_term, decode(chunk.membership))
+        self._last_applied = self._restored_index = chunk.last_index
+        self.log = Log(self.learner, [self._snapshot], chunk.last_index)
+        self._ready.reset_log_to = (chunk.last_index, chunk.last_term)
+        self._call(self.learner.on_snapshot, self._snapshot)  # type: ignore[attr-defined]
+        self._report_membership()
+        if self._observer.leader_id:
+            reply = self._incoming.reply(chunk.term, chunk, installed=True)
+            self._reply(self._observer.leader_id, reply)
+
+    def _receive_snapshot_reply(self, sender: str, reply: SnapshotReply) -> None:
+        if reply.installed or reply.term > self.learner.current_term:
+            self._outgoing.forget(sender)
+            result = learning.AppendReply(reply.term, reply.installed, reply.last_index)
+            self._call(self.learner.on_message, sender, result)
+        elif self._observer.role is Role.LEADER and self._outgoing.acknowledged(sender, reply):
+            self.snapshot(sender)
+
+
+def _configuration(membership: Membership) -> Configuration:
+    """The configuration as a learner's class sees it."""
+    return Configuration(membership.node_ids(), encode(membership))
+
+
+def _start_of_log(index: int, term: int, membership: Membership) -> Entry:
+    """The entry before the first one of a log, for example the last one in a snapshot. It has the configuration."""
+    return Entry(index, term, _configuration(membership))
+
+
+def _stored_log(stored: Stored, snapshot: Entry, from_snapshot: bool) -> list[Entry]:
+    """The log on the disk. A class that knows snapshots gets only the newest one and the entries after it."""
+    if not stored.entries:
+        return [snapshot]
+    start = Entry(stored.entries[0].index - 1, stored.start_term, snapshot.command)
+    log = [start, *map(to_learner, stored.entries)]
+    if from_snapshot and snapshot.index > start.index:
+        return [snapshot, *log[snapshot.index - start.index + 1 :]]
+    return log

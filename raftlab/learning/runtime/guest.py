@@ -1,0 +1,266 @@
+"""One server of a learner's class in Python. It handles events, and records what the class does.
+
+It speaks the same protocol as a program in another language, so the lessons judge both in the same way.
+"""
+
+import inspect
+import random
+import sys
+import threading
+import traceback
+from typing import Any, ClassVar
+
+import msgspec
+
+from raftlab.learning import Configuration, Entry, Message
+from raftlab.learning.runtime import translate
+from raftlab.learning.runtime.failure import EndlessLoopError
+from raftlab.learning.runtime.log import common_length
+from raftlab.learning.runtime.program import Change, Raised, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
+from raftlab.learning.runtime.watch import Watch, lines_of, lines_of_learner
+from raftlab.texts import Text, said
+
+MISSING = object()
+
+
+class Attributes(msgspec.Struct):
+    """What the node reads after each event."""
+
+    role: str
+    current_term: int
+    voted_for: str | None
+    commit_index: int
+    peers: list[str]
+
+
+NAMES = Attributes.__struct_fields__
+CALLS = {  # by event
+    "start": "__init__(me, peers, node, current_term, voted_for, log)",
+    "timer": "on_timer()",
+    "message": "on_message(sender, message)",
+    "command": "on_command(command)",
+    "read": "on_read(read)",
+    "snapshot": "on_snapshot(last)",
+}
+HINTS = {  # for the first kind of exception that fits
+    AttributeError: Text(
+        "Check the spelling of the name, and the type of the value before the dot. Each attribute of your class "
+        "needs a first value in __init__."
+    ),
+    NameError: Text(
+        "Check the spelling of the name, and that it gets a value before this line. The attributes and methods of "
+        "your class begin with self."
+    ),
+    IndexError: Text(
+        "Check the index before you use it. A list can be empty, and a log can lack the entry that another server "
+        "names."
+    ),
+    KeyError: Text("Give the key a first value before this line uses it, or check with `in` whether it exists."),
+    TypeError: Text(
+        "Compare the number and the types of the values in this line with those that it needs. A value can also be "
+        "None."
+    ),
+    BaseException: Text(
+        "Print the values that this line uses, just before it. The result shows what your class prints."
+    ),
+}
+
+
+class UnusableError(Exception):
+    """The class does not have the methods or attributes that the node needs."""
+
+    def __init__(self, sentence: str, line: int = 0) -> None:
+        super().__init__(sentence)
+        self.lines = [line] if line else []
+
+
+def raised(error: BaseException, learner: type, file: str, call: str) -> Raised:
+    """Report an exception in this call of the class, with the line that raised it, and its callers."""
+    if isinstance(error, UnusableError):
+        return Raised(said(error), error.lines)
+    frames = list(traceback.walk_tb(error.__traceback__))[::-1]
+    if frames[0][0].f_code.co_name == "_handle":  # the class has not been called
+        code = getattr(getattr(learner, call.partition("(")[0], None), "__code__", None)
+        return Raised(Text("The node calls {0}. {1}.", call, said(error)), [code.co_firstlineno] if code else [])
+    lines, place = lines_of_learner(((frame.f_code.co_filename, line) for frame, line in frames), file)
+    problem, hint = said(error), None
+    if not isinstance(error, EndlessLoopError):
+        hint = next(text for kind, text in HINTS.items() if isinstance(error, kind))
+        problem = Text("Your class raised {0}: {1}", type(error).__name__, problem)
+    return Raised(Text("{0}{1}", problem, place) if place else problem, lines, hint)
+
+
+class Event(msgspec.Struct, omit_defaults=True):
+    """One line of JSON from the lessons."""
+
+    type: str
+    me: str = ""
+    peers: list[str] = []
+    current_term: int = 0
+    voted_for: str = ""
+    log: list[Entry] = []
+    random: float = 0.0
+    sender: str = ""
+    message: Message | None = None
+    command: bytes | Configuration = b""
+    read: int = 0
+    last: Entry | None = None
+
+
+class Guest:
+    """Runs the class, and implements `Node` for it."""
+
+    event: ClassVar = Event
+
+    def __init__(self, new_raft: Any, file: str, watched: bool) -> None:
+        self._new_raft = new_raft
+        self._file = file
+        self._raft: Any = new_raft.__new__(new_raft)
+        self._watch = Watch(file, self._raft) if watched else None
+        self._log: list[Entry] = []  # as the other side knows it
+        self._values: list[Any] = []  # the attributes at the last event or action
+        self._attributes: dict[str, Any] = {}  # the same for the other side
+        self._reported: dict[str, Any] = {}  # in the present response
+        self._has_started = False  # whether the constructor has set all attributes
+        self._actions: list[Any] = []
+        self._random = random.Random()
+        self._thread = 0  # which handles the present event
+        self._other_thread: UnusableError | None = None  # the first call of the node by another one
+
+    # -- for the other side --------------------------------------------------------------------------------------------
+
+    def ask(self, event: dict[str, Any]) -> Response:
+        """Let the class handle an event."""
+        self._actions, self._reported, self._thread = [], {}, threading.get_ident()
+        accepted, problem = True, None
+        try:
+            if self._watch:
+                with self._watch:
+                    accepted = self._handle(event)
+            else:
+                accepted = self._handle(event)
+            state = self._state()
+            self._has_started = True
+            if self._other_thread:
+                raise self._other_thread
+        except BaseException as error:  # noqa: BLE001 - the other side reports every exception of the class
+            problem = raised(error, self._new_raft, self._file, CALLS[event["type"]])
+            state = {"role": "", "current_term": 0, "voted_for": "", "commit_index": 0, "peers": []}
+        return Response(accepted=accepted, actions=self._actions, raised=problem, **state)
+
+    def _handle(self, event: dict[str, Any]) -> bool:
+        match event["type"]:
+            case "start":
+                self._check_methods()
+                self._random.seed(event["random"])
+                self._log = list(event["log"])
+                self._raft.__init__(
+                    event["me"],
+                    list(event["peers"]),
+                    self,
+                    current_term=event["current_term"],
+                    voted_for=event["voted_for"] or None,
+                    log=list(event["log"]),
+                )
+            case "timer":
+                self._raft.on_timer()
+            case "message":
+                self._raft.on_message(event["sender"], event["message"])
+            case "command":
+                return self._raft.on_command(event["command"]) is not False
+            case "read":
+                self._raft.on_read(event["read"])
+            case "snapshot":
+                self._raft.on_snapshot(event["last"])
+        return True
+
+    def _check_methods(self) -> None:
+        for name in (f"on_{event}" for event in CALLS):
+            method = getattr(self._new_raft, name, None)
+            if inspect.iscoroutinefunction(method):
+                line = method.__code__.co_firstlineno
+                raise UnusableError(
+                    Text("{0} is a coroutine, so a call does not run it. Remove the word async.", name), line
+                )
+
+    def _state(self) -> dict[str, Any]:
+        """The attributes, and what has changed in the log since the last call."""
+        values = [getattr(self._raft, name, MISSING) for name in NAMES]
+        if values != self._values:
+            self._attributes = _checked(dict(zip(NAMES, values, strict=True)))
+            self._values = [list(value) if isinstance(value, list) else value for value in values]
+        state, known, log = dict(self._attributes), self._log, getattr(self._raft, "log", None)
+        if self._watch:
+            state["lines"] = dict(self._watch.lines)
+        if log == known:
+            return state
+        if not isinstance(log, list) or not log or not isinstance(log[-1], Entry):
+            raise UnusableError(Text("log must be a list of Entry, which begins with the entry before the first one."))
+        if not isinstance(log[-1].command, bytes | Configuration):
+            problem = 'The command of entry {0} is {1}; expected bytes. An empty entry has the command b"".'
+            raise UnusableError(Text(problem, log[-1].index, f"{log[-1].command!r:.80}"))
+        if not self._has_started and (log[0] != known[0] or log[-1].index != known[-1].index):
+            problem = (
+                "After __init__, the log has the entries {0} to {1}; expected {2} to {3}. Keep the log that __init__ "
+                "gets, also its first entry."
+            )
+            raise UnusableError(Text(problem, log[0].index, log[-1].index, known[0].index, known[-1].index))
+        equal = common_length(known, log)
+        if equal in (0, len(log)) or log[equal].index != log[0].index + equal:  # a wrong class can have gaps
+            state["log"] = list(log)
+        else:
+            state["append"] = log[equal:]
+        self._log = list(log)
+        return state
+
+    # -- Node ----------------------------------------------------------------------------------------------------------
+
+    def send(self, to: str, message: Message) -> None:
+        """Check the message here, so that an exception names the line of the class."""
+        if not isinstance(to, str):
+            raise TypeError(Text("node.send: expected the name of a server, found {0}.", repr(to)))
+        self._add(Send(to=to, message=translate.checked(message), lines=self._callers()))
+
+    def set_timer(self, seconds: float) -> None:
+        self._add(SetTimer(seconds=float(seconds), lines=self._callers()))
+
+    def random(self, low: float, high: float) -> float:
+        return self._random.uniform(low, high)
+
+    def save(self) -> None:
+        self._add(Save())
+
+    def answer_read(self, read: int) -> None:
+        self._add(RespondToRead(read=read, lines=self._callers()))
+
+    def snapshot(self, to: str) -> None:
+        self._add(SendSnapshot(to=to))
+
+    def _add(self, action: Any) -> None:
+        """Record the state before the action: a message must not promise what is saved after it."""
+        if threading.get_ident() != self._thread:
+            lines = lines_of(sys._getframe(2), self._file)
+            problem = "A thread of your class calls the node. Use node.set_timer instead of threads and sleep."
+            self._other_thread = self._other_thread or UnusableError(problem, *lines[:1])
+            return
+        if self._has_started or all(hasattr(self._raft, name) for name in (*NAMES, "log")):
+            state = self._state()
+            if state != self._reported:
+                self._actions.append(Change(**state))
+                self._reported = {name: value for name, value in state.items() if name not in ("log", "append")}
+        self._actions.append(action)
+
+    def _callers(self) -> list[int]:
+        """The line of the class that calls the node, and its callers."""
+        return lines_of(sys._getframe(2), self._file) if self._watch else []
+
+
+def _checked(values: dict[str, Any]) -> dict[str, Any]:
+    for name, value in values.items():
+        if value is MISSING:
+            raise UnusableError(Text("Your class has no attribute {0}. The node reads it after each event.", name))
+    try:
+        attributes = msgspec.convert(values, Attributes)
+    except msgspec.ValidationError as error:
+        raise UnusableError(Text("An attribute of your class has a wrong type: {0}.", error)) from None
+    return {**msgspec.structs.asdict(attributes), "voted_for": attributes.voted_for or ""}

@@ -1,0 +1,133 @@
+"""The host of a learner's program. It loads a class once, and starts a process of its own for each server.
+
+python -m raftlab.learning.runtime.host FILE [METHOD] [--free]    standard input: a socket to processes.py
+
+METHOD is in the class. Without it, FILE is a program in another language.
+"""
+
+import contextlib
+import faulthandler
+import gc
+import os
+import signal
+import socket
+import sys
+from collections.abc import Callable
+from functools import partial
+from io import TextIOWrapper
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raft_zmq.errors import SettingsError
+from raftlab.learning.runtime.kinds import KINDS, Kind, describe
+from raftlab.learning.runtime.limits import CALL_S_MAX, IMPORT_S_MAX, limit_process
+from raftlab.learning.runtime.load import import_class
+from raftlab.learning.runtime.printing import printing
+from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
+from raftlab.texts import Text, said, to_json
+
+Serve = Callable[[bool, int, int], None]  # whether the server is watched, its events, and its responses
+
+
+def main(file: str, method: str = "", *, is_free: bool = False) -> None:
+    """Load the file, and start servers until the lessons close the socket."""
+    control = socket.socket(fileno=os.dup(0))
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    os.dup2(2, 1)  # the class may print
+    assert isinstance(sys.stdout, TextIOWrapper)
+    sys.stdout.reconfigure(line_buffering=True)  # so that a call without end shows its lines
+    if not is_free:
+        limit_process()
+    serve: Serve = partial(_run_program, file)
+    loaded = Loaded()
+    if method:
+        _report_end(control.fileno())
+        _limit_call(IMPORT_S_MAX)
+        try:
+            learner = import_class(Path(file), method)
+        except SettingsError as error:
+            control.sendall(msgspec.json.encode(Loaded(said(error)), enc_hook=to_json) + b"\n")
+            return
+        _limit_call(0)
+        serve = partial(_serve, KINDS[method], learner, file)
+        loaded = Loaded(Text(""), "", *describe(learner))
+    control.sendall(msgspec.json.encode(loaded, enc_hook=to_json) + b"\n")
+    gc.freeze()
+    _start_servers(control, serve)
+
+
+def _start_servers(control: socket.socket, serve: Serve) -> None:
+    """Start a server for each message with its pipes. The others have the number of a server to end."""
+    processes: dict[int, int] = {}
+    started = 0
+    while True:
+        number, descriptors, _, _ = socket.recv_fds(control, NUMBER_BYTES, 3)
+        if not number:
+            os.killpg(0, signal.SIGKILL)
+        if not descriptors:
+            process = processes.pop(int.from_bytes(number))
+            os.kill(process, signal.SIGKILL)
+            os.waitpid(process, 0)
+            continue
+        started += 1
+        processes[started] = os.fork()
+        if not processes[started]:
+            control.close()
+            events, responses, output = descriptors
+            os.dup2(output, 1)
+            os.dup2(output, 2)
+            os.close(output)
+            serve(bool(number[-1]), events, responses)
+        for descriptor in descriptors:
+            os.close(descriptor)
+
+
+def _run_program(file: str, _watched: bool, events: int, responses: int) -> None:
+    os.dup2(events, 0)
+    os.dup2(responses, 1)
+    os.closerange(3, max(events, responses) + 1)
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # Python ignores it, and the program would too
+    try:
+        os.execv(file, [file])
+    except OSError as error:
+        print(f"Cannot run {file}: {error.strerror}.", file=sys.stderr)
+        os._exit(1)
+
+
+def _report_end(descriptor: int) -> None:
+    """If a signal ends this process, write the lines that it is executing, also inside a built-in function."""
+    faulthandler.enable(descriptor, all_threads=False)
+    faulthandler.register(signal.SIGPROF, descriptor, all_threads=False, chain=True)
+
+
+def _limit_call(seconds: float) -> None:
+    """End this process after this processor time; 0 ends the limit."""
+    signal.setitimer(signal.ITIMER_PROF, seconds)
+
+
+def _serve(kind: Kind, learner: Any, file: str, watched: bool, events: int, responses: int) -> None:
+    """Run one server, until the lessons end it."""
+    _report_end(responses)
+    end, os._exit = os._exit, sys.exit  # type: ignore[assignment]  # the exception shows the line
+    decoder = msgspec.json.Decoder(kind.guest.event)
+    guest = kind.guest(learner, file, watched)
+    try:
+        with os.fdopen(events, "rb") as lines, os.fdopen(responses, "wb") as output:
+            for line in lines:
+                event = msgspec.structs.asdict(decoder.decode(line))
+                _limit_call(CALL_S_MAX)  # until the next event: a waiting process uses no time
+                with printing(sys.stdout.write):
+                    response = guest.ask(event)
+                with contextlib.suppress(Exception):  # the class can have replaced it
+                    sys.stdout.flush()
+                output.write(msgspec.json.encode(response, enc_hook=to_json) + b"\n")
+                output.flush()
+    finally:
+        end(0)
+
+
+if __name__ == "__main__":
+    options = sys.argv[1:]
+    main(*[option for option in options if option != "--free"], is_free="--free" in options)

@@ -1,0 +1,59 @@
+"""The two kinds of classes that learners write."""
+
+import inspect
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raftlab.learning.runtime.guest import Guest
+from raftlab.learning.runtime.printing import printing
+from raftlab.learning.runtime.program import Print, Program, Remote
+from raftlab.learning.runtime.service_program import ServiceGuest, ServiceProgram
+
+
+class Kind(msgspec.Struct, frozen=True):
+    """What runs a class, and what it is for the lessons."""
+
+    method: str  # by which the class is found in its file
+    guest: type[Guest] | type[ServiceGuest]
+    program: type[Remote]
+
+
+RAFT = Kind("on_message", Guest, Program)
+SERVICE = Kind("apply", ServiceGuest, ServiceProgram)
+KINDS = {kind.method: kind for kind in (RAFT, SERVICE)}
+
+
+class Here:
+    """A server in this process. A browser has no other one."""
+
+    def __init__(self, new_guest: partial[Any], watched: bool, report: Print) -> None:
+        self._guest = new_guest(watched)
+        self._report = report
+
+    def ask(self, event: dict[str, Any]) -> Any:
+        """Let the class handle an event, and report what it prints."""
+        printed: list[str] = []
+        with printing(printed.append):
+            response = self._guest.ask(event)
+        if printed:
+            self._report("".join(printed))
+        return response
+
+
+def as_program(learner: Any) -> Any:
+    """The class as one that the lessons can examine in this process."""
+    if issubclass(learner, Remote):
+        return learner
+    file = inspect.getfile(learner)
+    kind = next(kind for kind in KINDS.values() if hasattr(learner, kind.method))
+    return kind.program.of(Path(file), partial(Here, partial(kind.guest, learner, file)), *describe(learner))
+
+
+def describe(learner: type) -> tuple[list[str], dict[str, int]]:
+    """The events of lessons 5 and 6 that a Raft handles, and the first line of each method."""
+    methods = inspect.getmembers(learner, inspect.isfunction)
+    handles = [name for name in ("read", "snapshot") if hasattr(learner, f"on_{name}")]
+    return handles, {name: method.__code__.co_firstlineno for name, method in methods}

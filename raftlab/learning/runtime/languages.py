@@ -1,0 +1,169 @@
+"""Build a Raft in another language from its source, with the compiler of this machine."""
+
+import os
+import re
+import shlex
+import shutil
+import zlib
+from collections.abc import Callable
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import HEAD_BYTES, encoding_of
+from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
+from raftlab.remote.process_group import run
+from raftlab.texts import Text
+
+PROGRAMS = Path("artifacts") / "programs"
+TEMPLATES = Path(__file__).with_name("templates")
+PROGRAM_SUFFIXES = ("", ".exe", ".out")
+PROGRAM_HEADS = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ")  # Linux, macOS (two) and Windows
+
+Command = list[str | Path]
+
+
+class Language(msgspec.Struct, frozen=True):
+    """`command` builds a program, in the folder of the source. `launch` runs the result, if another program must."""
+
+    compiler: str  # the program that must be installed
+    version: str  # the oldest one that can build the template
+    main: re.Pattern[bytes]  # where a program begins
+    command: Callable[[Path, Path], Command]
+    launch: Callable[[Path, Path], Command] | None = None
+
+
+def _go(source: Path, program: Path) -> Command:
+    """Build the file, with the other files of its package that are no programs of their own."""
+    others = [path for path in sorted(source.parent.glob("*.go")) if not path.name.endswith("_test.go")]
+    texts = {path: path.read_bytes() for path in others if path.name != source.name}
+    parts = [path.name for path, text in texts.items() if GO_MAIN_PACKAGE.search(text) and not GO_MAIN.search(text)]
+    return ["go", "build", "-o", program, f"./{source.name}", *parts]
+
+
+def _javac(source: Path, program: Path) -> Command:
+    """Build a copy in UTF-8 with the name of its public class, which Java requires."""
+    text, package = _java_text(source)
+    public = re.search(r"^[ \t]*public (?:final |abstract )*(?:class|record|interface|enum) (\w+)", text, re.MULTILINE)
+    copy = program.with_name(f"{public[1] if public else source.stem}.java")
+    copy.write_text(text, encoding="utf-8")
+    root = source.parents[package.count(".")]  # of the learner's other classes
+    memory = (f"-J{option}" for option in JAVA_MEMORY)
+    return ["javac", *memory, "-encoding", "UTF-8", "-sourcepath", root, "-d", program.parent, copy]
+
+
+# By default, the heap depends on the memory of the machine, and can begin above the limit of the process.
+JAVA_MEMORY = ("-Xms16m", "-Xmx512m")
+
+
+def _java(source: Path, program: Path) -> Command:
+    """Each server is a process of its own, so a short start matters more than fast code."""
+    text, package = _java_text(source)
+    classes = re.findall(r"^[ \t]*(?:public |final )*class (\w+)", text.partition("void main(")[0], re.MULTILINE)
+    options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
+    return ["java", *options, "-cp", program.parent, package + (classes or [source.stem])[-1]]
+
+
+def _java_text(source: Path) -> tuple[str, str]:
+    """The source, and its package with a dot at the end, or ""."""
+    content = source.read_bytes()
+    try:
+        text = content.decode(encoding_of(content[:HEAD_BYTES]))
+    except UnicodeDecodeError:
+        text = content.decode("latin-1")  # only comments and texts have such characters
+    package = re.search(r"^[ \t]*package[ \t]+([\w.]+)\s*;", text, re.MULTILINE)
+    return text, f"{package[1]}." if package else ""
+
+
+GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
+GO_MAIN_PACKAGE = re.compile(rb"^package main\b", re.MULTILINE)
+# It checks the types without running the program, which does not have to end without events.
+CHECK_TYPES = "require('module').stripTypeScriptTypes(require('fs').readFileSync(process.argv[1], 'utf8'))"
+
+LANGUAGES = {
+    ".go": Language("go", "Go 1.21", GO_MAIN, _go),
+    ".rs": Language(
+        "rustc",
+        "Rust 1.70",
+        re.compile(rb"^(pub )?fn main\(", re.MULTILINE),
+        lambda source, program: ["rustc", "--edition=2021", "-O", "-o", program, source.name],
+    ),
+    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java),
+    ".ts": Language(
+        "node",
+        "Node.js 22.18",
+        re.compile(rb"\bstdin\b"),
+        lambda source, _: ["node", "--no-warnings", "--eval", CHECK_TYPES, source],
+        lambda source, _: ["node", "--no-warnings", source],
+    ),
+}
+
+
+def built(file: Path) -> Path:
+    """Return a program that can run: for a source in another language, or one that has lost the right to run.
+
+    Any other file is returned as it is. Raises SettingsError.
+    """
+    if not file.is_file():
+        return file
+    if file.suffix.lower() in LANGUAGES:
+        return _once(file, _build)
+    return file if os.access(file, os.X_OK) or not is_program_file(file) else _once(file, _permit)
+
+
+def is_program_file(file: Path) -> bool:
+    """Whether this is a program by its content. Some file systems let all files run, and downloads none."""
+    if file.suffix.lower() not in PROGRAM_SUFFIXES or not file.is_file():
+        return False
+    with file.open("rb") as content:
+        return content.read(HEAD_BYTES).startswith(PROGRAM_HEADS)
+
+
+def _once(source: Path, write: Callable[[Path, Path], None]) -> Path:
+    """Write a program that runs the source, unless the same one was written before."""
+    source = source.resolve()
+    parts = sorted(source.parent.glob(f"*{source.suffix}")) if source.suffix else [source]
+    content = os.fsencode(source) + b"".join(path.read_bytes() for path in parts if path.is_file())
+    program = PROGRAMS.resolve() / f"{source.stem}-{zlib.crc32(content):08x}" / source.stem
+    if not program.exists():
+        program.parent.mkdir(parents=True, exist_ok=True)
+        new = program.with_suffix(".new")
+        write(source, new)
+        new.chmod(0o755)
+        new.replace(program)  # an interrupted build leaves no program
+    return program
+
+
+def _permit(source: Path, program: Path) -> None:
+    """Copy a program. A script stays where it is, beside the files that it uses."""
+    with source.open("rb") as content:
+        head = content.readline()
+    if head.startswith(b"#!"):
+        _write_launcher(program, [*shlex.split(head[2:].decode()), source])
+    else:
+        shutil.copyfile(source, program)
+
+
+def _build(source: Path, program: Path) -> None:
+    """Raise SettingsError with the messages of the compiler if it fails."""
+    language = LANGUAGES[source.suffix.lower()]
+    if shutil.which(language.compiler) is None:
+        raise SettingsError(
+            Text("Cannot build {0}: `{1}` is not on PATH. Install {2}.", source, language.compiler, language.version)
+        )
+    command = language.command(source, program)
+    found, code = run(command, BUILD_S_MAX, cwd=source.parent, env=environment(), preexec_fn=limit_process)
+    if code is None:
+        problem = f"the compiler has not ended within {BUILD_S_MAX:g} s."
+        raise SettingsError(Text("Cannot build {0}: {1}", source, problem))
+    if code < 0:
+        found = Text("The compiler was ended by signal {0}. {1}\n{2}", -code, PROCESS_LIMITS, found)
+    if code:
+        raise SettingsError(Text("Cannot build {0} with {1} or newer:\n{2}", source, language.version, found))
+    if language.launch is not None:
+        _write_launcher(program, language.launch(source, program))
+
+
+def _write_launcher(program: Path, command: Command) -> None:
+    program.write_text(f"#!/bin/sh\nexec {shlex.join(map(str, command))}\n", encoding="utf-8")

@@ -1,0 +1,114 @@
+"""Load a learner's Raft from its file."""
+
+import inspect
+import os
+import sys
+import tokenize
+import traceback
+from functools import partial
+from importlib.machinery import SourceFileLoader
+from importlib.util import module_from_spec, spec_from_loader
+from pathlib import Path
+from types import ModuleType, TracebackType
+
+from raft_zmq.core.interface import RaftFactory
+from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import HEAD_BYTES, encoding_of, read_text
+from raftlab.learning.runtime.adapter import NewRaft
+from raftlab.learning.runtime.bootstrap import factory
+from raftlab.learning.runtime.languages import LANGUAGES, built
+from raftlab.learning.runtime.processes import Host
+from raftlab.learning.runtime.watch import lines_of_learner
+from raftlab.texts import Text
+
+PACKAGE = "learners_folder"  # so that the file can begin with `from .log import …`
+MODULE = f"{PACKAGE}.raft"  # not the name of the file, which can be random.py
+
+
+def load_factory(file: Path) -> RaftFactory:
+    """The Raft of the file, for a node. Raises SettingsError.
+
+    An exception of the class ends the node. The last line of its log then names the line of the file.
+    """
+    sys.excepthook = partial(_report, file)
+    return factory(load(file))
+
+
+def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace: TracebackType | None) -> None:
+    traceback.print_exception(error)
+    print(describe(error, file), file=sys.stderr)
+
+
+def load(file: Path) -> NewRaft:
+    """Return the class in the learner's file, or the program as a class. Raises SettingsError."""
+    program = built(file)
+    return Host(program, is_class=False, free=True).program if is_program(program) else import_class(file, "on_message")
+
+
+def is_program(file: Path) -> bool:
+    """Whether the file is a program in any language, and not a class in Python."""
+    return file.suffix.lower() != ".py" and file.is_file() and os.access(file, os.X_OK)
+
+
+def import_class(file: Path, method: str) -> type:
+    """Return the only class in the file that has this method. Raises SettingsError."""
+    if file.is_dir():
+        raise SettingsError(Text("Cannot read {0}: it is a folder. Name the file in it.", file))
+    if not file.is_file():
+        raise SettingsError(Text("Cannot read {0}: no such file. Create it with: raftlab new {0}", file))
+    if file.suffix.lower() != ".py":
+        known = ", ".join(LANGUAGES)
+        problem = Text("Cannot import {0}: expected a program, or a name that ends with .py or {1}.", file, known)
+        raise SettingsError(problem)
+    _check_encoding(file)
+    loader = SourceFileLoader(MODULE, str(file.resolve()))  # Python chooses none for MY_RAFT.PY
+    spec = spec_from_loader(MODULE, loader)
+    assert spec is not None
+    module = module_from_spec(spec)
+    sys.modules[MODULE] = module  # dataclasses need it
+    sys.modules[PACKAGE] = package = ModuleType(PACKAGE)
+    package.__path__ = [str(file.resolve().parent)]
+    if (folder := str(file.resolve().parent)) not in sys.path:
+        sys.path.append(folder)  # for the other modules of the learner
+    try:
+        loader.exec_module(module)
+    except (Exception, SystemExit) as error:
+        raise SettingsError(Text("Cannot import {0}", describe(error, file))) from error
+    classes = [each for each in vars(module).values() if inspect.isclass(each) and each.__module__ == MODULE]
+    servers: list[type] = [each for each in classes if hasattr(each, method)]
+    found = [each for each in servers if not any(each in other.__mro__[1:] for other in servers)]
+    if len(found) != 1:
+        names = ", ".join(each.__name__ for each in found) or "0"
+        raise SettingsError(Text("{0}: expected one class with the method {1}, found {2}.", file, method, names))
+    return found[0]
+
+
+def _check_encoding(file: Path) -> None:
+    """Raise SettingsError if Python cannot read the text: without a declaration, it expects UTF-8."""
+    with file.open("rb") as content:
+        is_utf_16 = encoding_of(content.read(HEAD_BYTES)).startswith("utf-16")
+        content.seek(0)
+        try:
+            is_declared = not tokenize.detect_encoding(content.readline)[0].startswith("utf-8")
+        except SyntaxError:
+            is_declared = False
+    if is_utf_16:
+        raise SettingsError(Text("{0}: expected text in UTF-8, found UTF-16. Save the file as UTF-8.", file))
+    if not is_declared:
+        read_text(file)
+
+
+def describe(error: BaseException, file: Path) -> str:
+    """The exception with the last line of the file that led to it."""
+    problem = traceback.format_exception_only(error)[-1].strip()
+    lines, place = lines_before(error, file)
+    problem = Text("{0}{1}", problem, place) if place else problem
+    return Text("{0}, line {1}: {2}", file, lines[0], problem) if lines else problem
+
+
+def lines_before(error: BaseException, file: Path) -> tuple[list[int], str]:
+    """The lines that led to the exception, as `lines_of_learner` returns them."""
+    trace = [(frame.f_code.co_filename, line) for frame, line in traceback.walk_tb(error.__traceback__)]
+    if isinstance(error, SyntaxError):
+        trace.append((error.filename or "", error.lineno or 0))
+    return lines_of_learner(reversed(trace), str(file.resolve()))

@@ -1,0 +1,95 @@
+"""Find out what a learner's class did from its attributes, and report it as the events of the core."""
+
+from collections.abc import Iterator
+
+from raft_zmq.core.interface import Role
+from raft_zmq.events import (
+    BecameCandidate,
+    BecameFollower,
+    BecameLeader,
+    CoreEvent,
+    LeaderElected,
+    SteppedDown,
+    VoteGranted,
+)
+from raftlab.learning import AppendEntries, LearnerRaft
+from raftlab.learning.runtime.failure import RuleBrokenError
+from raftlab.texts import Text
+
+
+class Observer:
+    """Compares the state of the class after each call with the state before it."""
+
+    def __init__(self, me: str, raft: LearnerRaft) -> None:
+        self._me = me
+        self._raft = raft
+        self.role, self.term = role_of(raft), raft.current_term
+        self._vote = (raft.current_term, raft.voted_for or "")
+        self.leader_id = ""  # the leader of this term, "" while unknown
+        self._votes: set[str] = set()  # the servers that voted for this one in its current term
+
+    def vote_received(self, sender: str, term: int) -> None:
+        """Another server has voted for this one."""
+        if term == self._raft.current_term:
+            self._votes.add(sender)
+
+    def heard_leader(self, sender: str) -> Iterator[CoreEvent]:
+        """The class has handled a message from the leader of its term."""
+        if self.leader_id != sender and self.role is not Role.LEADER:
+            self.leader_id = sender
+            yield LeaderElected(term=self.term, leader_id=sender)
+
+    def changes(self, cause: object = None) -> Iterator[CoreEvent]:
+        """What has changed since the last call; `cause` is the message or command that the class has handled."""
+        raft = self._raft
+        before = (self.role, self.term)
+        now = self.role, self.term = role_of(raft), raft.current_term
+        if now[1] != before[1]:
+            self._votes.clear()
+            self.leader_id = ""
+        if raft.voted_for == self._me:
+            self._votes.add(self._me)
+        if now != before:
+            if before[0] is Role.LEADER:
+                same_term = "another_leader" if isinstance(cause, AppendEntries) else "no_quorum"
+                reason = "higher_term" if now[1] > before[1] else same_term
+                yield SteppedDown(term=before[1], reason=reason, last_log_index=raft.log[-1].index)
+            yield self._became()
+            if self.role is Role.LEADER:
+                self.leader_id = self._me
+                yield LeaderElected(term=self.term, leader_id=self._me)
+        vote = (raft.current_term, raft.voted_for or "")
+        if vote != self._vote and vote[1] not in ("", self._me):
+            yield VoteGranted(term=self.term, candidate_id=vote[1])
+        if vote[1] or vote[0] != self._vote[0]:
+            self._vote = vote
+
+    @property
+    def voted_for(self) -> str:
+        """The last vote in this term. A class may forget it, as long as it does not vote for another server."""
+        return self._vote[1]
+
+    def _became(self) -> CoreEvent:
+        raft, term = self._raft, self.term
+        index, last_term = raft.log[-1].index, raft.log[-1].term
+        if self.role is Role.LEADER:
+            return BecameLeader(
+                term=term,
+                last_log_index=index,
+                last_log_term=last_term,
+                commit_index=raft.commit_index,
+                votes=tuple(sorted(self._votes)),
+            )
+        if self.role is Role.CANDIDATE:
+            return BecameCandidate(term=term, last_log_index=index, last_log_term=last_term, transfer=False)
+        return BecameFollower(term=term, leader_id=self.leader_id)
+
+
+def role_of(raft: LearnerRaft) -> Role:
+    """The role of the class. Raises RuleBrokenError for a name that the paper does not have."""
+    try:
+        return Role(raft.role)
+    except ValueError:
+        raise RuleBrokenError(
+            Text("role is {0}; expected follower, candidate or leader.", repr(raft.role)), "role"
+        ) from None

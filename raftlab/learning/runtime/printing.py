@@ -1,0 +1,37 @@
+"""What a learner's class prints during one event."""
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from io import TextIOBase
+
+from raftlab.learning.runtime.failure import EndlessLoopError
+from raftlab.learning.runtime.limits import CALL_CHARACTERS_MAX
+from raftlab.texts import Text
+
+
+class _Output(TextIOBase):
+    """Passes each text on, until there are too many: a loop that prints is found long before its time ends."""
+
+    def __init__(self, pass_on: Callable[[str], object]) -> None:
+        self._pass_on = pass_on
+        self._left = CALL_CHARACTERS_MAX
+
+    def write(self, text: str) -> int:
+        self._left -= len(text)
+        if self._left < 0:
+            raise EndlessLoopError(
+                Text(
+                    "A call of your class printed more than {0} characters. Print less, or end the loop that prints.",
+                    f"{CALL_CHARACTERS_MAX:,}",
+                )
+            )
+        self._pass_on(text)
+        return len(text)
+
+
+@contextmanager
+def printing(pass_on: Callable[[str], object]) -> Iterator[None]:
+    """Pass on what the class prints meanwhile. Raises EndlessLoopError inside the class that prints too much."""
+    output = _Output(pass_on)
+    with redirect_stdout(output), redirect_stderr(output):
+        yield

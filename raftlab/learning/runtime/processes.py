@@ -1,0 +1,270 @@
+"""The processes of a learner's program: a host that starts the servers, and one process for each server.
+
+The host is raftlab/learning/runtime/host.py. When this process ends, in whatever way, it ends all servers and itself.
+"""
+
+import contextlib
+import gc
+import os
+import re
+import select
+import signal
+import socket
+import subprocess
+import sys
+import time
+import weakref
+from functools import partial
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raft_zmq.errors import SettingsError
+from raftlab.learning import Configuration, Entry
+from raftlab.learning.runtime.kinds import RAFT, Kind
+from raftlab.learning.runtime.limits import (
+    CALL_S_MAX,
+    FAILURES_MAX,
+    LINE_BYTES_MAX,
+    LOAD_S_MAX,
+    PROCESS_LIMITS,
+    RESPONSE_S_MAX,
+    environment,
+)
+from raftlab.learning.runtime.program import Print, ProgramError
+from raftlab.learning.runtime.watch import lines_of_learner
+from raftlab.remote.process_group import send_signal
+from raftlab.texts import Text, changed, from_json, said
+
+PROCESSES_MAX = 50  # before the next one starts, the processes of crashed servers are ended
+TRACE = re.compile(b"^(Fatal Python error|Current thread|Stack)")  # of the module faulthandler
+TRACE_LINES_MAX, TRACE_LINE_BYTES_MAX = 200, 10_000
+NUMBER_BYTES = 4
+PRINTED_BYTES_MAX = 1 << 16  # in one event
+
+
+class Loaded(msgspec.Struct):
+    """The first line of the host."""
+
+    error: Text = Text("")
+    died: str = ""  # the lines that it was executing
+    handles: list[str] = []
+    methods: dict[str, int] = {}  # the first line of each
+
+
+class Host:
+    """The host of one program. `program` is the class of its servers. Raises SettingsError if the file has none."""
+
+    def __init__(
+        self, file: Path, kind: Kind = RAFT, *, is_class: bool = True, scratch: Path | None = None, free: bool = False
+    ) -> None:
+        """`free`: without limits, and with the output of this process, as a real node needs it."""
+        self._file, self._scratch, self._is_free = file.resolve(), scratch, free
+        self.is_class, self._method = is_class, kind.method
+        self.name = Text("Your class") if is_class else Text("Your program")
+        self.failures = 0  # calls that did not end, and ends of the host
+        self.decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(kind.program.response, dec_hook=from_json)
+        self._servers: weakref.WeakSet[Server] = weakref.WeakSet()
+        self._loaded = self._start()
+        if self._loaded.error:
+            self.close()
+            raise SettingsError(changed(self._loaded.error, lambda part: part.replace(str(self._file), str(file))))
+        handles = self._loaded.handles if is_class else self._ask_program()
+        self.program: Any = kind.program.of(self._file, self.start_server, handles, self._loaded.methods)
+
+    def _start(self) -> Loaded:
+        options = [*([self._method] if self.is_class else []), *(["--free"] if self._is_free else [])]
+        control, theirs = socket.socketpair()
+        output = subprocess.DEVNULL if self._scratch else None
+        with theirs:
+            process = subprocess.Popen(
+                [sys.executable, "-P", "-m", "raftlab.learning.runtime.host", self._file, *options],
+                stdin=theirs.fileno(),
+                stdout=output,
+                stderr=output,
+                cwd=self._scratch,
+                env=environment(),
+                start_new_session=True,
+            )
+        self._process, self._control = process, control
+        self.close = weakref.finalize(self, _end, process, control)
+        self._started, self._is_interrupted = 0, False
+        ready = select.poll()
+        ready.register(control, select.POLLIN)
+        if not ready.poll(LOAD_S_MAX * 1000):
+            self.interrupt()
+        with control.makefile("rb") as lines:
+            text = lines.readline()
+            if text.startswith(b"{"):
+                return msgspec.json.decode(text, type=Loaded, dec_hook=from_json)
+            return Loaded(died=(text + lines.read()).decode(errors="replace"))
+
+    def _ask_program(self) -> list[str]:
+        """The events of lessons 5 and 6 that a program in another language handles."""
+        printed: list[str] = []
+        log = [Entry(0, 0, Configuration(("n1",), b""))]
+        state = {"me": "n1", "peers": [], "current_term": 0, "voted_for": "", "log": log}
+        try:
+            server = self.start_server(False, printed.append)
+            handles: list[str] = server.ask({"type": "start", **state, "random": 0.5}).handles
+        except ProgramError as error:
+            self.close()
+            raise ProgramError(
+                Text("{0} It printed: {1}", said(error), "".join(printed)) if printed else said(error)
+            ) from None
+        return handles
+
+    def start_server(self, watched: bool, report: Print) -> "Server":
+        """Start the process of one server."""
+        if self._loaded.died:
+            raise self.explain(self._loaded.died)
+        if self.failures >= FAILURES_MAX:
+            problem = Text(
+                "The scenario did not run: {0} servers of {1} did not respond before.", FAILURES_MAX, self.name.lower()
+            )
+            raise ProgramError(problem)
+        if self._is_interrupted or self._process.poll() is not None:
+            self.close()
+            self._loaded = self._start()
+        if len(self._servers) >= PROCESSES_MAX:
+            gc.collect()
+        (their_events, events), (responses, their_responses) = os.pipe(), os.pipe()
+        output, their_output = (None, os.dup(2)) if self._is_free else os.pipe()
+        theirs = [their_events, their_responses, their_output]
+        self._started += 1
+        server = Server(self, report, events, responses, output)
+        weakref.finalize(server, _end_server, self._control, self._started, events, responses, output)
+        self._servers.add(server)
+        try:
+            socket.send_fds(self._control, [watched.to_bytes(NUMBER_BYTES)], theirs)
+        except OSError:
+            self.failures += 1
+            raise ProgramError(Text("{0} ended the process that starts its servers.", self.name)) from None
+        finally:
+            for descriptor in theirs:
+                os.close(descriptor)
+        return server
+
+    def interrupt(self) -> None:
+        """End all processes. Those of a class report the lines that they are executing."""
+        self._is_interrupted = True
+        send_signal(self._process, signal.SIGPROF if self.is_class else signal.SIGKILL)
+
+    def explain(self, trace: str, has_printed: bool = False) -> ProgramError:
+        """Why a process has ended, from the lines that it wrote at its end."""
+        found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
+        lines, place = lines_of_learner(((path, int(line)) for path, line in found), str(self._file))
+        if reason := re.search("Fatal Python error: .*", trace):
+            problem = Text("Your class ended its process: {0}.", reason[0])
+        elif "most recent call first" in trace:
+            self.failures += 1
+            limit_s = RESPONSE_S_MAX if self._is_interrupted else CALL_S_MAX
+            problem = Text("A call of your class did not end within {0} s{1}.", limit_s, place)
+            if self._is_interrupted:
+                problem = Text("{0} If it waits for something, use node.set_timer instead.", problem)
+        else:
+            problem = Text("{0} has ended, although it must wait for the next event.", self.name)
+            problem = problem if has_printed else Text("{0} {1}", problem, PROCESS_LIMITS)
+        return ProgramError(problem, lines)
+
+
+def _end(process: "subprocess.Popen[bytes]", control: socket.socket) -> None:
+    """End all processes that the program has started."""
+    control.close()
+    send_signal(process)
+    process.wait()
+
+
+class Server:
+    """The process of one server. It ends when this object is deleted."""
+
+    def __init__(self, host: Host, report: Print, events: int, responses: int, output: int | None) -> None:
+        self._host, self._report = host, report
+        self._events, self._responses, self._output = events, responses, output
+        os.set_blocking(events, False)
+        self._received = self._printed = b""
+        self._until_s = 0.0  # when the server must have responded
+        self._is_interrupted = False
+
+    def ask(self, event: dict[str, Any]) -> Any:
+        """Send an event and return the response. Raises ProgramError."""
+        self._until_s = time.monotonic() + RESPONSE_S_MAX
+        try:
+            line = self._exchange(msgspec.json.encode(event) + b"\n")
+            return self._host.decoder.decode(line)
+        except msgspec.DecodeError as error:
+            if TRACE.match(line) or (not line.endswith(b"\n") and len(line) < LINE_BYTES_MAX):
+                rest = islice(iter(partial(self._exchange, bytes_max=TRACE_LINE_BYTES_MAX), b""), TRACE_LINES_MAX)
+                trace = b"".join([line, *rest]).decode(errors="replace")
+                raise self._host.explain(trace, bool(self._printed)) from None
+            found = line[:200].decode(errors="replace").strip()
+            problem = Text("{0}: the response is not valid: {1}. Found: {2}", self._host.name, error, found)
+            if not line.startswith(b"{"):
+                problem = Text("{0}. Print your own messages to standard error.", problem)
+            raise ProgramError(problem) from None
+        finally:
+            if self._printed:
+                self._report(self._printed.decode(errors="replace"))
+                self._printed = b""
+
+    def _exchange(self, event: bytes = b"", bytes_max: int = LINE_BYTES_MAX) -> bytes:
+        """Write the event and read the next line, which has no end if the server has ended."""
+        parts = [self._received]
+        size_bytes = 0
+        while b"\n" not in parts[-1] and size_bytes < bytes_max:
+            left_s = max(0.0, self._until_s - time.monotonic())
+            ready = self._wait(left_s, has_event=bool(event))
+            if self._output is not None and self._output in ready:
+                self._read_output(self._output)
+            if self._responses in ready:
+                parts.append(os.read(self._responses, 1 << 20))
+                size_bytes += len(parts[-1])
+                if not parts[-1]:
+                    break
+            elif self._events in ready:
+                try:
+                    event = event[os.write(self._events, event) :]
+                except BrokenPipeError:  # it ended before it read the event, and can have written why
+                    event = b""
+            elif not ready or not left_s:
+                self._interrupt()
+        line, end, self._received = b"".join(parts).partition(b"\n")
+        return line + end
+
+    def _wait(self, limit_s: float, has_event: bool) -> set[int]:
+        """The descriptors that are ready. `select.select` would fail in a process with more than 1,024 open ones."""
+        ready = select.poll()
+        ready.register(self._responses, select.POLLIN)
+        if self._output is not None:
+            ready.register(self._output, select.POLLIN)
+        if has_event:
+            ready.register(self._events, select.POLLOUT)
+        return {descriptor for descriptor, _ in ready.poll(1000 * limit_s)}
+
+    def _read_output(self, output: int) -> None:
+        text = os.read(output, PRINTED_BYTES_MAX)
+        self._printed = (self._printed + text)[-PRINTED_BYTES_MAX:]
+        if not text:  # the server has closed it
+            self._output = None
+
+    def _interrupt(self) -> None:
+        """Let a class write the lines that it is executing. Raise the error if nothing more can come."""
+        self._host.interrupt()
+        if self._is_interrupted or not self._host.is_class:
+            self._host.failures += 1
+            problem = Text("{0} has not responded within {1} s.", self._host.name, RESPONSE_S_MAX)
+            if not self._host.is_class:
+                problem = Text("{0} Write one line for each event, and flush the output after it.", problem)
+            raise ProgramError(problem)
+        self._is_interrupted = True
+        self._until_s += RESPONSE_S_MAX
+
+
+def _end_server(control: socket.socket, number: int, *descriptors: int | None) -> None:
+    for descriptor in descriptors:
+        if descriptor is not None:
+            os.close(descriptor)
+    with contextlib.suppress(OSError):  # the host has ended
+        control.send(number.to_bytes(NUMBER_BYTES))

@@ -1,0 +1,101 @@
+"""One server of a learner's service: for the lesson, and in its own process."""
+
+from typing import Any, ClassVar
+
+import msgspec
+
+from raftlab.learning.runtime.guest import raised
+from raftlab.learning.runtime.program import Raised, Remote
+from raftlab.service_lesson import Request
+from raftlab.texts import Text
+
+
+class Response(msgspec.Struct, omit_defaults=True):
+    """What the class has returned, and the reads that it has answered."""
+
+    result: str = ""
+    answers: list[tuple[int, str]] = []
+    raised: Raised | None = None
+
+
+class ServiceProgram(Remote):
+    """A service above Raft: `Service`."""
+
+    response = Response
+
+    def __init__(self, node: Any, snapshot: str = "") -> None:
+        super().__init__(node.name, node)
+        self._ask("start", snapshot=snapshot)
+
+    def apply(self, index: int, request: Request) -> str:
+        return str(self._ask("apply", index=index, request=request).result)
+
+    def read(self, read: int, key: str, read_index: int) -> None:
+        self._ask("read", read=read, key=key, read_index=read_index)
+
+    def snapshot(self) -> str:
+        return str(self._ask("snapshot").result)
+
+    def _follow(self, response: Response, event: str, received: object) -> None:  # noqa: ARG002 - as for a Raft
+        for answer in response.answers:
+            self._node.answer(*answer)
+
+
+CALLS = {  # by event
+    "start": "__init__(node, snapshot)",
+    "apply": "apply(index, request)",
+    "read": "read(read, key, read_index)",
+    "snapshot": "snapshot()",
+}
+
+
+class Event(msgspec.Struct, omit_defaults=True):
+    """One line of JSON from the lesson."""
+
+    type: str
+    snapshot: str = ""
+    index: int = 0
+    request: Request | None = None
+    read: int = 0
+    key: str = ""
+    read_index: int = 0
+
+
+class ServiceGuest:
+    """Runs the class, and implements `Node` for it."""
+
+    event: ClassVar = Event
+
+    def __init__(self, new_service: Any, file: str, watched: bool) -> None:  # noqa: ARG002 - no attribute is watched
+        self._new_service = new_service
+        self._file = file
+        self._service: Any = None
+        self._answers: list[tuple[int, str]] = []
+
+    def ask(self, event: dict[str, Any]) -> Response:
+        self._answers = []
+        try:
+            result = self._handle(event)
+        except BaseException as error:  # noqa: BLE001 - the other side reports every exception of the class
+            return Response(raised=raised(error, self._new_service, self._file, CALLS[event["type"]]))
+        return Response(result, self._answers)
+
+    def answer(self, read: int, value: str) -> None:
+        if not isinstance(value, str):
+            raise TypeError(Text("node.answer: expected a text, found {0}.", f"{value!r:.80}"))
+        self._answers.append((int(read), value))
+
+    def _handle(self, event: dict[str, Any]) -> str:
+        result: object = ""
+        match event["type"]:
+            case "start":
+                self._service = self._new_service(self, event["snapshot"])
+            case "apply":
+                result = self._service.apply(event["index"], event["request"])
+            case "read":
+                self._service.read(event["read"], event["key"], event["read_index"])
+            case "snapshot":
+                result = self._service.snapshot()
+        if not isinstance(result, str):
+            raise TypeError(Text("It returned {0}; expected a text", f"{result!r:.80}"))
+        return result

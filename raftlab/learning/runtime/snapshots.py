@@ -1,0 +1,69 @@
+"""Snapshots travel in chunks between the nodes (Figure 13). A learner's class sees only the result."""
+
+from raft_zmq.core.messages import InstallSnapshot, SnapshotReply
+from raftlab.learning import Entry
+from raftlab.learning.runtime.log import to_core
+
+
+class Outgoing:
+    """The snapshots that a leader is sending, by receiver."""
+
+    def __init__(self) -> None:
+        self._offsets: dict[str, tuple[Entry, int]] = {}  # the last entry in the snapshot, and the next byte
+
+    def send(self, to: str, term: int, snapshot: Entry) -> InstallSnapshot:
+        """The next chunk of the newest snapshot for this follower. A repeated call sends the same chunk again."""
+        started, offset = self._offsets.get(to, (snapshot, 0))
+        self._offsets[to] = (started, offset)
+        return InstallSnapshot(
+            term=term, last_index=started.index, last_term=started.term, membership=to_core(started).data, offset=offset
+        )
+
+    def acknowledged(self, sender: str, reply: SnapshotReply) -> bool:
+        """Whether the follower expects another chunk."""
+        started, offset = self._offsets.get(sender, (None, 0))
+        if started is None or started.index != reply.last_index or offset == reply.next_offset:
+            return False  # also for a repeated reply, which would otherwise cause repeated chunks forever
+        self._offsets[sender] = (started, reply.next_offset)
+        return True
+
+    def forget(self, to: str) -> None:
+        """The follower has the snapshot, or the node has replaced it by a newer one."""
+        self._offsets.pop(to, None)
+
+
+class Incoming:
+    """The snapshot that a follower is receiving."""
+
+    def __init__(self) -> None:
+        self._source = ("", 0, 0)
+        self._next_offset = 0
+        self.complete: InstallSnapshot | None = None  # the last chunk, while the node installs the snapshot
+
+    def receive(self, sender: str, chunk: InstallSnapshot) -> bool:
+        """Whether this is the chunk that comes next."""
+        source = (sender, chunk.last_index, chunk.last_term)
+        if source != self._source:
+            self._source, self._next_offset = source, 0
+        if chunk.offset != self._next_offset:
+            return False
+        self._next_offset += len(chunk.data)
+        self.complete = chunk if chunk.done else None
+        return True
+
+    def end(self) -> InstallSnapshot:
+        """The node has installed the snapshot, or it was damaged."""
+        assert self.complete is not None
+        chunk, self.complete = self.complete, None
+        self._source, self._next_offset = ("", 0, 0), 0
+        return chunk
+
+    def reply(self, term: int, chunk: InstallSnapshot, installed: bool) -> SnapshotReply:
+        return SnapshotReply(
+            term=term,
+            last_index=chunk.last_index,
+            last_term=chunk.last_term,
+            next_offset=0 if installed else self._next_offset,
+            installed=installed,
+            read_token=chunk.read_token,
+        )

@@ -1,0 +1,111 @@
+"""Translate between the messages of a learner's class and those of the core, which travel between the nodes.
+
+A learner's node and a built-in one can therefore be in the same cluster.
+"""
+
+from itertools import accumulate
+
+import msgspec
+
+from raft_zmq.core import messages as core
+from raftlab.learning import AppendEntries, AppendReply, Entry, Message, RequestVote, VoteReply
+from raftlab.learning.runtime.log import to_core, to_learner
+from raftlab.texts import Text
+
+ENTRIES_MAX = 1_000  # in one message
+
+_encoder = msgspec.msgpack.Encoder()
+_decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
+
+
+def checked(message: Message) -> Message:
+    """The message as its receiver reads it: `entries` can also be a list. Raises an exception for an invalid one."""
+    kind = type(message).__name__
+    if not isinstance(message, Message):
+        raise TypeError(
+            Text("node.send: expected a RequestVote, VoteReply, AppendEntries or AppendReply, found {0}", kind)
+        )
+    try:
+        message = _decoder.decode(_encoder.encode(message))
+    except (TypeError, msgspec.ValidationError) as error:
+        entries = message.entries if isinstance(message, AppendEntries) else ()
+        for entry in entries if isinstance(entries, list | tuple) else ():
+            if not isinstance(entry, Entry):
+                raise TypeError(Text("node.send: expected an Entry in entries, found {0}", f"{entry!r:.80}")) from None
+        raise TypeError(Text("node.send: this {0} is invalid: {1}", kind, error)) from None
+    if isinstance(message, AppendEntries) and message.entries:
+        first, previous = message.entries[0].index, message.prev_log_index
+        if first != previous + 1:
+            raise ValueError(
+                Text(
+                    "node.send: entries[0].index is {0}; expected {1}, because prev_log_index is {2}",
+                    first,
+                    previous + 1,
+                    previous,
+                )
+            )
+    return message
+
+
+def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:
+    """The request with its first entries only, if all are too much for one message. The reply tells the leader."""
+    entries = request.entries[:ENTRIES_MAX]
+    sizes = accumulate(len(entry.command) if isinstance(entry.command, bytes) else 0 for entry in entries)
+    fitting = sum(size_bytes <= bytes_max for size_bytes in sizes)
+    return msgspec.structs.replace(request, entries=entries[: max(1, fitting)])
+
+
+def repeats(request: core.AppendEntries, earlier: core.PeerMessage) -> bool:
+    """Whether a request contains all of an earlier one, which needs not be sent then.
+
+    A class sends the new entries after each command. Many commands can arrive together.
+    """
+    return (
+        isinstance(earlier, core.AppendEntries)
+        and (request.term, request.prev_log_index) == (earlier.term, earlier.prev_log_index)
+        and len(request.entries) >= len(earlier.entries)
+    )
+
+
+def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool) -> core.PeerMessage:
+    """The core's message. `request` is the message that the class is handling."""
+    match message:
+        case RequestVote():
+            return core.VoteRequest(**msgspec.structs.asdict(message), pre_vote=False, transfer=transfer)
+        case VoteReply(term, vote_granted):
+            return core.VoteReply(term=term, granted=vote_granted, pre_vote=False)
+        case AppendEntries(term, prev_log_index, prev_log_term, entries, leader_commit, round_):
+            return core.AppendEntries(
+                term=term,
+                prev_log_index=prev_log_index,
+                prev_log_term=prev_log_term,
+                entries=tuple(map(to_core, entries)),
+                leader_commit=leader_commit,
+                read_token=round_,
+            )
+        case AppendReply(term, success, match_index, round_):
+            return core.AppendReply(
+                term=term,
+                ok=success,
+                match_index=match_index if success else 0,
+                prev_log_index=request.prev_log_index if isinstance(request, core.AppendEntries) else 0,
+                hint_index=0 if success else match_index,
+                hint_term=0 if success else term,  # an entry of any term may match
+                read_token=round_,
+            )
+
+
+def incoming(message: core.PeerMessage) -> Message | None:
+    """The learner's message; None if Figure 2 has none like it."""
+    if isinstance(message, core.VoteRequest):
+        return RequestVote(message.term, message.last_log_index, message.last_log_term)
+    if isinstance(message, core.VoteReply) and not message.pre_vote:
+        return VoteReply(message.term, message.granted)
+    if isinstance(message, core.AppendEntries):
+        entries = tuple(map(to_learner, message.entries))
+        previous = (message.prev_log_index, message.prev_log_term)
+        return AppendEntries(message.term, *previous, entries, message.leader_commit, message.read_token)
+    if isinstance(message, core.AppendReply):
+        hint = max(0, min(message.hint_index, message.prev_log_index - 1))
+        return AppendReply(message.term, message.ok, message.match_index if message.ok else hint, message.read_token)
+    return None
