@@ -15,7 +15,7 @@ from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
-from raftlab.learning.runtime.failure import RuleBrokenError, TooManyMessagesError
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import RULES
@@ -52,6 +52,7 @@ class Result(msgspec.Struct, kw_only=True):
     scenario: str
     seconds: float = 0.0
     failure: Failure | None = None
+    not_applicable: str = ""  # why the scenario is left out of the maximum
     printed: list[str] = []  # the last lines that the class has printed; the first one is … if there were more
 
 
@@ -74,7 +75,10 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     """
     lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
-    if error := _run(scenario, lab):
+    error = _run(scenario, lab)
+    if isinstance(error, NotApplicableError):
+        result.not_applicable = said(error)
+    elif error:
         alone = not any(isinstance(made, Cluster) for made in lab.made)
         if not isinstance(error, ProgramError) and (alone or not scenario.brief):
             lab = Lab(lab.program, lesson, scenario, watched=True)

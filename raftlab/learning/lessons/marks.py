@@ -23,7 +23,8 @@ def marks_of(results: Iterable[Result], lessons: Sequence[Lesson], only: str = "
     results = list(results)
     marks = []
     for lesson in lessons:
-        names = [scenario.name for scenario in lesson.scenarios(only=only)]
+        left_out = {each.scenario for each in results if each.lesson == lesson.number and each.not_applicable}
+        names = [scenario.name for scenario in lesson.scenarios(only=only) if scenario.name not in left_out]
         passed = {each.scenario for each in results if each.lesson == lesson.number and not each.failure}
         failed = tuple(name for name in names if name not in passed)
         points = len(names) - len(failed)

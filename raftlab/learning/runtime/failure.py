@@ -17,6 +17,10 @@ class RuleBrokenError(RaftLabError):
         self.lines: list[int] = []  # that decided it, if others may decide before the end of the scenario
 
 
+class NotApplicableError(RaftLabError):
+    """This kind of program cannot experience the scenario, which then counts neither for nor against it."""
+
+
 class TooManyMessagesError(RaftLabError):
     """The class sends messages without end."""
 
