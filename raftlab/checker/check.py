@@ -11,11 +11,11 @@ from raftlab.checker.checks import clients, elections, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
 from raftlab.checker.fault_words import faults_before
-from raftlab.checker.verdict import VIOLATIONS_MAX, Finding, Result, Verdict, Violation, of, to_check
+from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, of, to_check
 from raftlab.rules import Rule
 
 # Each function returns None if the run has no client scenario, no simulator or no expectations.
-Check = Callable[[Run], Finding | None]
+Check = Callable[[Run], Checked | None]
 
 CHECKS_OF_EVENTS: dict[Rule, Check] = {  # which the nodes log
     rules.NODE_LOGS: inputs.node_logs,
@@ -72,7 +72,7 @@ def _order(one: Violation, has_primary: bool) -> tuple[bool, str]:
     return has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id, one.ts or "later"  # digits come first
 
 
-def _violations(run: Run, rule: Rule, finding: Finding) -> Iterator[Violation]:
+def _violations(run: Run, rule: Rule, finding: Checked) -> Iterator[Violation]:
     """The first violations of the rule, with its texts, the command that repeats the run, and the faults before it.
 
     The faults come last, because they are rarely the cause: Raft tolerates them.

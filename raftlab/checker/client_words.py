@@ -1,12 +1,10 @@
-"""Explain a history that is not linearizable, and other mistakes that clients see, in sentences."""
+"""Describe the operations of clients in sentences."""
 
 from collections.abc import Callable
 
 from msgspec import UNSET
 
-from raftlab.checker.linearizability import Explanation, Loss
-from raftlab.checker.verdict import Violation
-from raftlab.checker.words import capitalized, clock, shortened
+from raftlab.checker.words import shortened
 from raftlab.history import Operation
 from raftlab.texts import Text
 
@@ -64,49 +62,7 @@ def short(value: object) -> str:
     return repr(text) if len(text) <= VALUE_LENGTH_MAX else f"…{text[-VALUE_LENGTH_MAX:]!r}"
 
 
-def not_linearizable(found: Explanation, to_utc: Utc, cause: str = "") -> Violation:
-    stuck = found.stuck
-    moment, action = f"{stuck.name} ({_times(stuck, to_utc)})", capitalized(describe(stuck))
-    if found.value is UNSET:
-        what = Text("{0}, which fits no order of the operations on key {1}.", action, found.key)
-        reason = f"{moment} contradicts earlier responses."
-    else:
-        what = Text("{0}, but key {1} had the value {2}.", action, found.key, short(found.value))
-        if found.value is None:
-            what = Text("{0}, but key {1} did not exist.", action, found.key)
-        reason = f"All responses before {moment} fit an order that ends with this value."
-    return Violation(
-        what=what,
-        why=(reason, *(f"{one.name} ({_times(one, to_utc)}): {describe(one)}." for one in found.involved)),
-        cause=cause,
-        ts=to_utc(stuck.return_ or stuck.call),
-    )
-
-
-def lost_write(key: str, loss: Loss, to_utc: Utc) -> Violation:
-    read = loss.read
-    is_certain = len(loss.writes) == 1
-    write = f"The acknowledged write {loss.writes[0].name}" if is_certain else "An acknowledged write"
-    return Violation(
-        ts=to_utc(read.call),
-        what=f"{write} of key {key} is lost.",
-        why=(
-            *(
-                f"{one.name}: {describe(one)}, acknowledged at {clock(to_utc(one.return_ or one.call))}{answered(one)}."
-                for one in sorted(loss.writes, key=lambda one: one.call)
-            ),
-            f"{read.name}: {describe(read)} at {clock(to_utc(read.call))}{answered(read)}. "
-            f"This read does not show {'the write' if is_certain else 'all of these writes'}.",
-        ),
-    )
-
-
 def answered(operation: Operation) -> str:
     """What the node answered, if the client recorded it. A client program only repeats what was done."""
     text = "" if operation.answer.startswith(OF_PROGRAM) else operation.answer
-    return f" with `{shortened(text)}`" if text else ""
-
-
-def _times(operation: Operation, to_utc: Utc) -> str:
-    end = "without a response" if operation.return_ is None else f"to {clock(to_utc(operation.return_))}"
-    return f"{clock(to_utc(operation.call))} {end}"
+    return f", response `{shortened(text)}`" if text else ""

@@ -9,7 +9,8 @@ from typing import TypeVar
 import msgspec
 
 from raft_zmq.events import Event
-from raftlab.checker.linearizability import Explanation, KeyVerdict, Loss, is_lost, with_proof
+from raftlab.checker.findings import Finding
+from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, durability
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.verdict import Violation
 from raftlab.checker.weigh import Weighed, weigh
@@ -57,18 +58,13 @@ class Histories(msgspec.Struct, dict=True):
         """Why some keys are not linearizable."""
         return [verdict.explanation for verdict in self.verdicts if verdict.explanation]
 
-    def is_lost(self, loss: Loss) -> bool | None:
-        """Whether the write is lost, and not only unknown to one node; None if the history does not show it."""
-        if self.by_jepsen:
-            return False if loss.shown_by else None
-        return is_lost(loss, self._by_key[loss.read.key], self._nodes, self._last_write)
-
-    def with_proof(self, loss: Loss) -> Loss:
-        """The loss of a write, with the read that shows it best."""
-        return with_proof(loss, self._by_key[loss.read.key])
+    def durability(self, loss: Loss) -> Durability:
+        """Whether the key has lost a write for good, or one node was only behind."""
+        return durability(loss, self.by_key[loss.read.key], self._nodes, self._last_write)
 
     @cached_property
-    def _by_key(self) -> dict[str, list[Operation]]:
+    def by_key(self) -> dict[str, list[Operation]]:
+        """The operations on each key, in the order of their calls."""
         keys: dict[str, list[Operation]] = defaultdict(list)
         for one in self.weighed.operations:
             keys[one.key].append(one)
@@ -128,6 +124,7 @@ class Expectation(msgspec.Struct, frozen=True):
     expectation: str
     status: str  # passed, failed or inconclusive
     detail: str
+    findings: tuple[Finding, ...] = ()
 
 
 class Primary(msgspec.Struct, frozen=True):
@@ -143,12 +140,10 @@ class Run(msgspec.Struct):
     """All files of one run. `client` has the log lines of the client, `repeat` is the command that runs it again.
 
     `outputs` has the files with what the nodes of a foreign server printed, by node. Such nodes log no events.
-    `traffic` has the times of the messages from one of them to another, by "n1>n2".
     """
 
     logs: list[NodeLog] = []
     outputs: dict[str, Path] = {}
-    traffic: dict[str, list[float]] = {}
     faults: list[Fault] = []
     expectations: list[Expectation] = []
     repeat: str = ""

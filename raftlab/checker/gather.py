@@ -24,7 +24,6 @@ JEPSEN_LOG = "jepsen.log"
 HISTORY = "history.jsonl"  # what the clients have seen
 HISTORIES = ("history*.jsonl", "history*.edn", "history*.json")  # the last two are of Jepsen or Maelstrom
 OUTPUT = ".out"  # ending of the files with the output of a foreign server's nodes
-TRAFFIC_FILE = "traffic.json"  # the times of the messages between these nodes
 FAULTS_FILE = "faults.jsonl"  # written by `raftlab experiment run`, like the next two
 PRIMARY_FILE = "primary.json"  # only of a server with a primary
 EXPECTATIONS_FILE = "expectations.jsonl"
@@ -48,8 +47,6 @@ def gather(folder: Path) -> Run:
         run.logs = [read_node_log(path.stem, read_lines(path)) for path in node_files(folder)]
         if not any(log.events for log in run.logs):  # otherwise, such a file is not of a foreign server: nohup.out
             run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
-        if (folder / TRAFFIC_FILE).exists():
-            run.traffic = _read_traffic(folder / TRAFFIC_FILE)
         for path in _matching(folder, CLIENT_LOG):
             run.client = [text for _, text in read_lines(path, blank=True)]
         run.histories = read_histories([path for ending in HISTORIES for path in _matching(folder, ending)])
@@ -75,13 +72,6 @@ def read_output(path: Path) -> Iterator[dict[str, Any]]:
             fields = (json_object(text) if text.startswith("{") else None) or {}
             text = str(fields.get("msg") or fields.get("message") or text)
             yield {**fields, "ts": ts, "node": path.stem, "event": name_of(Message), "text": text}
-
-
-def _read_traffic(path: Path) -> dict[str, list[float]]:
-    try:
-        return msgspec.json.decode(path.read_bytes(), type=dict[str, list[float]])
-    except msgspec.DecodeError:
-        return {}  # it only helps to find the cause
 
 
 def node_files(folder: Path) -> list[Path]:

@@ -7,7 +7,6 @@ from itertools import pairwise
 import msgspec
 
 from raftlab.checker.facts import Run
-from raftlab.checker.words import counted
 from raftlab.history import SERVICE, Operation
 from raftlab.rules import LINEARIZABILITY, Rule
 
@@ -64,22 +63,3 @@ def _oldest_s(operations: Sequence[Operation]) -> float:
         if read.output is None or found:
             oldest = max(oldest, read.call - min(newer, default=read.call))
     return oldest / 1e9
-
-
-def cause(write: Operation, lost: Sequence[Operation], acknowledged: Iterable[Operation]) -> str:
-    """Why this write is lost, and others of the same node. Both lists have only writes whose node is known."""
-    nodes = [one.node for one in lost]
-    if not nodes:
-        return ""
-    node = write.node if write.node in nodes else max(nodes, key=nodes.count)  # a service hides the node
-    own = [one for one in lost if one.node == node]
-    first = min(one.end for one in own)
-    later = (one for one in acknowledged if one.node != node and one.end > first)
-    next_one = min(later, key=lambda one: one.end, default=None)
-    writes = f"at least {counted(len(own), 'write')}"  # the summary also counts those that were overwritten later
-    if next_one is None:
-        return f"{node} has forgotten {writes} that it had acknowledged."
-    return (
-        f"{next_one.node} became the primary without {writes} that {node} had acknowledged. "
-        "With asynchronous replication, a primary does not wait until others have a write."
-    )

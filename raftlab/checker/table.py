@@ -74,12 +74,14 @@ def show_violation(violation: Violation, begin: str, console: Console) -> None:
 
 
 def _rows(violation: Violation, begin: str) -> Iterator[tuple[str, str]]:
+    if violation.finding:
+        yield "Finding", violation.finding.id
     if violation.claim:
         yield "Rule", violation.claim
     for number, reason in enumerate(violation.why):
         yield "" if number else "Why", reason
-    if violation.cause:
-        yield "Likely cause", violation.cause
+    for number, cause in enumerate(violation.usual_causes):
+        yield "" if number else "Usual causes", cause
     if begin and violation.ts:
         yield "See", f"{REPORT_FILE}#t={_seconds(begin, violation.ts):.3f}"
     if violation.evidence:

@@ -15,12 +15,11 @@
 Violations are in the order of time. An unknown text is "", and an unknown number is 0.
 """
 
-from collections import Counter
-from collections.abc import Sequence
 from typing import Literal
 
 import msgspec
 
+from raftlab.checker.findings import Finding
 from raftlab.rules import Rule
 
 Status = Literal["pass", "fail", "inconclusive"]
@@ -34,8 +33,8 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     """A broken rule: one sentence about what happened, and sentences that explain it from the logs.
 
     `rule_id` names the rule in raftlab/rules.py, which has the texts `rule`, `section` and `claim`. `ts` is the moment
-    in UTC. `evidence` names the log lines. `cause` is what is probably wrong with a foreign server. `repeat` is the
-    command that runs the experiment again.
+    in UTC. `evidence` names the log lines. `repeat` is the command that runs the experiment again. If clients saw it,
+    the sentences are rendered from `finding`; `cause` is its `usual_causes` as one string.
     """
 
     rule_id: str = ""
@@ -51,6 +50,8 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     evidence: tuple[str, ...] = ()
     cause: str = ""
     repeat: str = ""
+    finding: Finding | None = None
+    usual_causes: tuple[str, ...] = ()
 
 
 def of(rule: Rule, violation: Violation) -> Violation:
@@ -58,7 +59,7 @@ def of(rule: Rule, violation: Violation) -> Violation:
     return msgspec.structs.replace(violation, rule_id=rule.id, rule=rule.title, section=rule.section, claim=rule.claim)
 
 
-class Finding(msgspec.Struct):
+class Checked(msgspec.Struct):
     """Result of one check function: number of checked items, summary, violations and missing evidence."""
 
     checked: int
@@ -102,27 +103,18 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     smallest_faults: tuple[str, ...] | None = None  # enough to break an experiment, if it failed in the simulator
 
 
-def by_cause(violations: Sequence[Violation]) -> list[int]:
-    """The numbers of the violations, those with the most frequent cause first: the others mostly show the same mistake.
-
-    Those with the same cause stay in the order of time.
-    """
-    counts = Counter(one.cause for one in violations if one.cause)
-    return sorted(range(len(violations)), key=lambda number: -counts[violations[number].cause])
-
-
-def to_check(rule: Rule, finding: Finding) -> Check:
+def to_check(rule: Rule, checked: Checked) -> Check:
     """A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence."""
-    passed = finding.checked and not finding.missing
-    rest = len(finding.missing) - MISSING_MAX
+    passed = checked.checked and not checked.missing
+    rest = len(checked.missing) - MISSING_MAX
     return Check(
         rule_id=rule.id,
         name=rule.title,
         section=rule.section,
         claim=rule.claim,
-        status="fail" if finding.violations else "pass" if passed else "inconclusive",
-        checked=finding.checked,
-        detail=finding.detail,
-        violations=len(finding.violations),
-        missing=(*finding.missing[:MISSING_MAX], *([f"and {rest} more"] if rest > 0 else [])),
+        status="fail" if checked.violations else "pass" if passed else "inconclusive",
+        checked=checked.checked,
+        detail=checked.detail,
+        violations=len(checked.violations),
+        missing=(*checked.missing[:MISSING_MAX], *([f"and {rest} more"] if rest > 0 else [])),
     )

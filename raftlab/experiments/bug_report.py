@@ -14,8 +14,9 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raftlab import rules
 from raftlab.checker.check import check_run
+from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import REPEAT_FILE, gather
-from raftlab.checker.verdict import Violation, by_cause
+from raftlab.checker.verdict import Violation
 from raftlab.checker.words import counted, listed
 from raftlab.described_file import to_yaml
 from raftlab.experiments.expectations import LAB
@@ -94,8 +95,8 @@ def write_bug_report(
 
 
 def most_telling(violations: Sequence[Violation]) -> Violation:
-    """The most serious one with the most frequent cause: other runs must show the same cause."""
-    return min((violations[number] for number in by_cause(violations)), key=lambda one: _rank(kind(one)))
+    """The most serious one: other runs must show the same finding."""
+    return min((violations[number] for number in by_severity(violations)), key=lambda one: _rank(kind(one)))
 
 
 def _rank(failure: str) -> int:

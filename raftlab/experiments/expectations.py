@@ -9,8 +9,7 @@ import msgspec
 
 from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Primary, Run
-from raftlab.checker.verdict import Finding as Checked
-from raftlab.checker.verdict import Violation
+from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
 from raftlab.experiments.experiment import RANDOM_FAULTS, Experiment, length_s, seconds
 from raftlab.experiments.majority import check_majority

@@ -11,8 +11,6 @@ import click
 
 from raft_zmq.waiting import wait
 from raftlab.actions import ENDS_PROCESS, STOPS
-from raftlab.checker.causes import Causes
-from raftlab.checker.facts import Run
 from raftlab.checker.gather import OUTPUT, gather
 from raftlab.checker.words import listed
 from raftlab.experiments import read, run_folder
@@ -80,10 +78,6 @@ class ForeignServer(LivePlatform):
         if self._in_memory and step.action in DiskFaults.actions:
             return "The server keeps nothing on disk, so this has no effect."
         return ""
-
-    def learn(self, failed: Run) -> None:
-        """Without disks, the next experiments would fail in the same way, instead of finding other mistakes."""
-        self._in_memory = self._in_memory or Causes(failed).shows_no_disk()
 
     def start(self, count: int) -> Cluster:
         """Start everything but the server itself."""

@@ -4,7 +4,8 @@ import re
 from collections.abc import Iterable, Sequence
 
 from raftlab.checker.facts import Run
-from raftlab.checker.verdict import Violation, by_cause
+from raftlab.checker.finding_text import by_severity
+from raftlab.checker.verdict import Violation
 from raftlab.checker.words import clock
 from raftlab.events.columns import sentence
 from raftlab.experiments.output import around
@@ -16,12 +17,12 @@ def evidence(run: Run, violations: Sequence[Violation]) -> str:
     """The most important violation, the operations that prove it, and what the nodes printed then; "" without one."""
     if not violations:
         return ""
-    shown = violations[by_cause(violations)[0]]
+    shown = violations[by_severity(violations)[0]]
     printed = [f"{clock(event['ts'])}  {event['node'] or '-':<4} {sentence(event)}" for event in around(run, [shown])]
     return paragraphs(
         shown.what,
         "\n".join(f"- {reason}" for reason in shown.why),
-        f"Likely cause: {shown.cause}" if shown.cause else "",
+        f"Usual causes: {shown.cause}" if shown.cause else "",
         folded("Output of the nodes at that moment (UTC)", printed),
     )
 

@@ -7,9 +7,10 @@ from rich.console import Console
 
 from raftlab.checker import table
 from raftlab.checker.facts import Run
+from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import read_output
 from raftlab.checker.times import to_unix_s
-from raftlab.checker.verdict import Verdict, Violation, by_cause
+from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import counted, shortened
 from raftlab.events.columns import show
 from raftlab.events.sources import Event, fault_events, time_of
@@ -19,7 +20,7 @@ LINES_MAX = 8  # of each node
 
 
 def explain(run: Run, found: Verdict, console: Console) -> str:
-    """Print the violations. Returns the cause of the most important one, or what happened; "" without any.
+    """Print the violations. Returns what happened in the most serious one; "" without any.
 
     Nodes that log no events show what happened only from outside. Then most violations have the same cause, so only one
     is printed, with the output of the nodes around it.
@@ -27,7 +28,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
     if not run.outputs:
         table.explain(found, console)
         return found.violations[0].what if found.violations else ""
-    shown = [found.violations[number] for number in by_cause(found.violations)[:1]]
+    shown = [found.violations[number] for number in by_severity(found.violations)[:1]]
     for violation in shown:
         table.show_violation(violation, found.coverage.clients_begin, console)
     if rest := len(found.violations) - len(shown):
@@ -37,7 +38,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
         click.echo("Output of the nodes around this moment:")
         show(list(run.outputs), events)
         click.echo()
-    return (shown[0].cause or shown[0].what) if shown else ""
+    return shown[0].what if shown else ""
 
 
 def around(run: Run, shown: Sequence[Violation]) -> list[Event]:

@@ -34,7 +34,7 @@ def kind(violation: Violation) -> str:
 
 def mistake(violation: Violation) -> str:
     """What is wrong with the server, without the numbers of this run. The same mistake can have several effects."""
-    return violation.cause.rpartition(". ")[2] or kind(violation)
+    return violation.finding.id if violation.finding else kind(violation)
 
 
 class Outcome(NamedTuple):

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from raftlab.checker.gather import HISTORY, TRAFFIC_FILE
+from raftlab.checker.gather import HISTORY
 from raftlab.foreign import clients, layout, relay
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.clients import Clients
@@ -45,8 +45,7 @@ class Cluster:
             connection.close()
 
     def save(self) -> None:
-        """Write to the folder what it does not have yet: here, the times of the messages between the nodes."""
-        (self._folder / TRAFFIC_FILE).write_bytes(msgspec.json.encode(self.relay.messages()))
+        """Write to the folder what it does not have yet. Local processes write there directly."""
 
     def start(self, folder: Path, tag: str) -> None:
         """Start the nodes if they do not run, and write their output and the history to this folder from now on."""

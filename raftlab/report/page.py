@@ -12,8 +12,9 @@ import jinja2
 import msgspec
 
 from raftlab.checker.facts import Run
+from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import REPORT_FILE
-from raftlab.checker.verdict import Verdict, by_cause
+from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import listed
 from raftlab.report import foreign, latency
 from raftlab.report.timeline import build_timeline, seconds
@@ -79,7 +80,7 @@ def join_scripts() -> str:
 def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
     """The numbers of the violations of each rule, in the order of the first one. The page explains the first number."""
     numbers: dict[str, list[int]] = {one.rule: [] for one in verdict.violations}
-    for number in by_cause(verdict.violations):
+    for number in by_severity(verdict.violations):
         numbers[verdict.violations[number].rule].append(number)
     return numbers
 

@@ -13,18 +13,18 @@ client:
   not_done: [421]
 """
 
-# By mistake of small_raft.py: the experiment that finds it, and the likely cause that it names.
+# By mistake of small_raft.py: the experiment that finds it, and what the output says.
 MISTAKES = {
     "acknowledges-alone": ("leader-isolated", "while no majority could be reached"),
-    "forgets": ("power-failure", "keep nothing on disk"),
-    "never-syncs": ("power-failure", "had synced no file since"),
-    "ignores-failed-syncs": ("failing-disk", "had synced no file since"),
-    "stale-reads": ("follower-isolated", "answered with old data"),
-    "mixed-answers": ("concurrent-writes", "mixed up"),
-    "done-after-time-limit": ("leader-isolated", "as after a commit when its own time limit ends"),
-    "nothing-after-time-limit": ("leader-isolated", "seems to answer as for a missing key when"),
-    "votes-twice": ("split-votes", "vote for two candidates in one term"),
-    "loses-newest": ("leader-killed", "A leader never deletes entries"),
+    "forgets": ("power-failure", "lost-write"),
+    "never-syncs": ("power-failure", "lost-write"),
+    "ignores-failed-syncs": ("failing-disk", "lost-write"),
+    "stale-reads": ("follower-isolated", "stale-read"),
+    "mixed-answers": ("concurrent-writes", "misrouted-response"),
+    "done-after-time-limit": ("leader-isolated", "lost-write"),
+    "nothing-after-time-limit": ("leader-isolated", "stale-read"),
+    "votes-twice": ("split-votes", "lost-write"),
+    "loses-newest": ("leader-killed", "lost-write"),
     "hangs-after-pause": ("leader-paused", "did not answer. It printed: "),
 }
 

@@ -44,11 +44,10 @@ def test_long_run_is_reduced_with_few_short_runs(long_run):
     assert max(map(len, tried)) == 4
 
 
-def test_loss_with_the_usual_cause_is_repeated():
-    """The first loss is often a write that the begin of the fault interrupted. It has no cause."""
-    losses = [Violation(rule_id=rules.ACKNOWLEDGED_WRITES.id, what="Lost.", cause=cause) for cause in ("", "Alone.")]
-    old_read = Violation(rule_id=rules.LINEARIZABILITY.id, what="Old.", cause="Behind.")
-    assert most_telling([old_read, old_read, *losses]) == losses[1]
+def test_loss_is_repeated_rather_than_a_stale_read():
+    loss = Violation(rule_id=rules.ACKNOWLEDGED_WRITES.id, what="Lost.")
+    stale_read = Violation(rule_id=rules.LINEARIZABILITY.id, what="Stale.")
+    assert most_telling([stale_read, stale_read, loss]) == loss
 
 
 def test_each_failure_is_counted_for_itself(long_run):

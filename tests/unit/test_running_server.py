@@ -23,7 +23,7 @@ from raftlab.remote import pod_log
 from raftlab.remote.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
 from tests.unit.histories import operation
-from tests.unit.test_server_causes import BEGIN_S, fault, put
+from tests.unit.test_findings import BEGIN_S, fault, put
 
 S = 1_000_000_000
 
@@ -139,7 +139,7 @@ def test_loss_of_a_primary_is_counted_and_explained_without_votes():
     lost = next(one for one in verdict.checks if one.rule_id == "acknowledged_writes")
     assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s old, no write for 2.0 s"
     loss = next(one for one in verdict.violations if one.rule_id == "acknowledged_writes")
-    assert loss.cause.startswith("a-1 became the primary without at least 1 write that a-0 had acknowledged.")
+    assert (loss.finding.id, loss.finding.writes[0].node, loss.finding.read.node) == ("lost-write", "a-0", "a-1")
     texts = " ".join((one.cause + one.section + "".join(one.why)) for one in verdict.violations)
     assert not any(word in texts for word in ("§", "term", "vote", "majority"))
 
@@ -157,7 +157,6 @@ def test_gap_of_a_service_and_the_node_behind_it_are_found():
     assert verdict.checks[0].detail.endswith("no write for 5.0 s, 7.0 s through service/a")
     losses = [one for one in verdict.violations if one.rule_id == "acknowledged_writes"]
     assert len(losses) == 2
-    assert all("that a-0 had acknowledged" in one.cause for one in losses)
 
 
 def test_pods_are_not_named_as_services():

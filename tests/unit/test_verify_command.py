@@ -289,8 +289,8 @@ def put_and_read(**read: Any) -> str:
         ("client.log", '{"a":' * 100_000, "VERDICT"),
         ("client.log", f"RESULT: passed, {'9' * 5000} of 1 steps passed", "VERDICT"),
         ("history.jsonl", "{" + NESTED, "history.jsonl:301: not a valid operation"),
-        ("history.jsonl", put_and_read(output="²"), "This read does not show the write."),
-        ("history.jsonl", put_and_read(output="9" * 5000), "This read does not show the write."),
+        ("history.jsonl", put_and_read(output="²"), "unwritten-value"),
+        ("history.jsonl", put_and_read(output="9" * 5000), "unwritten-value"),
         (
             "history.jsonl",
             json.dumps({**PUT, "op": "incr", "value": "9" * 4000, "output": 1}),

@@ -10,7 +10,7 @@ from raftlab.checker.facts import Histories, Run
 from raftlab.experiments import expectations, read
 from raftlab.experiments.experiment import Step
 from raftlab.experiments.targets import Fault
-from tests.unit.test_server_causes import BEGIN_S, NODES, get, put
+from tests.unit.test_findings import BEGIN_S, NODES, get, put
 
 DONE = 'status 200: {"Ok": {"index": %d}}'
 FORWARD = 'status 200: {"Err": {"ForwardToLeader": {"leader_id": %d}}}'
@@ -91,7 +91,7 @@ def test_server_that_mixes_up_answers_has_not_lost_writes():
     run = Run(histories=Histories(history))
     found = clients.acknowledged_writes(run)
     assert found.violations == []
-    assert "mixed up" in found.missing[0]
+    assert "misrouted" in found.missing[0]
     assert clients.linearizability(run).violations
 
 

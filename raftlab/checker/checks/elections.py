@@ -16,13 +16,13 @@ from raft_zmq.events import (
 )
 from raftlab.checker.facts import Run
 from raftlab.checker.node_events import Line
-from raftlab.checker.verdict import Finding, Violation
+from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation
 
 Votes = dict[str, Line[CoreEvent]]  # candidate -> the line with the vote
 
 
-def election_safety(run: Run) -> Finding:
+def election_safety(run: Run) -> Checked:
     """Compare the leaders that all events of a term name."""
     leaders: dict[int, dict[str, Line[CoreEvent]]] = {}  # term -> leader -> the first line that names it
     for won in run.of(BecameLeader):
@@ -40,7 +40,7 @@ def election_safety(run: Run) -> Finding:
         for term, named in sorted(leaders.items())
         if len(named) > 1
     ]
-    return Finding(len(leaders), f"{counted(len(leaders), 'term')} had a leader", violations)
+    return Checked(len(leaders), f"{counted(len(leaders), 'term')} had a leader", violations)
 
 
 def _elected(leader: str, line: Line[CoreEvent]) -> str:
@@ -49,7 +49,7 @@ def _elected(leader: str, line: Line[CoreEvent]) -> str:
     return f"{line.node} names {leader} as the leader at {clock(line.ts)}."
 
 
-def one_vote(run: Run) -> Finding:
+def one_vote(run: Run) -> Checked:
     """Find nodes that voted twice in a term, and leaders that counted a vote for another candidate."""
     votes: dict[tuple[str, str, int], Votes] = {}  # by node, incarnation and term
     for line in run.of(CoreEvent):
@@ -57,7 +57,7 @@ def one_vote(run: Run) -> Finding:
             candidate = line.event.candidate_id if isinstance(line.event, VoteGranted) else line.node
             votes.setdefault((line.node, line.incarnation, line.term), {}).setdefault(candidate, line)
     violations = [_two_votes(run, given) for given in votes.values() if len(given) > 1]
-    return Finding(len(votes), counted(len(votes), "vote"), [*violations, *_counted_votes(run, votes)])
+    return Checked(len(votes), counted(len(votes), "vote"), [*violations, *_counted_votes(run, votes)])
 
 
 def _two_votes(run: Run, given: Votes) -> Violation:
@@ -97,7 +97,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
                 )
 
 
-def terms_never_decrease(run: Run) -> Finding:
+def terms_never_decrease(run: Run) -> Checked:
     """Compare the terms of each node, also over restarts.
 
     A node with a new data directory counts as a new server.
@@ -109,7 +109,7 @@ def terms_never_decrease(run: Run) -> Finding:
             shown = list(filter(_shows_term, lines))
             checked += len(shown)
             violations += [_decrease(before, line) for before, line in pairwise(shown) if line.term < before.term]
-    return Finding(checked, f"{counted(checked, 'line shows', 'lines show')} a term", violations)
+    return Checked(checked, f"{counted(checked, 'line shows', 'lines show')} a term", violations)
 
 
 def _decrease(before: Line[Event], line: Line[Event]) -> Violation:

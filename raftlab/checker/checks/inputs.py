@@ -3,13 +3,14 @@
 from collections.abc import Iterator
 
 from raft_zmq.events import Event, MembershipChanged, NodeStarted
-from raftlab.checker.causes import Causes
-from raftlab.checker.facts import NodeLog, Run
-from raftlab.checker.verdict import Finding, Violation
+from raftlab.checker.facts import Expectation, NodeLog, Run
+from raftlab.checker.finding_text import render
+from raftlab.checker.times import to_utc
+from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
 
 
-def node_logs(run: Run) -> Finding:
+def node_logs(run: Run) -> Checked:
     """Find missing logs, and events that are missing or invalid."""
     missing = [problem for log in run.logs for problem in _problems(log)]
     present = {log.node for log in run.logs}
@@ -23,24 +24,27 @@ def node_logs(run: Run) -> Finding:
     if other_lines:
         others = counted(len(other_lines), "line is not an event", "lines are not events")
         detail += f"; {others}, the first at {other_lines[0]}"
-    return Finding(len(run.logs), detail, missing=missing)
+    return Checked(len(run.logs), detail, missing=missing)
 
 
-def simulator(run: Run) -> Finding | None:
+def simulator(run: Run) -> Checked | None:
     """Count the steps that the simulator checked; its violation comes later."""
-    return Finding(run.simulated.steps, f"{run.simulated.steps:,} steps of the nodes") if run.simulated else None
+    return Checked(run.simulated.steps, f"{run.simulated.steps:,} steps of the nodes") if run.simulated else None
 
 
-def expectations(run: Run) -> Finding | None:
+def expectations(run: Run) -> Checked | None:
     """Find what the experiment expected and did not get."""
     if not run.expectations:
         return None
     detail = "; ".join(f"{one.expectation}: {one.detail}" for one in run.expectations)
-    failed = [one for one in run.expectations if one.status == "failed"]
-    cause = Causes(run).of_run() if run.outputs else ""
-    missed = [Violation(what=f"Expected {one.expectation}. Found: {one.detail}.", cause=cause) for one in failed]
+    missed = [violation for one in run.expectations if one.status == "failed" for violation in _missed(run, one)]
     missing = [f"{one.expectation}: {one.detail}" for one in run.expectations if one.status == "inconclusive"]
-    return Finding(len(run.expectations), detail, missed, missing)
+    return Checked(len(run.expectations), detail, missed, missing)
+
+
+def _missed(run: Run, failed: Expectation) -> list[Violation]:
+    rendered = [render(finding, to_utc(run)) for finding in failed.findings]
+    return rendered or [Violation(what=f"Expected {failed.expectation}. Found: {failed.detail}.")]
 
 
 def members(run: Run) -> dict[str, str]:

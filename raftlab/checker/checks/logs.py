@@ -9,7 +9,7 @@ import msgspec
 from raft_zmq.events import BecameLeader, Checkpoint, Event, LogTruncated, SnapshotTaken, SteppedDown, VoteGranted
 from raftlab.checker.facts import Run
 from raftlab.checker.node_events import Line, has
-from raftlab.checker.verdict import Finding, Violation, of
+from raftlab.checker.verdict import Checked, Violation, of
 from raftlab.checker.words import clock, counted, entry, listed, violation
 from raftlab.rules import COMMIT_INDEX_NEVER_GOES_BACK
 
@@ -17,7 +17,7 @@ T = TypeVar("T")
 Applying = Line[Checkpoint]  # it has the digest of all applied entries
 
 
-def leader_append_only(run: Run) -> Finding:
+def leader_append_only(run: Run) -> Checked:
     """Find nodes whose log became shorter while they were the leader."""
     leaderships = 0
     violations: list[Violation] = []
@@ -37,7 +37,7 @@ def leader_append_only(run: Run) -> Finding:
                 f"from {begin.event.last_log_index} entries to {line.event.last_log_index}."
             )
             violations.append(_shortened(begin, line, what, line.event.last_log_index + 1))
-    return Finding(leaderships, f"{counted(leaderships, 'term')} as leader", violations)
+    return Checked(leaderships, f"{counted(leaderships, 'term')} as leader", violations)
 
 
 def _span(deleted: LogTruncated) -> str:
@@ -53,7 +53,7 @@ def _shortened(begin: Line[BecameLeader], line: Line[Event], what: str, index: i
     return violation(line, what, led_since, index=index, evidence=[begin.place])
 
 
-def log_matching(run: Run) -> Finding:
+def log_matching(run: Run) -> Checked:
     """Compare the entries of nodes that have the same index and term, and the terms within each log.
 
     The digest at an index covers all entries up to it. The terms in a log never decrease.
@@ -66,10 +66,10 @@ def log_matching(run: Run) -> Finding:
     for _, lines in groupby(run.of(Checkpoint), lambda line: (line.node, line.process)):
         violations += _decreasing_terms(sorted(lines, key=lambda line: line.event.index))
     detail = f"{counted(len(compared), 'entry', 'entries')} compared between nodes or process runs"
-    return Finding(len(compared), detail, violations)
+    return Checked(len(compared), detail, violations)
 
 
-def state_machine_safety(run: Run) -> Finding:
+def state_machine_safety(run: Run) -> Checked:
     """Compare what nodes have applied up to the same index.
 
     Equal digests at an index mean that both nodes applied the same entries in the same order.
@@ -82,7 +82,7 @@ def state_machine_safety(run: Run) -> Finding:
     detail = f"{counted(len(compared), 'index', 'indexes')} compared between nodes or process runs"
     if compared:
         detail += f", the highest {max(compared)}"
-    return Finding(len(compared), detail, violations)
+    return Checked(len(compared), detail, violations)
 
 
 def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list[tuple[Applying, Applying]]]:
@@ -154,7 +154,7 @@ def _commit(line: Line[Event]) -> Commit | None:
     return None
 
 
-def leader_completeness(run: Run) -> Finding:
+def leader_completeness(run: Run) -> Checked:
     """Find leaders whose log ends before a committed entry.
 
     The check compares terms, not clocks: an entry that a node in term t knows as committed was committed by term t.
@@ -175,7 +175,7 @@ def leader_completeness(run: Run) -> Finding:
         known.append(commit)
         known = [max(known, key=lambda one: one.index), max(known, key=lambda one: one.entry_term)]
     detail = f"{counted(leaders, 'leader')}, {compared} of them elected after an entry was committed"
-    return Finding(leaders, detail, violations)
+    return Checked(leaders, detail, violations)
 
 
 def _is_lacking(leader: BecameLeader, commit: Commit) -> bool:
@@ -207,7 +207,7 @@ def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violati
     )
 
 
-def committed_entries_stay(run: Run) -> Finding:
+def committed_entries_stay(run: Run) -> Checked:
     """Find nodes that go back behind an entry that they have committed or applied, or that delete it.
 
     Each index is compared only with its own earlier values. The node logs the applied index first, so it may be ahead
@@ -234,7 +234,7 @@ def committed_entries_stay(run: Run) -> Finding:
                     committed = max([*earlier, known[line.process, what]], key=lambda one: one.index)
                     if line.event.first_index <= committed.index:
                         violations.append(_deleted(committed, line))
-    return Finding(checked, f"{counted(checked, 'line shows', 'lines show')} what was committed or applied", violations)
+    return Checked(checked, f"{counted(checked, 'line shows', 'lines show')} what was committed or applied", violations)
 
 
 def _decreased(what: str, before: Commit, line: Line[Event], index: int) -> Violation:

@@ -9,11 +9,12 @@ no order, and `lost.py` the first read that misses an acknowledged write.
 from raftlab.checker.linearizability.check import KeyVerdict, check_history
 from raftlab.checker.linearizability.explain import Explanation
 from raftlab.checker.linearizability.history import HistoryError, read_history
-from raftlab.checker.linearizability.lost import Loss, is_lost, with_proof
+from raftlab.checker.linearizability.lost import Durability, Loss, durability
 from raftlab.checker.linearizability.search import Outcome
 from raftlab.history import Operation
 
 __all__ = [
+    "Durability",
     "Explanation",
     "HistoryError",
     "KeyVerdict",
@@ -21,7 +22,6 @@ __all__ = [
     "Operation",
     "Outcome",
     "check_history",
-    "is_lost",
+    "durability",
     "read_history",
-    "with_proof",
 ]

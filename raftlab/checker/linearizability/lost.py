@@ -36,28 +36,47 @@ class Loss(msgspec.Struct, frozen=True):
     shown_by: Operation | None = None
 
 
-def is_lost(loss: Loss, operations: Sequence[Operation], nodes: int, last_write: float) -> bool | None:
-    """Whether the write is lost, and not only unknown to the node that was asked; None if the history does not show it.
+class Durability(NamedTuple):
+    """The write that a key has lost for good, if any. Without `is_known`, the history does not show whether it has."""
 
-    `operations` are all of this key, and `nodes` is the number of nodes that clients asked. Only reads after the last
-    write of the run prove a loss: before, a node may answer from a part of the cluster that has no leader. They prove
-    nothing about a write that another one has replaced, or may have replaced.
+    lost: Loss | None = None
+    is_known: bool = True
+
+
+def durability(loss: Loss, operations: Sequence[Operation], nodes: int, last_write: float) -> Durability:
+    """Decide whether a key on which a read missed a write has lost data, or the node was only behind.
+
+    `operations` are all of this key, and `nodes` is the number of nodes that clients asked. Only the final reads prove
+    a loss: before the last write of the run, a node may respond from a part of the cluster that has no leader.
     """
-    write = loss.writes[0]
-    if not loss.read.node:  # the history of a client that reads what a majority has
-        return loss.shown_by is None
-    if any(_replaces(one) and one.result == "ok" and one.call > write.end for one in operations):
-        return False
+    if not loss.read.node:  # the client reads what a quorum has
+        return Durability(None if loss.shown_by else loss)
+    finder = LossFinder(operations)
     reads = [one for one in operations if one.op == "get" and one.result != "unknown"]
-    since = max(last_write, write.end + SETTLED_NS)
-    last = {one.node: one for one in reads if one.call > since}.values()  # of each node
-    if 2 * len(last) > nodes and any(one.result == "ok" for one in last):
-        later = {one.value for one in operations if one.op == "put" and one.result != "fail" and one.end >= write.call}
-        return not any(one.output in {write.value, *later} for one in last)
-    return False if any(one.output == write.value and one.call > loss.read.call for one in reads) else None
+    since = max(last_write, finder.ends[-1] + SETTLED_NS)
+    asked = {read.node: read for read in reads if read.call > since}
+    final = [read for read in asked.values() if read.result == "ok"]
+    try:
+        if final and 2 * len(asked) > nodes:
+            return Durability(_final_loss(loss, final, finder, operations))
+        later = [read for read in reads if read.result == "ok" and read.call > loss.read.call]
+        is_replaced = any(_replaces(write) and write.call > loss.writes[0].end for write in finder.acknowledged)
+        return Durability(is_known=is_replaced or not all(map(finder.misses, later)))
+    except OutOfStepsError:
+        return Durability(is_known=False)
 
 
-def with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
+def _final_loss(
+    first: Loss, final: Sequence[Operation], finder: "LossFinder", operations: Sequence[Operation]
+) -> Loss | None:
+    """The write that all final reads miss. It need not be the `first` that a read missed."""
+    if not all(map(finder.misses, final)):
+        return None
+    missed = finder.missed(final[0], finder.misses(final[0]))
+    return _with_proof(first, operations) if first.writes[0] in missed else Loss(final[0], missed)
+
+
+def _with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
     """The loss with the read from which on the write is gone. The node of an earlier one may only have been behind."""
     write = loss.writes[0]
     reads = [one for one in operations if one.op == "get" and one.result == "ok" and one.call >= loss.read.call]

@@ -1,0 +1,144 @@
+"""Derive findings from the history of the clients. Each key that is not linearizable gets the most specific one."""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+from raftlab.checker import findings
+from raftlab.checker.facts import Histories
+from raftlab.checker.findings import Finding, WrongValue
+from raftlab.checker.linearizability import Explanation, Loss
+from raftlab.checker.linearizability.model import integer
+from raftlab.history import Operation
+
+STORES_VALUE = ("put", "cas")
+
+
+class Anomalies:
+    """The findings of one history."""
+
+    def __init__(self, histories: Histories) -> None:
+        self._histories = histories
+
+    def lost_writes(self) -> list[findings.LostWrite]:
+        """The acknowledged writes that the cluster no longer has, at most one per key."""
+        return [findings.LostWrite(loss.read, loss.writes) for loss in self._lost.values()]
+
+    def unconfirmed_losses(self) -> list[Loss]:
+        """Reads that miss a write, if the history does not show whether the write is lost."""
+        broken = (found for found in self._histories.explanations if found.key not in self._lost)
+        return [
+            found.loss
+            for found in broken
+            if found.loss and (self._misleads(found.loss.read) or not self._histories.durability(found.loss).is_known)
+        ]
+
+    def of_keys(self) -> list[Finding]:
+        """Why each broken key is not linearizable."""
+        return [self._of_key(found) for found in self._histories.explanations]
+
+    @cached_property
+    def misrouted(self) -> findings.MisroutedResponse | None:
+        """The first response that belongs to another request. After one, an empty response proves nothing."""
+        reads = (read for found in self._histories.explanations for read in self._reads(found.key))
+        return next(filter(None, map(self._misrouted, reads)), None)
+
+    @cached_property
+    def _lost(self) -> dict[str, Loss]:
+        losses = (self._histories.durability(found.loss).lost for found in self._histories.explanations if found.loss)
+        return {loss.read.key: loss for loss in losses if loss and not self._misleads(loss.read)}
+
+    def _misleads(self, read: Operation) -> bool:
+        return bool(self.misrouted or self._wrong_value(read))
+
+    def _of_key(self, found: Explanation) -> Finding:
+        if wrong := next(filter(None, map(self._misrouted, self._reads(found.key))), None):
+            return wrong
+        read = found.loss.read if found.loss else found.stuck
+        specific: Finding | None = self._wrong_value(read)
+        if not specific and not self.misrouted and found.key not in self._lost:
+            specific = findings.StaleRead(read, found.loss.writes) if found.loss else self._older_than_a_read(read)
+        return specific or findings.NotLinearizable(found.stuck, found.involved, found.value)
+
+    def _older_than_a_read(self, read: Operation) -> findings.StaleRead | None:
+        """The read misses no acknowledged write, but an earlier read has returned a newer value."""
+        writes = self._writes(read.key)
+        if read.op != "get" or any(write.op not in STORES_VALUE for write in writes):
+            return None
+        replaced_ns = max((write.end for write in writes if write.value == read.output), default=float("-inf"))
+        counts = Counter(write.value for write in writes)
+        newer = {write.value: write for write in writes if counts[write.value] == 1 and replaced_ns < write.call}
+        for earlier in self._reads(read.key):
+            if earlier.end < read.call and (write := newer.get(earlier.found or None)):
+                return findings.StaleRead(read, (write,), earlier)
+        return None
+
+    def _wrong_value(self, read: Operation) -> WrongValue | None:
+        """The read returned what no order of the writes gives, however stale the node is."""
+        if read.op != "get" or not isinstance(read.output, str):
+            return None
+        writes = self._writes(read.key)
+        kinds = {write.op for write in writes}
+        if kinds == {"incr"}:
+            return _above_all_increments(read, writes)
+        if "incr" in kinds:
+            return None
+        if "append" in kinds:
+            return _appended_twice(read, writes)
+        writers = [write for write in writes if write.value == read.output]
+        if not writers:
+            return self._misrouted(read) or findings.UnwrittenValue(read)
+        return findings.AbortedRead(read, writers[0]) if all(write.result == "fail" for write in writers) else None
+
+    def _misrouted(self, read: Operation) -> findings.MisroutedResponse | None:
+        writers = self._writers.get(str(read.output), [])
+        if read.output is None or any(write.op in ("append", "incr") for write in self._writes(read.key)):
+            return None
+        if len(writers) == 1 and writers[0].key != read.key:  # a value that is not unique may be a coincidence
+            return findings.MisroutedResponse(read, writers[0])
+        write = None if writers else self._by_response.get(str(read.output))
+        return findings.MisroutedResponse(read, write) if write else None
+
+    def _reads(self, key: str) -> Iterator[Operation]:
+        return (read for read in self._histories.by_key[key] if read.op == "get" and read.result == "ok")
+
+    def _writes(self, key: str) -> list[Operation]:
+        return self._writes_by_key.get(key, [])
+
+    @cached_property
+    def _writes_by_key(self) -> dict[str, list[Operation]]:
+        return {key: [write for write in own if write.is_write] for key, own in self._histories.by_key.items()}
+
+    @cached_property
+    def _writers(self) -> dict[str, list[Operation]]:
+        """The writes of each value, to any key."""
+        writers = defaultdict(list)
+        for operation in self._histories.weighed.operations:
+            if operation.op in STORES_VALUE:
+                writers[str(operation.value)].append(operation)
+        return writers
+
+    @cached_property
+    def _by_response(self) -> dict[str, Operation]:
+        """Acknowledged writes, by the body of the server's response: "stored" of "status 200: stored"."""
+        writes = (write for write in self._histories.operations if write.is_write and write.result == "ok")
+        return {body: write for write in writes if (body := write.answer.partition(": ")[2])}
+
+
+def _above_all_increments(read: Operation, increments: Sequence[Operation]) -> findings.CounterOutOfRange | None:
+    """A counter that is too low is a stale read or a lost write instead."""
+    sent = [write for write in increments if write.result != "fail" and write.call <= read.end]
+    amounts, value = [int(write.value or 0) for write in sent], integer(str(read.output))
+    if value is None or any(amount < 0 for amount in amounts) or value <= sum(amounts):
+        return None
+    acknowledged = sum(amount for amount, write in zip(amounts, sent, strict=True) if write.end < read.call)
+    return findings.CounterOutOfRange(read, acknowledged, sum(amounts))
+
+
+def _appended_twice(read: Operation, writes: Sequence[Operation]) -> findings.DuplicateWrite | None:
+    for write in writes:
+        part = str(write.value)
+        count = str(read.output).count(part) if write.op == "append" and part else 0
+        if count > 1 and count > sum(str(other.value).count(part) for other in writes):
+            return findings.DuplicateWrite(read, write)
+    return None

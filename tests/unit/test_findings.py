@@ -1,0 +1,149 @@
+"""Findings follow from recorded evidence alone, have a stable ID, and are the same in text and JSON."""
+
+import json
+from typing import get_args
+
+import msgspec
+import pytest
+from click.testing import CliRunner
+
+from raftlab.checker import findings
+from raftlab.checker.check import check_run
+from raftlab.checker.command import verify
+from raftlab.checker.facts import Expectation, Fault, Histories, Run
+from raftlab.checker.finding_text import KINDS, headline
+from raftlab.checker.lines import write_lines
+from raftlab.checker.verdict import Verdict
+from raftlab.checker.words import utc
+from raftlab.history import Operation
+
+NODES = ("n1", "n2", "n3")
+BEGIN_S = 1_900_000_000
+
+
+def put(node, key, at, took=0.01, result="ok", value=""):
+    return operation("put", node, key, at, took, result, value=value or f"{key}@{at}")
+
+
+def get(node, key, at, output):
+    return operation("get", node, key, at, 0.01, "ok", output=output)
+
+
+def operation(op, node, key, at, took, result, **more):
+    call = int((BEGIN_S + at) * 1e9)
+    return Operation(
+        client=f"{op}-{node}-{key}",
+        id=str(at),
+        op=op,
+        key=key,
+        call=call,
+        return_=None if result == "unknown" else call + int(took * 1e9),
+        result=result,
+        node=node,
+        **more,
+    )
+
+
+def lost(write, at):
+    """The reads of all nodes that do not show the write."""
+    return [get(node, write.key, at + 0.1 * number, None) for number, node in enumerate(NODES)]
+
+
+def fault(action, nodes, begin, end, target="leader"):
+    return Fault(utc(BEGIN_S + begin), action, target, nodes, "both" * (action == "partition"), utc(BEGIN_S + end))
+
+
+def append(node, at, value):
+    return operation("append", node, "k", at, 0.01, "ok", value=value)
+
+
+def incr(node, at, result="ok"):
+    return operation("incr", node, "k", at, 0.01, result, value=1, output=None if result == "unknown" else at)
+
+
+def everywhere(at, output):
+    return [get(node, "k", at + 0.1 * number, output) for number, node in enumerate(NODES)]
+
+
+def ids(operations):
+    verdict = check_run(Run(histories=Histories(sorted(operations, key=lambda operation: operation.call))))
+    return {violation.finding.id for violation in verdict.violations}
+
+
+A, B = put("n1", "k", 1, value="a"), put("n1", "k", 3, value="b")
+SLOW_B = put("n1", "k", 3, took=9, value="b")
+APPENDS = [append("n1", 1, "a;"), append("n1", 2, "b;")]
+LOST = {"lost-write", "not-linearizable"}
+HISTORIES = {
+    "correct": ([A, *everywhere(2, "a")], set()),
+    "no node has the write": ([A, *everywhere(2, None)], LOST),
+    "no node has the second write": ([A, B, *everywhere(5, "a")], LOST),
+    "a loss after a stale read": ([A, get("n2", "k", 2, None), B, *everywhere(5, "a")], LOST),
+    "one node is behind": ([A, get("n3", "k", 2, None), *everywhere(4, "a")], {"stale-read"}),
+    "one node stays behind": ([A, *everywhere(2, "a"), get("n3", "k", 4, None)], {"stale-read"}),
+    "a read goes back": ([A, SLOW_B, get("n2", "k", 4, "b"), get("n3", "k", 5, "a")], {"stale-read"}),
+    "nodes disagree on the order": (
+        [A, put("n2", "k", 1.001, value="b"), get("n1", "k", 2, "a"), get("n2", "k", 3, "b")],
+        {"not-linearizable"},
+    ),
+    "the value of another key": ([A, put("n1", "x", 1, value="y"), *everywhere(2, "y")], {"misrouted-response"}),
+    "the response to a write": (
+        [msgspec.structs.replace(A, answer="status 200: stored"), *everywhere(2, "stored")],
+        {"misrouted-response"},
+    ),
+    "garbage": ([A, *everywhere(2, "?")], {"unwritten-value"}),
+    "a failed write": ([put("n1", "k", 1, result="fail", value="a"), get("n2", "k", 2, "a")], {"aborted-read"}),
+    "an append twice": ([*APPENDS, *everywhere(4, "a;a;b;")], {"duplicate-write"}),
+    "an append is lost": ([*APPENDS, *everywhere(4, "a;")], LOST),
+    "an append is late": ([*APPENDS, get("n3", "k", 3, "a;"), *everywhere(4, "a;b;")], {"stale-read"}),
+    "an increment twice": ([incr("n1", 1), incr("n1", 2, "unknown"), *everywhere(4, "3")], {"counter-out-of-range"}),
+    "an increment is lost": ([incr("n1", 1), incr("n1", 2), *everywhere(4, "1")], LOST),
+    "an increment is late": (
+        [incr("n1", 1), incr("n1", 2), get("n3", "k", 3, "1"), *everywhere(4, "2")],
+        {"stale-read"},
+    ),
+}
+
+
+@pytest.mark.parametrize("name", HISTORIES)
+def test_history_gives_its_findings(name):
+    operations, expected = HISTORIES[name]
+    assert ids(operations) == expected
+
+
+def test_value_that_several_keys_got_does_not_prove_a_misrouted_response():
+    assert ids([put("n1", "x", 1, value="1"), put("n1", "y", 1, value="1"), get("n1", "k", 2, "1")]) == {
+        "unwritten-value"
+    }
+
+
+def test_ids_are_stable_and_each_has_its_texts():
+    assert {*KINDS} == {*get_args(findings.Finding)}
+    assert " ".join(sorted(kind.__struct_config__.tag for kind in KINDS)) == (
+        "aborted-read counter-out-of-range duplicate-write lost-write misrouted-response node-crashed "
+        "node-unresponsive not-linearizable split-brain stale-read unwritten-value write-without-quorum "
+        "writes-unavailable"
+    )
+
+
+@pytest.mark.parametrize(
+    ("finding", "sentence"),
+    [
+        (findings.WriteWithoutQuorum(("n1",), 5, A), "n1 acknowledged 5 writes without a quorum."),
+        (findings.SplitBrain(("n1", "n2")), "n1 and n2 each act as the primary after the last fault (split brain)."),
+        (findings.NodeCrashed("n1", -11, ("boom",)), "n1 crashed with signal SIGSEGV."),
+        (findings.NodeCrashed("n1", 2), "n1 crashed with exit code 2."),
+        (findings.NodeUnresponsive(("n2",), 12.3), "n2 kept running, but gave no valid response for 12 s."),
+        (findings.WritesUnavailable(20.0), "No write was acknowledged for 20 s after the last fault."),
+    ],
+)
+def test_recorded_finding_of_an_experiment_is_the_same_in_text_and_json(tmp_path, finding, sentence):
+    write_lines(tmp_path / "history.jsonl", [A, *everywhere(2, "a")])
+    write_lines(tmp_path / "expectations.jsonl", [Expectation("works_again", "failed", "", (finding,))])
+    output = " ".join(CliRunner().invoke(verify, [str(tmp_path)]).output.split())
+    text = (tmp_path / "verdict.json").read_bytes()
+    (violation,) = msgspec.json.decode(text, type=Verdict).violations
+    assert violation.finding == finding
+    assert json.loads(text)["violations"][0]["finding"]["id"] == finding.id
+    assert violation.what == headline(finding) == sentence
+    assert all(part in output for part in (finding.id, sentence, *violation.usual_causes))
