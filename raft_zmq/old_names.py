@@ -26,6 +26,7 @@ MOVED = {  # functions, classes and constants, with the present name of the modu
         f"raft_zmq.storage.errors.{reason}Error": "raft_zmq.storage.errors.RestartError"
         for reason in ("LostEntries", "OutdatedData", "Recovery", "Restored")
     },
+    "raft_zmq.node.memory_watch.limit_files": "raft_zmq.node.memory_gauge.limit_files",
     "raft_zmq.state_machine.kv.UNREADABLE": "raft_zmq.wire.commands.UNREADABLE",
     "raft_zmq.storage.errors.Repair": "raft_zmq.events.StorageRepaired",
     "raft_zmq.transport.sockets.yield_cpu": "os.sched_yield",

@@ -1,7 +1,5 @@
 """Work on the data directory of a stopped node: `raft-node --check-data DIR` and `raft-node --recover DIR`."""
 
-import os
-import secrets
 from collections.abc import Iterable
 from functools import partial
 from pathlib import Path
@@ -10,13 +8,14 @@ import msgspec
 
 from raft_zmq.core.membership import Member, Membership, encode
 from raft_zmq.core.messages import Entry, EntryKind
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.backup import BACKUP_FILE
-from raft_zmq.storage.disk import Disk
+from raft_zmq.storage.disk import REAL_DISK, Disk
 from raft_zmq.storage.errors import DataDirectoryError
 from raft_zmq.storage.replay import read_log
 from raft_zmq.storage.snapshot_file import SnapshotReader, verify
@@ -25,29 +24,29 @@ from raft_zmq.storage.storage import DISCARDED_FILE, OUTDATED_FILE, Storage, che
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 
-def check_data(directory: Path) -> str:
+def check_data(directory: Path, disk: Disk = REAL_DISK) -> str:
     """Read all files without changing anything, and describe the result.
 
     Raises CorruptionError for damage, and DataDirectoryError if this is no data directory or a node uses it.
     """
-    descriptor = identities.lock(directory, read_only=True)
+    descriptor = identities.lock(directory, read_only=True, disk=disk)
     try:
-        if (directory / DISCARDED_FILE).exists():
+        if disk.exists(directory / DISCARDED_FILE):
             raise DataDirectoryError(
                 f"{directory} lacks entries that its node acknowledged. Start the node: it deletes this data, and "
                 "copies it from the others."
             )
-        snapshots = SnapshotStore(directory, Disk())
+        snapshots = SnapshotStore(directory, disk)
         if snapshots.newest.index:
-            verify(snapshots.path_of(snapshots.newest))
-        replay = read_log(directory)
-        check_complete(directory, identities.read(directory), replay, snapshots.newest.index)
+            verify(snapshots.path_of(snapshots.newest), disk)
+        replay = read_log(directory, disk)
+        check_complete(directory, identities.read(directory, disk), replay, snapshots.newest.index)
     finally:
-        os.close(descriptor)
+        disk.close_file(descriptor)
     return f"No damage found. The last entry has index {replay.last[0]} and term {replay.last[1]}."
 
 
-def recover(directory: Path) -> str:
+def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> str:
     """Continue a cluster that lost half or more of its disks with the data of one node, and describe the result.
 
     The node becomes the only voter. The other members become learners without data, which it promotes when they have
@@ -55,19 +54,19 @@ def recover(directory: Path) -> str:
     configurations have the old ID. Raises DataDirectoryError if there is no data or a node uses it, and CorruptionError
     for damage.
     """
-    check_data(directory)
-    identity = identities.read(directory)
+    check_data(directory, disk)
+    identity = identities.read(directory, disk)
     if identity is None:
         raise DataDirectoryError(f"{directory} holds no data of a node. Choose the data directory of a stopped node.")
-    open_storage = partial(Storage, directory, cluster_id=identity.cluster_id, node_id=identity.node_id)
+    open_storage = partial(Storage, directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk)
     with open_storage() as storage:
         _, old = storage.stored.memberships()[-1]
         voters = (msgspec.structs.replace(member, auto_promote=True) for member in (*old.outgoing, *old.voters))
-        new = _led_by(identity, (*old.learners, *voters), (*old.predecessors, old.bootstrap_id))
+        new = _led_by(identity, (*old.learners, *voters), host, (*old.predecessors, old.bootstrap_id))
         replica = _state(storage)
         last_index = replica.last_applied
         _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new)
-    (directory / OUTDATED_FILE).unlink(missing_ok=True)
+    disk.unlink(directory / OUTDATED_FILE)
     open_storage().close()  # drops the log, which does not match the snapshot
     names = ", ".join(member.node_id for member in new.learners) or "no other node"
     return (
@@ -76,28 +75,30 @@ def recover(directory: Path) -> str:
     )
 
 
-def use_backup(settings: Settings) -> None:
+def use_backup(settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> None:
     """If the node has received a backup, make it the only voter of a new cluster with this data.
 
     The other initial members become learners without data, as after `recover`.
     """
     directory = Path(settings.data_dir)
     backup = directory / BACKUP_FILE
-    if not backup.exists():
+    if not disk.exists(backup):
         return
-    open_storage = partial(Storage, directory, cluster_id=settings.cluster_id, node_id=settings.node_id)
+    open_storage = partial(Storage, directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk)
     with open_storage() as storage:
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
-            replica, last_term = read_backup(backup)
-            _write_snapshot(storage, replica, last_term + 1, _led_by(storage.identity, parse_members(settings.members)))
+            replica, last_term = read_backup(backup, disk)
+            _write_snapshot(
+                storage, replica, last_term + 1, _led_by(storage.identity, parse_members(settings.members), host)
+            )
     open_storage().close()  # drops the log, which does not match the snapshot
-    backup.unlink()
+    disk.unlink(backup)
 
 
-def read_backup(file: Path) -> tuple[Replica, int]:
+def read_backup(file: Path, disk: Disk = REAL_DISK) -> tuple[Replica, int]:
     """Restore the state in a backup. Returns it with the term of its last entry. Raises CorruptionError."""
     replica = Replica(KeyValueStore())
-    with SnapshotReader(file) as reader:
+    with SnapshotReader(file, disk) as reader:
         replica.restore(reader.chunks(), reader.meta.membership)
         return replica, reader.meta.term
 
@@ -112,7 +113,9 @@ def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Memb
         writer.finish()
 
 
-def _led_by(identity: identities.Identity, members: Iterable[Member], predecessors: tuple[str, ...] = ()) -> Membership:
+def _led_by(
+    identity: identities.Identity, members: Iterable[Member], host: Host, predecessors: tuple[str, ...] = ()
+) -> Membership:
     """A new cluster of these members, of which only this node has a vote and data."""
     others = {member.node_id: msgspec.structs.replace(member, incarnation="") for member in members}
     own = others.pop(identity.node_id, None)
@@ -120,7 +123,7 @@ def _led_by(identity: identities.Identity, members: Iterable[Member], predecesso
         raise DataDirectoryError(f"{identity.node_id} was no member of the cluster. Choose the data of a member.")
     voter = msgspec.structs.replace(own, incarnation=identity.incarnation)
     learners = tuple(others[node_id] for node_id in sorted(others))
-    bootstrap_id = secrets.token_hex(BOOTSTRAP_ID_BYTES)
+    bootstrap_id = host.random_bytes(BOOTSTRAP_ID_BYTES).hex()
     return Membership((voter,), (), learners, bootstrap_id, NODE_PROTOCOL_VERSION, predecessors)
 
 

@@ -1,6 +1,5 @@
 """Start a new cluster, for `raftctl init`, `raftctl local up` and the chart (decision 9)."""
 
-import time
 from collections.abc import Callable
 
 from raft_zmq.client.client import RaftClient
@@ -22,7 +21,7 @@ def bootstrap(
     lacks a majority. A new cluster would hide this, so none is started. A minority of empty nodes may have lost their
     disks, while the other nodes have data. `check` can raise an error before each attempt.
     """
-    deadline_s = time.monotonic() + timeout_s
+    deadline_s = client.host.now_s() + timeout_s
     with_data: set[str] = set()  # including nodes that have stopped since
     while True:
         check()
@@ -32,14 +31,14 @@ def bootstrap(
         for node in nodes:
             if node.status is not None and node.status.role == "leader" and node.status.commit_index:
                 return node.node_id
-        left_s = deadline_s - time.monotonic()
+        left_s = deadline_s - client.host.now_s()
         if left_s <= 0:
             raise NotDoneError(_explain(nodes, silent, timeout_s, all_nodes))
         with_data = with_data.difference(node.node_id for node in nodes).union(_with_data(nodes))
         enough = not silent if all_nodes else len(nodes) > len(silent)
         if enough and not with_data:
             _request(client, nodes, min(left_s, REQUEST_TIMEOUT_S))
-        time.sleep(POLL_INTERVAL_S)
+        client.host.sleep(POLL_INTERVAL_S)
 
 
 def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float) -> None:

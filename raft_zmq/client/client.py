@@ -6,7 +6,6 @@ unknown outcome, the client opens a new session.
 Requests of several threads do not wait for each other: each uses a free engine and a free session, or new ones.
 """
 
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
@@ -22,10 +21,11 @@ from raft_zmq.client.config import ClientConfig, parse_endpoint
 from raft_zmq.client.engine import Engine
 from raft_zmq.client.member_change import MemberChange
 from raft_zmq.client.pool import Pool
-from raft_zmq.client.session import Session, opening
+from raft_zmq.client.session import NONCE_BYTES, Session, opening
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import NotDoneError, OperationError, PeerError, RejectedError, SettingsError
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
 
@@ -61,8 +61,9 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     - OperationError: the state machine could not execute the operation.
     """
 
-    def __init__(self, config: ClientConfig, *, timeout_s: float = DEFAULT_TIMEOUT_S) -> None:
+    def __init__(self, config: ClientConfig, *, timeout_s: float = DEFAULT_TIMEOUT_S, host: Host = REAL_HOST) -> None:
         self.config = config
+        self.host = host
         self.timeout_s = timeout_s
         self._engines: Pool[Engine] = Pool()
         self._sessions: Pool[Session] = Pool()
@@ -87,7 +88,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 
     @contextmanager
     def _free_engine(self) -> Iterator[Engine]:
-        engine = self._engines.take() or Engine(self.config)
+        engine = self._engines.take() or Engine(self.config, self.host)
         try:
             yield engine
         finally:
@@ -159,11 +160,11 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         If the session has expired, the client sends the operation again in a new session.
         """
         _check(operation)
-        deadline_at = time.monotonic() + (self.timeout_s if timeout_s is None else timeout_s)
+        deadline_at = self.host.now_s() + (self.timeout_s if timeout_s is None else timeout_s)
         while True:
-            session = self._sessions.take() or self.open_session(timeout_s=_left_s(deadline_at))
+            session = self._sessions.take() or self.open_session(timeout_s=self._left_s(deadline_at))
             try:
-                output = self.send_command(session.next_command(operation), timeout_s=_left_s(deadline_at))
+                output = self.send_command(session.next_command(operation), timeout_s=self._left_s(deadline_at))
             except (NotDoneError, OperationError, RejectedError) as error:
                 if isinstance(error, RejectedError) and error.kind == "session_expired":
                     continue
@@ -172,9 +173,12 @@ class RaftClient(AbstractContextManager["RaftClient"]):
             self._sessions.put(session)  # not after an unknown outcome
             return output
 
+    def _left_s(self, deadline_at: float) -> float:
+        return max(0.0, deadline_at - self.host.now_s())
+
     def open_session(self, *, timeout_s: float | None = None) -> Session:
         """Open a session for callers that number their writes themselves."""
-        session_id = _expect(self.send_command(opening(), timeout_s=timeout_s), int)
+        session_id = _expect(self.send_command(opening(self.host.random_bytes(NONCE_BYTES)), timeout_s=timeout_s), int)
         return Session(session_id)
 
     def send_command(self, command: bytes, *, timeout_s: float | None = None) -> Output:
@@ -302,10 +306,6 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 
 
 open_engine = old_names.open_engine
-
-
-def _left_s(deadline_at: float) -> float:
-    return max(0.0, deadline_at - time.monotonic())
 
 
 def _check(asked: commands.Operation | commands.Query) -> None:

@@ -15,8 +15,6 @@ A request for the leader goes through these steps:
 """
 
 import math
-import random
-import time
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 
@@ -35,6 +33,7 @@ from raft_zmq.errors import (
     RejectedError,
     SettingsError,
 )
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
 from raft_zmq.wire import client_messages as wire
@@ -63,10 +62,12 @@ OnEnd = Callable[[Call], None]
 class Engine:
     """Sends all calls over one connection for each node. Use it from one thread at a time."""
 
-    def __init__(self, config: ClientConfig) -> None:
-        """Connections open when the first request needs them."""
+    def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
+        """Connections open when the first request needs them. `host` has the clock, randomness and sockets."""
+        self.host = host
+        self._now_s = host.now_s
         self.view = ClusterView(config.endpoints)
-        self._links = Links(config)
+        self._links = Links(config, host)
         self._calls: dict[int, Call] = {}
         self._waiting: list[Call] = []
         self._request_id = 0
@@ -102,7 +103,7 @@ class Engine:
         `retry`: the request may be sent twice.
         """
         self._request_id += 1
-        deadline_at = time.monotonic() + timeout_s
+        deadline_at = self._now_s() + timeout_s
         call = Call(request(self._request_id), on_end, deadline_at, timeout_s, address=address, retry=retry)
         self._calls[self._request_id] = call
         self._waiting.append(call)
@@ -111,11 +112,16 @@ class Engine:
 
     # Turns
 
+    @property
+    def wake_at_s(self) -> float:
+        """When the next turn is due if no message arrives, on the host's clock. For callers that use `turn(0)`."""
+        return self._wake_at
+
     def turn(self, timeout_s: float = math.inf) -> None:
         """Send waiting requests, then receive responses until the timeout, or until a call is due."""
         self._flush()
-        self._receive(min(timeout_s, self._wake_at - time.monotonic()))
-        now = time.monotonic()
+        self._receive(min(timeout_s, self._wake_at - self._now_s()))
+        now = self._now_s()
         if now >= self._wake_at:
             self._check_calls(now)
         self._flush()
@@ -135,8 +141,8 @@ class Engine:
     def has_ended(self, call: Call, within_s: float) -> bool:
         """Run turns until the call has ended, or for this time."""
         self._receive(0.0)  # connections may be lost since the last turn
-        until_s = time.monotonic() + within_s
-        while call.state is not State.ENDED and (left_s := until_s - time.monotonic()) > 0:
+        until_s = self._now_s() + within_s
+        while call.state is not State.ENDED and (left_s := until_s - self._now_s()) > 0:
             self.turn(left_s)
         return call.state is State.ENDED
 
@@ -156,7 +162,7 @@ class Engine:
     def _flush(self) -> None:
         if not self._waiting:
             return
-        now = time.monotonic()
+        now = self._now_s()
         if not self._reaches_leader(now) and any(not call.address for call in self._waiting):
             self._search(now)
         leader = self.view.leader
@@ -268,11 +274,11 @@ class Engine:
             call.open_attempts -= 1  # this attempt had no effect
         if call.state is not State.SENT or link.address != call.sent_to:
             return  # for an earlier attempt; the last one gets its own response
-        now = time.monotonic()
+        now = self._now_s()
         if isinstance(response, wire.Redirect):
             self._redirected(call, response, now)
         elif isinstance(response, wire.Busy):
-            self._pause(call, now, _busy_pause_s(call, response.retry_after_s))
+            self._pause(call, now, _busy_pause_s(call, response.retry_after_s, self.host))
         elif isinstance(response, wire.Rejected):
             if response.kind == "disk_full" and not call.address:
                 self._search(now)  # a leader with a full disk ignores its peers, which may have elected another one
@@ -307,7 +313,7 @@ class Engine:
 
     def _give_up_soon(self, address: str) -> None:
         """End requests that must not be sent twice, unless their responses have arrived already."""
-        now = time.monotonic()
+        now = self._now_s()
         for call in self._calls.values():
             if call.state is State.SENT and not call.retry and call.address and call.sent_to == address:
                 call.deadline_at = min(call.deadline_at, now + LOST_S)
@@ -405,13 +411,13 @@ class Engine:
         return NotDoneError(f"{problem} {check}")
 
 
-def _busy_pause_s(call: Call, retry_after_s: float) -> float:
+def _busy_pause_s(call: Call, retry_after_s: float, host: Host) -> float:
     """Double the maximum pause after each busy response, and choose at random, so that the load decreases."""
     # The node sent this time, and it may be NaN, for which every comparison is false.
     shortest_s = min(retry_after_s, call.timeout_s) if retry_after_s > PAUSE_S else PAUSE_S
     longest_s = max(shortest_s, min(shortest_s * 2**call.busy_responses, BUSY_PAUSE_S_MAX))
     call.busy_responses = min(call.busy_responses + 1, 30)
-    return random.uniform(shortest_s, longest_s)
+    return host.uniform(shortest_s, longest_s)
 
 
 def _rejection(call: Call, response: wire.Rejected) -> RaftLabError:

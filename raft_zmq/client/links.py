@@ -1,12 +1,12 @@
 """The connections of one engine. They are opened when they are needed."""
 
 import math
-import time
 from collections.abc import Sequence
 
 import zmq
 
 from raft_zmq.client.config import ClientConfig
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
 from raft_zmq.wire.client_messages import Response
@@ -21,13 +21,14 @@ Changed = tuple[ClientConnection, Change]
 class Links:
     """Connections by address."""
 
-    def __init__(self, config: ClientConfig) -> None:
+    def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
+        self._host = host
         self._config = config
         self._links: dict[str, ClientConnection] = {}
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # start of the time without a connection, by address
         self._by_socket: dict[zmq.Socket[bytes], ClientConnection] = {}  # each has two sockets
-        self._poller = zmq.Poller()
+        self._poller = host.new_poller()
 
     def get(self, address: str, now: float) -> ClientConnection:
         """Return the link to that address. A new link connects in the background."""
@@ -36,7 +37,9 @@ class Links:
             self._close(link)
             link = None
         if link is None:
-            link = self._links[address] = ClientConnection(address, self._config.keys, self._config.cluster_id)
+            config, host = self._config, self._host
+            link = ClientConnection(address, config.keys, config.cluster_id, context=host.context(), clock=host.now_s)
+            self._links[address] = link
             self.missing_since.setdefault(address, now)
             for socket in (link.socket, link.monitor.socket):
                 self._by_socket[socket] = link
@@ -52,7 +55,7 @@ class Links:
         ready = self._poller.poll(None if timeout_s == math.inf else math.ceil(max(0.0, timeout_s) * 1000))
         received: list[Received] = []
         changed: list[Changed] = []
-        now = time.monotonic()
+        now = self._host.now_s()
         for socket, _ in ready:
             link = self._by_socket[socket]
             if socket is link.socket:

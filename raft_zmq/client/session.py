@@ -6,6 +6,8 @@ import msgspec
 
 from raft_zmq.wire.commands import OpenSession, Operation, SessionCommand
 
+NONCE_BYTES = 16
+
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -26,4 +28,4 @@ class Session(msgspec.Struct, eq=False):
 
 def opening(nonce: bytes | None = None) -> bytes:
     """Encode the command that opens a session. The nonce distinguishes it from all others (default: a random one)."""
-    return _encode(OpenSession(os.urandom(16) if nonce is None else nonce))
+    return _encode(OpenSession(os.urandom(NONCE_BYTES) if nonce is None else nonce))

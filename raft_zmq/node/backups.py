@@ -1,8 +1,6 @@
 """Backups over the network, and new clusters from the data of a backup or of this node."""
 
 import math
-import threading
-import time
 from collections.abc import Iterator
 from functools import partial
 
@@ -13,8 +11,8 @@ from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.measures import Measures
+from raft_zmq.node.host import NodeHost
 from raft_zmq.node.mailbox import Mailbox
-from raft_zmq.node.monotonic import monotonic_s
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import backup
@@ -38,6 +36,7 @@ class Backups(msgspec.Struct, eq=False):
     mailbox: Mailbox
     responses: Responses
     measures: Measures
+    host: NodeHost = msgspec.field(default_factory=NodeHost)
     # By index, with the time of the last read: several clients can save backups at the same time.
     _readers: dict[int, tuple[SnapshotReader, float]] = {}
     _copying: list[Pending] = []  # requests that wait for the copy in progress
@@ -54,7 +53,7 @@ class Backups(msgspec.Struct, eq=False):
         if len(self._copying) == 1:
             chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
             arguments = log.last_index, log.last_term, self.raft.membership_at(replica.last_applied), chunks
-            threading.Thread(target=self._write_copy, args=arguments, name="copy", daemon=True).start()
+            self.host.start_thread("copy", partial(self._write_copy, *arguments))
 
     def _write_copy(self, index: int, term: int, membership: Membership, chunks: Iterator[bytes]) -> None:
         try:
@@ -69,7 +68,7 @@ class Backups(msgspec.Struct, eq=False):
         if index in self._readers:  # another client reads a file with the same data
             reader.close()
         else:
-            self._readers[index] = reader, monotonic_s()
+            self._readers[index] = reader, self.host.now_s()
         while self._copying:
             self.responses.done(self._copying.pop(), index)
 
@@ -91,7 +90,7 @@ class Backups(msgspec.Struct, eq=False):
         data = reader.read_at(request.offset, PART_BYTES)
         self.responses.done(pending, SnapshotPart(reader.total_bytes, data))
         if request.offset + len(data) == reader.total_bytes:
-            self.measures.backup_at_s = time.time()
+            self.measures.backup_at_s = self.host.unix_time_s()
         return len(data)
 
     def _open(self, index: int) -> SnapshotReader | None:
@@ -116,7 +115,7 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.reject(pending, "invalid", str(error))
         else:
             if request.last:
-                self._restart_at_s = monotonic_s() + RESPOND_S
+                self._restart_at_s = self.host.now_s() + RESPOND_S
             self.responses.done(pending, None)
 
     def recover(self, pending: Pending) -> None:
@@ -131,7 +130,7 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.reject(pending, "invalid", "this node has no data of a cluster. Choose another one")
         else:
             self.responses.done(pending, None)
-            self._restart_at_s, self._recovers = monotonic_s() + RESPOND_S, True
+            self._restart_at_s, self._recovers = self.host.now_s() + RESPOND_S, True
 
     def _reason_to_reject(self) -> tuple[str, str] | None:
         """Why this node may not create a cluster (rule 29): another one may have the data of this cluster."""

@@ -3,7 +3,6 @@
 Writing takes long. A thread therefore writes a frozen view of the state, while the loop continues (thesis 5.1.1).
 """
 
-import threading
 from collections.abc import Iterator
 from functools import partial
 
@@ -17,8 +16,8 @@ from raft_zmq.core.messages import InstallSnapshot
 from raft_zmq.errors import PeerError
 from raft_zmq.measures import Counters
 from raft_zmq.node.disk_watch import DiskWatch
+from raft_zmq.node.host import NodeHost
 from raft_zmq.node.mailbox import Mailbox
-from raft_zmq.node.monotonic import monotonic_s
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
@@ -38,6 +37,7 @@ class Compaction(msgspec.Struct, eq=False):
     log: EventLog
     counters: Counters
     snapshot_log_bytes: int
+    host: NodeHost = msgspec.field(default_factory=NodeHost)
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _requests: list[Pending] = []  # of administrators who wait for the next snapshot
@@ -69,7 +69,7 @@ class Compaction(msgspec.Struct, eq=False):
                 return
         except (PeerError, DiskFullError) as error:  # the leader must send the snapshot again
             if isinstance(error, DiskFullError):
-                self.disk.snapshot_found_no_space(monotonic_s())
+                self.disk.snapshot_found_no_space(self.host.now_s())
             self.log.message("warning", str(error))
             self._step(inputs.SnapshotFailed(chunk.last_index))
             return
@@ -105,12 +105,12 @@ class Compaction(msgspec.Struct, eq=False):
             return
         self._writing = True
         arguments = (applied, self.raft.membership_at(applied.index), self.replica.snapshot())
-        threading.Thread(target=self._write, args=arguments, name="snapshot", daemon=True).start()
+        self.host.start_thread("snapshot", partial(self._write, *arguments))
         self.log.emit(applied)
 
     def _write(self, applied: events.Applied, membership: Membership, chunks: Iterator[bytes]) -> None:
         """Write the file in a thread of its own, and let the loop handle the result."""
-        begun_s = monotonic_s()
+        begun_s = self.host.now_s()
         try:
             with self.storage.snapshot_writer(applied.index, applied.entry_term, membership) as writer:
                 for chunk in chunks:
@@ -124,7 +124,7 @@ class Compaction(msgspec.Struct, eq=False):
                 entry_term=applied.entry_term,
                 digest=applied.digest,
                 total_bytes=total_bytes,
-                seconds=monotonic_s() - begun_s,
+                seconds=self.host.now_s() - begun_s,
             )
             ended = partial(self._written, taken)
         self.mailbox.post(ended)
@@ -144,10 +144,10 @@ class Compaction(msgspec.Struct, eq=False):
         self._writing = False
         if not isinstance(error, DiskFullError):
             raise error
-        self.disk.snapshot_found_no_space(monotonic_s())
+        self.disk.snapshot_found_no_space(self.host.now_s())
         self.log.message("error", str(error))
         while self._requests:
             self.responses.reject(self._requests.pop(), "not_ready", str(error))
 
     def _step(self, item: inputs.Input) -> None:
-        self.raft.step(monotonic_s(), item)
+        self.raft.step(self.host.now_s(), item)

@@ -35,6 +35,8 @@ class Faults(msgspec.Struct, eq=False):
 
     inject_process_fault: Callable[[InjectFault], None]
     clock: Callable[[], float] = monotonic_s
+    sleep: Callable[[float], None] = time.sleep
+    uniform: Callable[[float, float], float] = random.uniform
     _faults: dict[tuple[str, str], tuple[InjectFault, float]] = {}  # with its end, by kind and peer
     _held: list[tuple[float, int, str, NodeMessage]] = []  # a heap of release time, order, receiver, message
     _numbers: Iterator[int] = msgspec.field(default_factory=itertools.count)
@@ -66,7 +68,7 @@ class Faults(msgspec.Struct, eq=False):
 
     def prolong_sync(self) -> None:
         if slow := self._hits("slow_disk", _EVERYONE):
-            time.sleep(slow.seconds)
+            self.sleep(slow.seconds)
 
     def outgoing(self, to: str, messages: Sequence[NodeMessage]) -> list[NodeMessage]:
         """Return the messages to send now, some of them twice, and hold the delayed ones."""
@@ -118,4 +120,4 @@ class Faults(msgspec.Struct, eq=False):
     def _hits(self, kind: str, peer: str) -> InjectFault | None:
         """Return the fault of that kind for the peer, if the random choice selects this message."""
         fault, until_s = self._faults.get((kind, peer)) or self._faults.get((kind, _EVERYONE)) or (None, 0.0)
-        return fault if fault and self.clock() < until_s and random.random() < fault.share else None
+        return fault if fault and self.clock() < until_s and self.uniform(0, 1) < fault.share else None

@@ -7,7 +7,7 @@ costs less under load. Snapshot files have a thread of their own. HTTP has one t
 """
 
 import contextlib
-import random
+import math
 from collections.abc import Sequence
 from functools import partial
 
@@ -29,14 +29,13 @@ from raft_zmq.node.backups import Backups
 from raft_zmq.node.compaction import Compaction
 from raft_zmq.node.disk_watch import RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
+from raft_zmq.node.host import NodeHost
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
-from raft_zmq.node.monotonic import monotonic_s
 from raft_zmq.node.network import Arrivals, Network
 from raft_zmq.node.reports import Reports
 from raft_zmq.node.saved_addresses import SavedAddressBook
-from raft_zmq.observability.http import HttpServer, MemberReport
-from raft_zmq.observability.log import EventLog
+from raft_zmq.observability.http import MemberReport
 from raft_zmq.observability.metrics import Metrics
 from raft_zmq.requests.fair_queue import FairQueue
 from raft_zmq.requests.requests import Requests
@@ -61,11 +60,12 @@ TURN_S = 0.002  # maximum time of a turn; then the node reads new messages
 
 
 class Node:
-    """A node made from its settings; `run` returns after `stop`.
+    """A node made from its settings. Call `run`, or `start`, then `turn` repeatedly, and `close`.
 
-    `machine` is the state machine to replicate, by default the key-value store. `disk` is for tests that make the disk
-    fail. `make_raft` replaces the built-in Raft. Raises SettingsError or StorageError, before anything listens, if the
-    settings or the disk are not usable.
+    `machine` is the state machine to replicate, by default the key-value store. `make_raft` replaces the built-in Raft.
+    The node reaches files only through `disk`, and clock, network, memory and threads only through `host`; the
+    simulator replaces both. Raises SettingsError or StorageError, before anything listens, if the settings or the disk
+    are not usable.
     """
 
     def __init__(
@@ -74,10 +74,13 @@ class Node:
         machine: StateMachine | None = None,
         disk: Disk | None = None,
         make_raft: RaftFactory = Raft,
+        host: NodeHost | None = None,
     ) -> None:
         self.settings = settings
-        self._started_s = monotonic_s()
-        self._log = EventLog(settings.node_id, settings.log_level)
+        self._host = host or NodeHost()
+        self._now_s = self._host.now_s
+        self._started_s = self._now_s()
+        self._log = self._host.event_log(settings)
         self._stopping = ""  # the reason
         self._maintained_s = self._started_s
         self._unfinished = False  # the core has more ready, but the turn took long enough
@@ -93,7 +96,7 @@ class Node:
     # -- start and stop ------------------------------------------------------------------------------------------------
 
     def _open_data(self, machine: StateMachine, disk: Disk | None, make_raft: RaftFactory) -> None:
-        settings = self.settings
+        settings, host = self.settings, self._host
         disk = disk or (ForgetfulDisk() if settings.fault_injection else Disk())
         self._storage = Storage(
             settings.data_dir,
@@ -101,26 +104,28 @@ class Node:
             node_id=settings.node_id,
             segment_bytes=settings.segment_bytes,
             disk=disk,
+            random_bytes=host.random_bytes,
         )
         self._closers.callback(self._storage.close)
         self._replica = Replica(machine)
         self._config = settings.core_config(self._storage.identity.incarnation)
-        self._addresses = SavedAddressBook(self._config, settings.data_dir)
+        self._addresses = SavedAddressBook(self._config, settings.data_dir, disk)
         if self._storage.successor:
             make_raft = partial(OutdatedRaft, self._storage.successor)
-        self._raft: RaftCore = make_raft(self._config, self._storage.stored, random.Random().uniform, monotonic_s())
+        self._raft: RaftCore = make_raft(self._config, self._storage.stored, host.uniform, self._now_s())
         self._storage.stored = Stored()  # the core has read it
-        self._faults = Faults(
-            partial(process_faults.inject, discard_data=self._storage.discard, lose_unsynced=disk.lose_unsynced)
+        inject = partial(
+            host.inject_process_fault, discard_data=self._storage.discard, lose_unsynced=disk.lose_unsynced
         )
+        self._faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
-        self._memory = MemoryWatch()
+        self._memory = MemoryWatch(gauge=host.memory_gauge())
         self._lag = status.Lag()
         self._clock = ClusterClock(settings.session_ttl_s)
 
     def _open_ports(self) -> None:
-        settings = self.settings
-        self._mailbox = Mailbox()
+        settings, host = self.settings, self._host
+        self._mailbox = Mailbox(host.socket_pair())
         self._closers.callback(self._mailbox.close)
         self._measures = Measures()
         admission = Admission(settings.requests_max, settings.client_requests_max)
@@ -132,6 +137,8 @@ class Node:
             self._replica.machine.query,
             self._config.uncommitted_bytes_max,
             self._addresses.client_address,
+            clock=host.now_s,
+            random_bytes=host.random_bytes,
         )
         self._compaction = Compaction(
             self._raft,
@@ -143,10 +150,11 @@ class Node:
             self._log,
             self._measures.counters,
             settings.snapshot_log_bytes,
+            host,
         )
         self._compaction.restore()
         self._backups = Backups(
-            self._config, self._raft, self._storage, self._replica, self._mailbox, self._responses, self._measures
+            self._config, self._raft, self._storage, self._replica, self._mailbox, self._responses, self._measures, host
         )
         self._closers.callback(self._backups.close)
         self._network = Network(
@@ -157,10 +165,11 @@ class Node:
             lambda peer: self._step(inputs.ReportUnreachable(peer)),
             self._faults,
             self._mailbox.socket,
+            host,
         )
         self._closers.callback(self._network.close)
         self._network.reach(self._raft.status().membership, ())
-        self._local_requests = FairQueue(self._respond)
+        self._local_requests = FairQueue(self._respond, host.now_s)
         ask_status = partial(self._mailbox.call, self.status)
         metrics = Metrics(
             self._measures,
@@ -171,8 +180,7 @@ class Node:
         )
         self._reports = Reports(lambda: Report(self.status(), self._log.recent()), self._network.to_peer)
         reports = partial(self._mailbox.call, self._member_reports)
-        pages = HttpServer(settings.bind_host, settings.http_port, ask_status, metrics.render, reports)
-        self._closers.callback(pages.close)
+        self._closers.callback(host.serve_pages(settings, ask_status, metrics.render, reports))
 
     def run(self) -> None:
         """Run until `stop` is called; then transfer leadership, close everything and return.
@@ -180,11 +188,10 @@ class Node:
         Raises StorageError if the disk failed: the node can promise nothing more (rule 25).
         """
         with self._closers:
-            self._report_start()
             try:
-                self._run_rounds()
+                self.start()
                 while not self._stopping:
-                    self._run_turn()
+                    self.turn()
                 self._transfer_leadership()
             except StorageError as error:
                 if not (self._stopping and isinstance(error, DiskFullError)):
@@ -196,6 +203,15 @@ class Node:
         """Make `run` end soon; from any thread or signal handler."""
         self._stopping = reason
         self._mailbox.wake()
+
+    def start(self) -> None:
+        """Do the work that is due before the first turn. Raises StorageError."""
+        self._report_start()
+        self._run_rounds()
+
+    def close(self) -> None:
+        """Close the ports and files without a transfer of leadership; `run` does this itself."""
+        self._closers.close()
 
     def _report_start(self) -> None:
         core, log = self._raft.status(), self._raft.log
@@ -226,32 +242,32 @@ class Node:
         """Before a leader stops: the other nodes then need not wait for a timeout (thesis 3.10)."""
         core = self._raft.status()
         if core.role is Role.LEADER and len(core.membership.voters) > 1:
-            until_s = monotonic_s() + TRANSFER_S
+            until_s = self._now_s() + TRANSFER_S
             self._step(inputs.TransferLeadership(0, ""))
             self._run_rounds()
-            while monotonic_s() < until_s and (self._unfinished or self._raft.status().transferring):
-                self._run_turn()
+            while self._now_s() < until_s and (self._unfinished or self._raft.status().transferring):
+                self.turn()
 
     # -- a turn: what has arrived shares one sync ----------------------------------------------------------------------
 
-    def _run_turn(self) -> None:
-        """Wait for messages, give them to the core, and do the work that follows."""
+    def turn(self, timeout_s: float = math.inf) -> None:
+        """Wait for messages until work is due or the timeout ends, and process them. Raises StorageError."""
         tick_at_s = self._raft.wake_at_s()
-        arrivals = self._network.wait(self._wait_ms(tick_at_s))
-        woke_s = monotonic_s()
+        arrivals = self._network.wait(self._wait_ms(min(tick_at_s, self._now_s() + timeout_s)))
+        woke_s = self._now_s()
         self._receive(arrivals)
         for item in self._requests.begin_turn():
             self._step(item)
         self._do_timed_work(tick_at_s)
         self._run_rounds()
         self._send_responses()
-        self._measures.turn_s.observe(monotonic_s() - woke_s)
+        self._measures.turn_s.observe(self._now_s() - woke_s)
 
-    def _wait_ms(self, tick_at_s: float) -> int:
+    def _wait_ms(self, until_s: float) -> int:
         if self._unfinished or self._requests.has_work or self._local_requests:
             return 0
-        wake_at_s = min(tick_at_s, self._maintained_s + MAINTENANCE_S_MAX, self._faults.next_release_s)
-        return _until_ms(wake_at_s)
+        wake_at_s = min(until_s, self._maintained_s + MAINTENANCE_S_MAX, self._faults.next_release_s)
+        return self._until_ms(wake_at_s)
 
     def _receive(self, arrivals: Arrivals) -> None:
         if arrivals.peers:
@@ -267,7 +283,7 @@ class Node:
         messages, forwarded = self._network.from_peers()
         if forwarded:
             self._receive_requests(forwarded)
-        now_s = monotonic_s()  # not before any of them was sent: leases depend on that (rule 19)
+        now_s = self._now_s()  # not before any of them was sent: leases depend on that (rule 19)
         for header, message in messages:
             if isinstance(message, MemoryFull):
                 self._memory.peer_is_full(header.sender, now_s)
@@ -279,12 +295,12 @@ class Node:
                 self._raft.step(now_s, inputs.Received(header.sender, header.incarnation, message, header.bootstrap_id))
 
     def _receive_requests(self, batches: Sequence[wire.Batch]) -> None:
-        for pending in self._requests.receive(batches, monotonic_s(), self._memory.reject_reason):
+        for pending in self._requests.receive(batches, self._now_s(), self._memory.reject_reason):
             self._local_requests.add(pending.connection, pending)
 
     def _do_timed_work(self, tick_at_s: float) -> None:
         """Do what is due. The messages of this turn may have postponed the tick: then it changes nothing."""
-        now_s = monotonic_s()
+        now_s = self._now_s()
         if now_s >= tick_at_s:
             self._raft.step(now_s, inputs.Tick())
         if now_s >= self._maintained_s + MAINTENANCE_S:
@@ -333,9 +349,9 @@ class Node:
 
         The time of the syncs does not count. Otherwise a node with a slow disk would do less in a turn than arrives.
         """
-        until_s = monotonic_s() + TURN_S
+        until_s = self._now_s() + TURN_S
         self._unfinished = self._raft.has_ready()
-        while self._unfinished and monotonic_s() < until_s:
+        while self._unfinished and self._now_s() < until_s:
             until_s += self._run_round()
             self._unfinished = self._raft.has_ready()
 
@@ -379,7 +395,7 @@ class Node:
         if not (ready.hard_state or ready.entries or ready.reset_log_to):
             return 0.0
         while True:
-            begun_s = monotonic_s()
+            begun_s = self._now_s()
             try:
                 self._storage.wal.write(ready.hard_state, ready.entries, ready.reset_log_to)
             except DiskFullError as error:
@@ -387,7 +403,7 @@ class Node:
             else:
                 self._stuck = False
                 self._faults.prolong_sync()
-                return monotonic_s() - begun_s
+                return self._now_s() - begun_s
 
     def _check_disk_after(self, ready: Ready, sync_s: float) -> None:
         if ready.reset_log_to:  # the snapshot that replaced the log may have filled the disk
@@ -395,10 +411,10 @@ class Node:
         if sync_s:
             self._measures.sync_s.observe(sync_s)
             self._disk.synced(sync_s)
-            self._disk.check(monotonic_s())
+            self._disk.check(self._now_s())
 
     def _apply(self, committed: Sequence[Entry]) -> None:
-        committed_s = monotonic_s()
+        committed_s = self._now_s()
         results = self._replica.apply(committed)
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
         for checkpoint in self._replica.checkpoints:
@@ -422,7 +438,7 @@ class Node:
         elif isinstance(event, events.BecameCandidate):
             self._measures.counters.elections += 1
         elif isinstance(event, events.BecameLeader):
-            self._clock.restart(monotonic_s())
+            self._clock.restart(self._now_s())
         elif isinstance(event, events.SyncedEntriesLost):
             self._storage.discard()
             raise RestartError(
@@ -447,14 +463,14 @@ class Node:
         if not self._stuck:
             self._stuck = True
             self._log.message("error", str(error))
-        retry_at_s = monotonic_s() + RETRY_S
-        self._run_maintenance(monotonic_s())
-        while monotonic_s() < retry_at_s:
+        retry_at_s = self._now_s() + RETRY_S
+        self._run_maintenance(self._now_s())
+        while self._now_s() < retry_at_s:
             if self._stopping:
                 raise error
             self._requests.reject_waiting("disk_full", str(error))
             self._send_responses()
-            self._receive(self._network.wait(_until_ms(retry_at_s)))
+            self._receive(self._network.wait(self._until_ms(retry_at_s)))
 
     # -- requests about this node --------------------------------------------------------------------------------------
 
@@ -470,7 +486,7 @@ class Node:
             case wire.CopyData():
                 self._backups.copy(pending)
             case wire.ReadSnapshot() as read:
-                return self._backups.read(pending, read, monotonic_s())
+                return self._backups.read(pending, read, self._now_s())
             case wire.RestoreCluster() as part:
                 self._backups.restore(pending, part)
             case wire.RecoverCluster():
@@ -506,15 +522,14 @@ class Node:
             stuck=self._stuck,
             other_keys=self._network.peers.with_other_keys(),
             invalid_keys=self._network.has_invalid_keys(),
-            uptime_s=monotonic_s() - self._started_s,
+            uptime_s=self._now_s() - self._started_s,
         )
 
     def _member_reports(self) -> list[MemberReport]:
-        return self._reports.refresh(monotonic_s(), self._raft.status().membership.node_ids())
+        return self._reports.refresh(self._now_s(), self._raft.status().membership.node_ids())
 
     def _step(self, item: inputs.Input) -> None:
-        self._raft.step(monotonic_s(), item)
+        self._raft.step(self._now_s(), item)
 
-
-def _until_ms(time_s: float) -> int:
-    return max(0, int((time_s - monotonic_s()) * 1000 + 0.999))
+    def _until_ms(self, time_s: float) -> int:
+        return max(0, int((time_s - self._now_s()) * 1000 + 0.999))

@@ -15,8 +15,8 @@ T = TypeVar("T")
 class Mailbox:
     """Stores calls until the loop runs them. `socket` becomes readable to wake up the loop."""
 
-    def __init__(self) -> None:
-        self.socket, self._wake_socket = socket.socketpair()
+    def __init__(self, pair: tuple[socket.socket, socket.socket] | None = None) -> None:
+        self.socket, self._wake_socket = pair or socket.socketpair()
         self.socket.setblocking(False)
         self._wake_socket.setblocking(False)
         self._calls: deque[Callable[[], object]] = deque()

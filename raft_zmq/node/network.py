@@ -1,7 +1,6 @@
 """All sockets of a node: the ports for clients and peers, and the ZAP handler that checks keys."""
 
 import contextlib
-import os
 import socket
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
@@ -17,6 +16,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import KeyRing
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.forwarding import Forwarding, OtherDelivery
+from raft_zmq.node.host import NodeHost
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine import version_1
@@ -43,28 +43,30 @@ class Network:
         peer_lost: Callable[[str], None],
         faults: Faults,
         mailbox: socket.socket,
+        host: NodeHost | None = None,
     ) -> None:
         """Bind both ports. Raises SettingsError if the keys are invalid or a port cannot be bound."""
         self._node_id = settings.node_id
+        self._host = host = host or NodeHost()
         self._log = log
         self._peer_lost = peer_lost
         self._faults = faults
         self.counters = TransportCounters()
-        self._rejections = Rejections(self._report_rejection)
+        self._rejections = Rejections(self._report_rejection, host.now_s)
         self._keys = KeyRing(Path(settings.keys_dir)) if settings.auth == "curve" else None
         self._initial_members = parse_members(settings.members)
         self.addresses = addresses
         self._check_keys_at_s = 0.0
-        self._poller = zmq.Poller()
+        self._poller = host.new_poller()
         self._mailbox = mailbox.fileno()
         with contextlib.ExitStack() as opened:
-            context = sockets.new_context()
+            context = host.context()
             opened.callback(context.term)
             keys = self._keys
             self._zap = ZapHandler(context, keys, self.counters, self._rejections) if keys is not None else None
             if self._zap is not None:
                 opened.callback(self._zap.close)
-            self._clients = ClientPort(context, settings, keys, self.counters, self._rejections)
+            self._clients = ClientPort(context, settings, keys, self.counters, self._rejections, host.now_s)
             opened.callback(self._clients.close)
             self.peers = PeerTransport(
                 context,
@@ -75,6 +77,7 @@ class Network:
                 self._rejections,
                 addresses,
                 on_connection=self._connection_changed,
+                clock=host.now_s,
             )
             opened.callback(self.peers.close)
             self._closers = opened.pop_all()
@@ -109,7 +112,7 @@ class Network:
             by_messages.setdefault(tuple(map(id, batch)), []).append(to)
         for peers in by_messages.values():
             self._send(peers, by_peer[peers[0]])
-        os.sched_yield()  # otherwise, the I/O thread of libzmq waits while all cores are busy
+        self._host.yield_cpu()  # otherwise, the I/O thread of libzmq waits while all cores are busy
 
     def to_clients(self, responses_by_client: dict[bytes, list[Response]]) -> None:
         """Send each client its responses. Those to disconnected clients are dropped."""

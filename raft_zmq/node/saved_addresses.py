@@ -5,6 +5,7 @@ node that has forgotten its number gets it from the others.
 """
 
 import contextlib
+import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -13,37 +14,40 @@ import msgspec
 from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.config import Config
 from raft_zmq.core.membership import Member
+from raft_zmq.storage.disk import REAL_DISK, Disk, opened, read_file, write_all
 from raft_zmq.storage.record import UNREADABLE
 from raft_zmq.wire.frames import Contact
 
 _FILE = "contacts.json"
 
 
-def load(directory: Path) -> tuple[Contact, ...]:
+def load(directory: Path, disk: Disk = REAL_DISK) -> tuple[Contact, ...]:
     """Read the saved contacts; () if there are none."""
     try:
-        return msgspec.json.decode((directory / _FILE).read_bytes(), type=tuple[Contact, ...])
+        return msgspec.json.decode(read_file(disk, directory / _FILE), type=tuple[Contact, ...])
     except (OSError, *UNREADABLE):
         return ()
 
 
-def save(directory: Path, contacts: Sequence[Contact]) -> None:
+def save(directory: Path, contacts: Sequence[Contact], disk: Disk = REAL_DISK) -> None:
     """Replace the file. A full disk is no reason to stop the node."""
     new = directory / f"{_FILE}.tmp"
     with contextlib.suppress(OSError):
-        new.write_bytes(msgspec.json.format(msgspec.json.encode(contacts)) + b"\n")
-        new.replace(directory / _FILE)
+        with opened(disk, new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC) as descriptor:
+            write_all(disk, descriptor, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n", 0)
+        disk.rename(new, directory / _FILE)
 
 
 class SavedAddressBook(AddressBook):
     """An address book that saves its contacts in the data directory."""
 
-    def __init__(self, config: Config, data_dir: str) -> None:
+    def __init__(self, config: Config, data_dir: str, disk: Disk = REAL_DISK) -> None:
         """Save the new number of this start before another node can learn it."""
         listed = (member for member in config.initial_members if member.node_id == config.node_id)
         own = config.own_record or next(listed, Member(config.node_id))
         self._directory = Path(data_dir)
-        self._saved = load(self._directory)
+        self._disk = disk
+        self._saved = load(self._directory, disk)
         super().__init__(
             Contact(own.node_id, own.peer_address, own.client_address),
             config.initial_members,
@@ -56,4 +60,4 @@ class SavedAddressBook(AddressBook):
         """Replace the file if a contact has changed."""
         if self.contacts != self._saved:
             self._saved = self.contacts
-            save(self._directory, self._saved)
+            save(self._directory, self._saved, self._disk)

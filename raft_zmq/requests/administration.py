@@ -1,6 +1,7 @@
 """Requests of an administrator that go through the core: start a cluster, change its members, transfer leadership."""
 
-import secrets
+import os
+from collections.abc import Callable
 
 from raft_zmq.core.inputs import Bootstrap, ChangeMembership, Input, TransferLeadership
 from raft_zmq.core.membership import Member, Membership
@@ -11,11 +12,13 @@ from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 BOOTSTRAP_ID_BYTES = 8
 
 
-def core_input(ticket: int, request: wire.Request, membership: Membership) -> Input:
+def core_input(
+    ticket: int, request: wire.Request, membership: Membership, random_bytes: Callable[[int], bytes] = os.urandom
+) -> Input:
     """Return the input of the core for a request. Raises SettingsError if it names unknown members."""
     match request:
         case wire.BootstrapCluster():
-            return Bootstrap(ticket, secrets.token_hex(BOOTSTRAP_ID_BYTES), NODE_PROTOCOL_VERSION)
+            return Bootstrap(ticket, random_bytes(BOOTSTRAP_ID_BYTES).hex(), NODE_PROTOCOL_VERSION)
         case wire.Transfer(_, target):
             return TransferLeadership(ticket, target)
         case wire.ChangeMembers() as change:

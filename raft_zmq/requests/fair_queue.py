@@ -19,7 +19,8 @@ T = TypeVar("T")
 class FairQueue(Generic[T]):
     """Waiting items by connection. `process` returns the approximate size of an item's response in bytes."""
 
-    def __init__(self, process: Callable[[T], int]) -> None:
+    def __init__(self, process: Callable[[T], int], clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
         self._process = process
         self._waiting: dict[bytes, deque[T]] = {}  # the first connection is next
         self._worked_s = 0.0
@@ -37,17 +38,17 @@ class FairQueue(Generic[T]):
 
     def run(self) -> None:
         """Process items until the time or the size limit of this turn is reached."""
-        begun_s = time.monotonic()
-        while self._waiting and not self._turn_is_full(time.monotonic() - begun_s):
+        begun_s = self._clock()
+        while self._waiting and not self._turn_is_full(self._clock() - begun_s):
             connection, waiting = next(iter(self._waiting.items()))
             del self._waiting[connection]
             for _ in range(min(ITEMS_IN_TURN, len(waiting))):
                 self._response_bytes += self._process(waiting.popleft())
-                if self._turn_is_full(time.monotonic() - begun_s):
+                if self._turn_is_full(self._clock() - begun_s):
                     break
             if waiting:
                 self._waiting[connection] = waiting
-        self._worked_s += time.monotonic() - begun_s
+        self._worked_s += self._clock() - begun_s
 
     def begin_turn(self) -> None:
         """Reset the limits: a new turn has begun."""

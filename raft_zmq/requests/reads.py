@@ -1,5 +1,6 @@
 """Linearizable reads: they wait for a read index, then until the state machine has applied it (§8, rule 18)."""
 
+import time
 from collections import deque
 from collections.abc import Callable
 
@@ -13,13 +14,19 @@ QUERY_BYTES_MAX = 16 << 10
 class Reads:
     """The reads of one node. `query` asks the state machine."""
 
-    def __init__(self, responses: Responses, measures: Measures, query: Callable[[bytes], bytes]) -> None:
+    def __init__(
+        self,
+        responses: Responses,
+        measures: Measures,
+        query: Callable[[bytes], bytes],
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
         self._responses = responses
         self._measures = measures
         self._query = query
         self.waiting: list[Pending] = []  # for the next read index
         self._granted: deque[tuple[int, list[Pending]]] = deque()  # with the read index that must be applied first
-        self._due = FairQueue(self._respond)
+        self._due = FairQueue(self._respond, clock)
 
     def __bool__(self) -> bool:
         """Whether there is something to do in the next turn."""

@@ -1,6 +1,8 @@
 """All requests of one node: what each one waits for, and its response."""
 
 import itertools
+import os
+import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from raft_zmq.core import membership as memberships
@@ -37,6 +39,9 @@ class Requests:
         query: Callable[[bytes], bytes],
         waiting_bytes_max: int,
         address_of: Callable[[str], str] = lambda _node_id: "",
+        *,
+        clock: Callable[[], float] = time.monotonic,
+        random_bytes: Callable[[int], bytes] = os.urandom,
     ) -> None:
         """`address_of` returns the current address of a member for clients."""
         self._raft = raft
@@ -44,7 +49,8 @@ class Requests:
         self._responses = responses
         self._measures = measures
         self._writes = Writes(responses, waiting_bytes_max, lambda: version_1.spoken_version(raft.status().membership))
-        self._reads = Reads(responses, measures, query)
+        self._reads = Reads(responses, measures, query, clock)
+        self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # requests of administrators, for the next turn
         self._tickets = itertools.count(1)
         self._asked: dict[int, list[Pending]] = {}  # by ticket, until the core decides
@@ -87,7 +93,7 @@ class Requests:
         for pending in self._take_administration():
             ticket = next(self._tickets)
             try:
-                asked.append(core_input(ticket, pending.request, self._raft.status().membership))
+                asked.append(core_input(ticket, pending.request, self._raft.status().membership, self._random_bytes))
             except SettingsError as error:
                 self._responses.reject(pending, "invalid", str(error))
             else:

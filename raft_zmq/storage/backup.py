@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from raft_zmq.errors import StorageError
-from raft_zmq.storage.disk import rename_durably, storage_errors
+from raft_zmq.storage.disk import REAL_DISK, Disk, opened, rename_durably, storage_errors
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.snapshot_file import META, verify
 from raft_zmq.storage.snapshots import TemporaryFile
@@ -34,17 +34,17 @@ class InvalidBackupError(StorageError):
 
 def accept(received: TemporaryFile) -> None:
     """Check the file that an empty node has received, and use it at the next start. Raises StorageError."""
-    with explained_damage(received.path, "The backup"):
-        verify(received.path)
+    with explained_damage(received.path, "The backup", received.disk):
+        verify(received.path, received.disk)
     with storage_errors(received.path):
         rename_durably(received.disk, received.path, received.path.with_name(BACKUP_FILE))
 
 
 @contextmanager
-def explained_damage(path: Path, name: str = "") -> Iterator[None]:
+def explained_damage(path: Path, name: str = "", disk: Disk = REAL_DISK) -> Iterator[None]:
     """Turn a CorruptionError of this backup into an InvalidBackupError. A node uses a `name`, not its own path."""
-    with path.open("rb") as file:
-        head = file.read(_HEAD_BYTES)
+    with opened(disk, path) as descriptor:
+        head = disk.pread(descriptor, _HEAD_BYTES, 0)
     try:
         yield
     except CorruptionError as error:

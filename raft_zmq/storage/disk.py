@@ -1,4 +1,4 @@
-"""The system calls that durability depends on. Tests replace them to simulate failing and slow disks."""
+"""The system calls for the files of a node. The simulator replaces all of them, and tests some."""
 
 import contextlib
 import errno
@@ -19,7 +19,33 @@ _SET_FLAGS, _OVERWRITE_IN_PLACE = 0x40086602, struct.pack("l", 0x00800000)  # FS
 
 
 class Disk:
-    """The real disk. Every method raises OSError. Tests use subclasses."""
+    """The real disk. Every method raises OSError. A node uses its files only through these methods."""
+
+    def open_file(self, path: Path, flags: int) -> int:
+        """Open a file with the flags of `os.open`, and return its descriptor."""
+        return os.open(path, flags, 0o644)
+
+    def close_file(self, descriptor: int) -> None:
+        os.close(descriptor)
+
+    def lock(self, descriptor: int, *, shared: bool) -> None:
+        """Lock the file until it is closed, without waiting for another process."""
+        fcntl.flock(descriptor, (fcntl.LOCK_SH if shared else fcntl.LOCK_EX) | fcntl.LOCK_NB)
+
+    def size_bytes(self, descriptor: int) -> int:
+        return os.fstat(descriptor).st_size
+
+    def is_at(self, descriptor: int, path: Path) -> bool:
+        """Whether `path` leads to this open file.
+
+        Some network file systems change the number of a file, so another file must also have another time.
+        """
+        found, own = path.stat(), os.fstat(descriptor)
+        return os.path.samestat(found, own) or found.st_mtime_ns == own.st_mtime_ns
+
+    def pread(self, descriptor: int, length: int, offset: int) -> bytes:
+        """Read at `offset`; the result is shorter than `length` at the end of the file."""
+        return os.pread(descriptor, length, offset)
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
         """Write at `offset` and return the number of bytes written, which may be fewer than all."""
@@ -52,6 +78,20 @@ class Disk:
         """Lose what was not synced, if the disk can do that (forgetful_disk.py). Returns the number of bytes."""
         return 0
 
+    def make_directory(self, directory: Path) -> None:
+        """Create the directory and its parents, unless it exists."""
+        directory.mkdir(parents=True, exist_ok=True)
+
+    def files(self, directory: Path) -> list[Path]:
+        return list(directory.iterdir())
+
+    def exists(self, path: Path) -> bool:
+        return path.exists()
+
+    def unlink(self, path: Path) -> None:
+        """Delete the file, if it exists."""
+        path.unlink(missing_ok=True)
+
     def rename(self, source: Path, target: Path) -> None:
         """Rename `source` to `target`, replacing an existing file."""
         source.replace(target)
@@ -65,6 +105,29 @@ class Disk:
             os.close(descriptor)
 
 
+REAL_DISK = Disk()
+
+
+@contextlib.contextmanager
+def opened(disk: Disk, path: Path, flags: int = os.O_RDONLY) -> Iterator[int]:
+    """The descriptor of a file, which is closed after the body."""
+    descriptor = disk.open_file(path, flags)
+    try:
+        yield descriptor
+    finally:
+        disk.close_file(descriptor)
+
+
+def read_file(disk: Disk, path: Path) -> bytes:
+    """The whole content of a file, with several system calls if necessary."""
+    with opened(disk, path) as descriptor:
+        size_bytes = disk.size_bytes(descriptor)
+        data = disk.pread(descriptor, size_bytes, 0)
+        while len(data) < size_bytes and (more := disk.pread(descriptor, size_bytes - len(data), len(data))):
+            data += more
+        return data
+
+
 def write_all(disk: Disk, descriptor: int, data: Bytes, offset: int) -> None:
     """Write all bytes, with several system calls if necessary."""
     written = 0
@@ -76,9 +139,9 @@ def write_all(disk: Disk, descriptor: int, data: Bytes, offset: int) -> None:
 def write_durably(disk: Disk, path: Path, data: bytes) -> None:
     """Replace a small file atomically: write a temporary file, sync, rename, sync the directory (rule 28)."""
     temporary = path.with_name(path.name + ".tmp")
-    with temporary.open("wb", buffering=0) as file:
-        write_all(disk, file.fileno(), data, 0)
-        disk.fdatasync(file.fileno())
+    with opened(disk, temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC) as descriptor:
+        write_all(disk, descriptor, data, 0)
+        disk.fdatasync(descriptor)
     rename_durably(disk, temporary, path)
 
 

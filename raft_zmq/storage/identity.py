@@ -4,16 +4,15 @@ The incarnation is a random ID of the data directory. A node that lost its data 
 as the member it was before (rule 15).
 """
 
-import fcntl
 import os
-import secrets
 import zlib
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.errors import fix_access
-from raft_zmq.storage.disk import Disk, write_durably
+from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, write_durably
 from raft_zmq.storage.errors import CorruptionError, DataDirectoryError, NewerFormatError
 from raft_zmq.storage.record import UNREADABLE
 
@@ -39,7 +38,7 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     crc32: str = ""  # of the other fields
 
 
-def lock(directory: Path, *, read_only: bool = False) -> int:
+def lock(directory: Path, *, read_only: bool = False, disk: Disk = REAL_DISK) -> int:
     """Lock the directory until the returned descriptor is closed. Unless `read_only`, it may be new.
 
     Readers share a lock: on NFS, an exclusive one needs a file that is open for writing.
@@ -47,19 +46,19 @@ def lock(directory: Path, *, read_only: bool = False) -> int:
     """
     try:
         if not read_only:
-            directory.mkdir(parents=True, exist_ok=True)
-            next(directory.iterdir(), None)
+            disk.make_directory(directory)
+            disk.files(directory)
         flags = os.O_RDONLY if read_only else os.O_RDWR | os.O_CREAT
-        descriptor = os.open(directory / LOCK_FILE, flags, 0o644)
+        descriptor = disk.open_file(directory / LOCK_FILE, flags)
     except OSError as error:
         raise DataDirectoryError(
             f"Cannot use the data directory {directory}: {error}. "
             f"{fix_access(error)} You can also set RAFT_DATA_DIR to another one."
         ) from error
     try:
-        fcntl.flock(descriptor, (fcntl.LOCK_SH if read_only else fcntl.LOCK_EX) | fcntl.LOCK_NB)
+        disk.lock(descriptor, shared=read_only)
     except OSError as error:
-        os.close(descriptor)
+        disk.close_file(descriptor)
         raise DataDirectoryError(
             f"The data directory {directory} is locked by another process ({error.strerror}). "
             "Stop that node, or set RAFT_DATA_DIR to another one."
@@ -67,14 +66,14 @@ def lock(directory: Path, *, read_only: bool = False) -> int:
     return descriptor
 
 
-def load(directory: Path, cluster_id: str, node_id: str) -> Identity | None:
+def load(directory: Path, cluster_id: str, node_id: str, disk: Disk = REAL_DISK) -> Identity | None:
     """Read the identity and check that it belongs to this node; None if the directory has none.
 
     Raises DataDirectoryError for a directory of another node, another cluster or a newer format, and CorruptionError
     for a damaged file.
     """
     path = directory / IDENTITY_FILE
-    found = read(directory)
+    found = read(directory, disk)
     if found is None:
         return None
     for name, expected in (("cluster_id", cluster_id), ("node_id", node_id)):
@@ -86,11 +85,11 @@ def load(directory: Path, cluster_id: str, node_id: str) -> Identity | None:
     return found
 
 
-def read(directory: Path) -> Identity | None:
+def read(directory: Path, disk: Disk = REAL_DISK) -> Identity | None:
     """Read the identity without checking its owner; None if there is none. Raises the same errors as `load`."""
     path = directory / IDENTITY_FILE
     try:
-        content = path.read_bytes()
+        content = read_file(disk, path)
         found = msgspec.json.decode(content, type=_Format).format
         if found > FORMAT_VERSION:
             raise NewerFormatError(path, 0, f"expected format {FORMAT_VERSION} or older, found {found}")
@@ -107,9 +106,11 @@ def read(directory: Path) -> Identity | None:
     return identity
 
 
-def create(directory: Path, cluster_id: str, node_id: str, disk: Disk) -> Identity:
+def create(
+    directory: Path, cluster_id: str, node_id: str, disk: Disk, random_bytes: Callable[[int], bytes] = os.urandom
+) -> Identity:
     """Write an identity with a new random incarnation. Raises OSError."""
-    return write(directory, Identity(cluster_id=cluster_id, node_id=node_id, incarnation=secrets.token_hex(8)), disk)
+    return write(directory, Identity(cluster_id=cluster_id, node_id=node_id, incarnation=random_bytes(8).hex()), disk)
 
 
 def write(directory: Path, identity: Identity, disk: Disk) -> Identity:

@@ -9,7 +9,7 @@ import msgspec
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.events import StorageRepaired
-from raft_zmq.storage.disk import storage_errors
+from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
 from raft_zmq.storage.record import MAGIC, UNREADABLE, Record, decode, is_newer, read_frame
 from raft_zmq.storage.tail import check_tail
@@ -100,23 +100,23 @@ class Replay:
             self.entries += entries
 
 
-def read_log(directory: Path) -> Replay:
+def read_log(directory: Path, disk: Disk = REAL_DISK) -> Replay:
     """Read all segments; the result is empty if there are none. Raises CorruptionError, StorageError and OSError."""
     replay = Replay()
-    names = [_SEGMENT_NAME.fullmatch(path.name) for path in directory.iterdir()]
+    names = [_SEGMENT_NAME.fullmatch(path.name) for path in disk.files(directory)]
     numbers = [int(name[1]) for name in names if name]
     if numbers:
         last = max(numbers)
         for number in range(min(numbers), last + 1):
-            _read_segment(replay, number, segment_path(directory, number), is_last=number == last)
+            _read_segment(replay, number, segment_path(directory, number), disk, is_last=number == last)
     return replay
 
 
-def _read_segment(replay: Replay, number: int, path: Path, *, is_last: bool) -> None:
+def _read_segment(replay: Replay, number: int, path: Path, disk: Disk, *, is_last: bool) -> None:
     with storage_errors(path):
-        if not path.exists():
+        if not disk.exists(path):
             raise CorruptionError(path, 0, "the segment is missing")
-        data = path.read_bytes()
+        data = read_file(disk, path)
     start = end = 0
     with memoryview(data) as view:
         while (frame := read_frame(view, end, number)) is not None:

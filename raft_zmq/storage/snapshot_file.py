@@ -17,7 +17,7 @@ from zlib_ng.zlib_ng import crc32
 
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Index, Term
-from raft_zmq.storage.disk import storage_errors
+from raft_zmq.storage.disk import REAL_DISK, Disk, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
 from raft_zmq.storage.record import UNREADABLE, is_newer
 
@@ -61,12 +61,13 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
     NewerFormatError for the file of a newer version, and StorageError when the disk fails.
     """
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, disk: Disk = REAL_DISK) -> None:
         self.path = path
+        self._disk = disk
         with storage_errors(path):
-            self._file = path.open("rb", buffering=0)
+            self._descriptor = disk.open_file(path, os.O_RDONLY)
         try:
-            self.total_bytes = os.fstat(self._file.fileno()).st_size
+            self.total_bytes = disk.size_bytes(self._descriptor)
             self._first = self._read_block(0, 0, 0)
             self.meta = self._decode_meta()
             self._check_length()
@@ -79,7 +80,9 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
 
     def close(self) -> None:
         """Close the file. May be called twice."""
-        self._file.close()
+        if self._descriptor >= 0:
+            self._disk.close_file(self._descriptor)
+            self._descriptor = -1
 
     def chunks(self) -> Iterator[bytes]:
         """The chunks in order, each checked before it is returned. Raises CorruptionError if the end is missing."""
@@ -95,7 +98,7 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
     def read_at(self, offset: int, length: int) -> bytes:
         """Raw bytes of the file, fewer than `length` at its end. Raises StorageError when the disk fails."""
         with storage_errors(self.path):
-            return os.pread(self._file.fileno(), length, offset)
+            return self._disk.pread(self._descriptor, length, offset)
 
     def _read_block(self, offset: int, number: int, previous_crc: int) -> _Block:
         header = self.read_at(offset, _BLOCK.size)
@@ -132,9 +135,9 @@ def meta_in(head: bytes) -> SnapshotMeta:
     return msgspec.msgpack.decode(head[_BLOCK.size : _BLOCK.size + data_bytes], type=SnapshotMeta)
 
 
-def verify(path: Path) -> SnapshotMeta:
+def verify(path: Path, disk: Disk = REAL_DISK) -> SnapshotMeta:
     """Read and check the whole file, one chunk at a time. Raises CorruptionError and StorageError."""
-    with SnapshotReader(path) as reader:
+    with SnapshotReader(path, disk) as reader:
         for _ in reader.chunks():
             pass
         return reader.meta

@@ -4,6 +4,7 @@ A snapshot is written to a `.tmp` file, synced, renamed, and the directory synce
 snapshot deleted. Opening the directory removes the temporary files that a crash left.
 """
 
+import os
 import re
 import threading
 from collections.abc import Callable
@@ -42,20 +43,20 @@ class SnapshotStore:
         self.disk = disk
         self._lock = threading.Lock()  # also keeps a reader from opening a file that is being deleted
         self.newest = SnapshotMeta()
-        names = [SNAPSHOT_NAME.fullmatch(path.name) for path in directory.iterdir()]
+        names = [SNAPSHOT_NAME.fullmatch(path.name) for path in disk.files(directory)]
         if found := [(int(name[1]), int(name[2]), name[0]) for name in names if name]:
             path = directory / max(found)[2]
-            with SnapshotReader(path) as reader:
+            with SnapshotReader(path, disk) as reader:
                 self.newest = reader.meta
             if path != self.path_of(self.newest):
                 raise CorruptionError(path, 0, f"the content is that of {self.path_of(self.newest).name}")
 
     def remove_leftovers(self) -> None:
         """Delete the files that a crash left: temporary files and older snapshots."""
-        for path in self.directory.iterdir():
+        for path in self.disk.files(self.directory):
             old = SNAPSHOT_NAME.fullmatch(path.name) and path != self.path_of(self.newest)
             if old or TEMPORARY_NAME.fullmatch(path.name):
-                path.unlink(missing_ok=True)
+                self.disk.unlink(path)
 
     def path_of(self, meta: SnapshotMeta) -> Path:
         return self.directory / f"snapshot-{meta.index}-{meta.term}.snap"
@@ -65,11 +66,11 @@ class SnapshotStore:
         with self._lock:
             previous = self.newest
             if previous.index >= meta.index:
-                temporary.unlink()
+                self.disk.unlink(temporary)
                 return
             rename_durably(self.disk, temporary, self.path_of(meta))
             self.newest = meta
-            self.path_of(previous).unlink(missing_ok=True)  # an open reader can continue to read it
+            self.disk.unlink(self.path_of(previous))  # an open reader can continue to read it
 
     def open_newest(self, entry: tuple[int, int] | None = None) -> SnapshotReader | None:
         """Open the newest snapshot; None if there is none, or if its (index, term) is not `entry`.
@@ -80,7 +81,7 @@ class SnapshotStore:
             newest = self.newest
             if newest.index == 0 or entry not in (None, (newest.index, newest.term)):
                 return None
-            return SnapshotReader(self.path_of(newest))
+            return SnapshotReader(self.path_of(newest), self.disk)
 
 
 class TemporaryFile:
@@ -92,7 +93,7 @@ class TemporaryFile:
         self.disk = disk
         self._buffer = bytearray()
         with storage_errors(path):
-            self._file = path.open("wb", buffering=0)
+            self._descriptor = disk.open_file(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
 
     def append(self, data: bytes) -> None:
         self._buffer += data
@@ -102,21 +103,25 @@ class TemporaryFile:
 
     def sync(self) -> None:
         with storage_errors(self.path):
-            write_all(self.disk, self._file.fileno(), self._buffer, self.total_bytes - len(self._buffer))
-            self.disk.fdatasync(self._file.fileno())
+            write_all(self.disk, self._descriptor, self._buffer, self.total_bytes - len(self._buffer))
+            self.disk.fdatasync(self._descriptor)
         self._buffer.clear()
 
     def publish(self, store: SnapshotStore, meta: SnapshotMeta) -> None:
         self.sync()
         with storage_errors(self.path):
             store.publish(self.path, meta)
-        self._file.close()
+        self._close()
 
     def remove(self) -> None:
         """Delete the file, unless it has got its final name or is deleted already."""
-        if not self._file.closed:
-            self._file.close()
-            self.path.unlink(missing_ok=True)
+        if self._descriptor >= 0:
+            self._close()
+            self.disk.unlink(self.path)
+
+    def _close(self) -> None:
+        self.disk.close_file(self._descriptor)
+        self._descriptor = -1
 
 
 class SnapshotWriter(AbstractContextManager["SnapshotWriter"]):
@@ -156,7 +161,7 @@ class SnapshotWriter(AbstractContextManager["SnapshotWriter"]):
         """Complete a file that never becomes the newest snapshot: it exists until the reader is closed."""
         self._end()
         self._file.sync()
-        return SnapshotReader(self._file.path)
+        return SnapshotReader(self._file.path, self._file.disk)
 
     def _end(self) -> None:
         self._append(END, encode_end(self._blocks - 1, self._file.total_bytes))
@@ -220,7 +225,7 @@ class SnapshotReceiver(Receiver):
 
     def _install(self, entry: tuple[int, int], file: TemporaryFile) -> None:
         try:
-            meta = verify(file.path)
+            meta = verify(file.path, file.disk)
         except NewerFormatError as error:
             raise PeerError(f"snapshot of {entry} from a newer version: {error}") from error
         except CorruptionError as error:

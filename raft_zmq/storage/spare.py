@@ -40,10 +40,10 @@ class SpareSegment:
     def close(self) -> None:
         """Delete the file."""
         if self._descriptor >= 0:
-            os.close(self._descriptor)
+            self._disk.close_file(self._descriptor)
             self._descriptor, self._size_bytes = -1, 0
             with contextlib.suppress(OSError):  # the next start deletes it too
-                self.path.unlink()
+                self._disk.unlink(self.path)
 
     def _allocate(self, size_bytes: int) -> None:
         """Create the file or extend it to `size_bytes`. After a failure there is no file."""
@@ -52,7 +52,7 @@ class SpareSegment:
         try:
             if self._descriptor < 0:
                 flags = os.O_RDWR | os.O_CREAT | os.O_TRUNC
-                self._descriptor = os.open(self.path, flags, 0o644)
+                self._descriptor = self._disk.open_file(self.path, flags)
             self._disk.allocate(self._descriptor, size_bytes)
             self._disk.fdatasync(self._descriptor)
         except OSError as error:

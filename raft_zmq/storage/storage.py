@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+from collections.abc import Callable
 from pathlib import Path
 
 import msgspec
@@ -13,7 +14,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.backup import BACKUP_FILE
-from raft_zmq.storage.disk import Disk, storage_errors, write_durably
+from raft_zmq.storage.disk import Disk, read_file, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
 from raft_zmq.storage.replay import Replay, read_log, segment_path
@@ -46,6 +47,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         node_id: str,
         segment_bytes: int = 16 << 20,
         disk: Disk | None = None,
+        random_bytes: Callable[[int], bytes] = os.urandom,
     ) -> None:
         """Lock the directory, check its owner, read the data and cut a torn record. Creates missing files.
 
@@ -56,21 +58,21 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         self._disk = disk = disk or Disk()
         self._sending: SnapshotReader | None = None
         with contextlib.ExitStack() as resources:
-            resources.callback(os.close, identities.lock(directory))
+            resources.callback(disk.close_file, identities.lock(directory, disk=disk))
             with storage_errors(directory):
-                if (directory / DISCARDED_FILE).exists():
-                    _empty(directory)
-                identity = identities.load(directory, cluster_id, node_id)
+                if disk.exists(directory / DISCARDED_FILE):
+                    _empty(directory, disk)
+                identity = identities.load(directory, cluster_id, node_id, disk)
                 self.snapshots = SnapshotStore(directory, disk)
-                replay = read_log(directory)
+                replay = read_log(directory, disk)
                 check_complete(directory, identity, replay, self.snapshots.newest.index)
                 self.snapshots.remove_leftovers()
                 self.wal = Wal(directory, replay, segment_bytes, disk)
                 resources.callback(self.wal.close)
                 # Create the identity after the log: an identity without a log then always means that the log was lost.
-                self.identity = identity or identities.create(directory, cluster_id, node_id, disk)
+                self.identity = identity or identities.create(directory, cluster_id, node_id, disk, random_bytes)
             outdated = directory / OUTDATED_FILE
-            self.successor = outdated.read_text(encoding="utf-8") if outdated.exists() else ""
+            self.successor = read_file(disk, outdated).decode() if disk.exists(outdated) else ""
             self.repairs = [] if replay.torn is None else [replay.torn]
             self._match_log_to_snapshot(replay)
             self.stored = self._describe(replay)
@@ -121,7 +123,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
     def copy_writer(self, index: int, term: int, membership: Membership) -> SnapshotWriter:
         """Start to write a copy of the data for a client. The directory may have been deleted while the node ran."""
         with storage_errors(self._directory):
-            self._directory.mkdir(parents=True, exist_ok=True)
+            self._disk.make_directory(self._directory)
         return SnapshotWriter(self.snapshots, SnapshotMeta(index, term, membership), COPY_FILE)
 
     def fill_chunk(self, message: InstallSnapshot) -> InstallSnapshot | None:
@@ -176,15 +178,15 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         )
 
 
-def _empty(directory: Path) -> None:
+def _empty(directory: Path, disk: Disk) -> None:
     """Delete the node's own files. The directory may contain others, such as the keys, or `lost+found` of the disk.
 
     DISCARDED goes last, so that the next start continues after a crash.
     """
-    for path in directory.iterdir():
+    for path in disk.files(directory):
         if _DATA_NAME.fullmatch(path.name) or TEMPORARY_NAME.fullmatch(path.name):
-            path.unlink()
-    (directory / DISCARDED_FILE).unlink()
+            disk.unlink(path)
+    disk.unlink(directory / DISCARDED_FILE)
 
 
 def check_complete(directory: Path, identity: Identity | None, replay: Replay, snapshot_index: int) -> None:

@@ -36,7 +36,7 @@ class Wal:
         self._disk = disk
         self.segment_bytes = segment_bytes
         self._spare = SpareSegment(directory, disk)
-        self._spare.path.unlink(missing_ok=True)
+        disk.unlink(self._spare.path)
         self._segments = replay.segments
         self._sequence = replay.next_sequence
         self._hard_state = replay.hard_state
@@ -91,18 +91,13 @@ class Wal:
         self._prepare_next()
 
     def is_deleted(self) -> bool:
-        """Whether the current segment is no longer at its path, because its directory was deleted or moved.
-
-        Some file systems of a network change the number of a file, so another file must also have another time.
-        """
+        """Whether the current segment is no longer at its path, because its directory was deleted or moved."""
         try:
-            found = self._segments[-1].path.stat()
+            return not self._disk.is_at(self._descriptor, self._segments[-1].path)
         except (FileNotFoundError, NotADirectoryError):
             return True
         except OSError:  # the disk does not respond, so nothing is known
             return False
-        own = os.fstat(self._descriptor)
-        return not os.path.samestat(found, own) and found.st_mtime_ns != own.st_mtime_ns
 
     def retry_allocation(self) -> None:
         """Try again to allocate the next segment. Call this periodically while `disk_full`."""
@@ -116,13 +111,13 @@ class Wal:
         while len(self._segments) > 1 and self._segments[1].start_index < first_index_to_keep:
             path = self._segments[0].path
             with storage_errors(path):
-                path.unlink(missing_ok=True)  # the node continues if its directory was deleted
+                self._disk.unlink(path)  # the node continues if its directory was deleted
             del self._segments[0]
 
     def close(self) -> None:
         self._spare.close()
         if self._descriptor >= 0:
-            os.close(self._descriptor)
+            self._disk.close_file(self._descriptor)
             self._descriptor = -1
 
     def _prepare_next(self) -> None:
@@ -180,12 +175,12 @@ class Wal:
             self._append(segment, record, buffer, encode(record, buffer))
             self._name_spare(segment.path)  # only now: a segment without a valid first record counts as damaged
         except DiskFullError:
-            os.close(self._descriptor)
+            self._disk.close_file(self._descriptor)
             self._descriptor, self._sequence = previous, sequence
             raise
         self._segments.append(segment)
         if previous >= 0:
-            os.close(previous)
+            self._disk.close_file(previous)
 
     def _name_spare(self, path: Path) -> None:
         """Make the spare file a segment. If somebody has deleted it, the log is as it was."""
@@ -204,7 +199,7 @@ class Wal:
         """
         segment, last_record = self._segments[-1], replay.last_record
         try:
-            self._descriptor = os.open(segment.path, os.O_RDWR)
+            self._descriptor = self._disk.open_file(segment.path, os.O_RDWR)
             if replay.torn is not None:
                 write_all(self._disk, self._descriptor, bytes(replay.torn.bytes), replay.torn.offset)
             write_all(self._disk, self._descriptor, last_record, segment.used_bytes - len(last_record))

@@ -1,6 +1,7 @@
 """The port for clients: receives requests and sends responses. The key of a connection identifies the client."""
 
-from collections.abc import Sequence
+import time
+from collections.abc import Callable, Sequence
 
 import zmq
 
@@ -38,6 +39,7 @@ class ClientPort:
         keys: KeyRing | None,
         counters: TransportCounters,
         rejections: Rejections,
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         """Bind the client port; without `keys` every client is ANONYMOUS.
 
@@ -59,7 +61,7 @@ class ClientPort:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
         sockets.bind(self.socket, settings.bind_host, settings.client_port, "client_port")
-        self._reader = MessageReader(self.socket, frames_max=_FRAMES)
+        self._reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
 
     def receive(self) -> list[wire.Batch]:
         """Return received requests, up to a limit."""

@@ -4,7 +4,7 @@ import math
 import os
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import zmq
@@ -29,7 +29,12 @@ class Connection:
     """
 
     def __init__(
-        self, context: sockets.Context, address: str, keys: ClientKeys | None, options: Mapping[Any, int]
+        self,
+        context: sockets.Context,
+        address: str,
+        keys: ClientKeys | None,
+        options: Mapping[Any, int],
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         """Connect in the background. Raises SettingsError if the address is invalid."""
         self.address = address
@@ -37,11 +42,11 @@ class Connection:
         self._key_in_turn = 0
         self._search: threading.Thread | None = None
         # When to call `uses_wrong_address` again.
-        self.check_address_at = time.monotonic() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
+        self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
         for option, value in options.items():
             self.socket.set(option, value)
-        self.monitor = ConnectionMonitor(self.socket)
+        self.monitor = ConnectionMonitor(self.socket, clock)
         try:
             self._connect()
         except SettingsError:
@@ -110,7 +115,13 @@ class ClientConnection(Connection):
     """
 
     def __init__(
-        self, address: str, keys: ClientKeys | None, cluster_id: str, *, context: sockets.Context | None = None
+        self,
+        address: str,
+        keys: ClientKeys | None,
+        cluster_id: str,
+        *,
+        context: sockets.Context | None = None,
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         """Without `keys` the connection is not encrypted; the node needs `auth: none`, too."""
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, cluster_id))
@@ -119,7 +130,7 @@ class ClientConnection(Connection):
         # reconnect about 50 times per second.
         options = {zmq.RECONNECT_STOP: int(zmq.RECONNECT_STOP_HANDSHAKE_FAILED)}
         # libzmq 4.3.5 aborts a node that finds a heartbeat behind the waiting requests of a closed connection.
-        super().__init__(context, address, keys, {**options, **sockets.WATCHED_BY_KERNEL})
+        super().__init__(context, address, keys, {**options, **sockets.WATCHED_BY_KERNEL}, clock)
 
     def send(self, requests: Sequence[Request]) -> bool:
         """Send up to CLIENT_BATCH_MAX requests as one message, without blocking; returns False if the queue is full."""

@@ -5,6 +5,7 @@ import itertools
 import math
 import struct
 import time
+from collections.abc import Callable
 
 import zmq
 
@@ -48,7 +49,8 @@ class ConnectionMonitor:
     Call changes() regularly, because events accumulate.
     """
 
-    def __init__(self, watched: Socket) -> None:
+    def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
         self._watched = watched
         self.connected = False
         self.accepted = False
@@ -86,12 +88,12 @@ class ConnectionMonitor:
         self.connected = event == zmq.EVENT_HANDSHAKE_SUCCEEDED
         self.accepted = self.connected or event == zmq.EVENT_CONNECTED
         lost = event in (zmq.EVENT_DISCONNECTED, zmq.EVENT_HANDSHAKE_FAILED_AUTH)
-        self.given_up_at = time.monotonic() if lost else math.inf
+        self.given_up_at = self._clock() if lost else math.inf
         if self.connected:
             self.broken_handshakes = 0
         elif event in _BROKEN:
             self.broken_handshakes += 1
-            self.broken_at = time.monotonic()
+            self.broken_at = self._clock()
         if self.connected:
             return Change.CONNECTED
         if event == zmq.EVENT_HANDSHAKE_FAILED_AUTH:

@@ -1,7 +1,7 @@
 """The connection to the port for nodes of one other node, and the check that this node answers there."""
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 import zmq
 
@@ -20,11 +20,18 @@ _ANSWERS_PER_CALL = 100
 class PeerLink(Connection):
     """A connection to one node. The caller sends a greeting after each Change.CONNECTED."""
 
-    def __init__(self, context: sockets.Context, address: str, keys: ClientKeys | None) -> None:
-        super().__init__(context, address, keys, {zmq.IMMEDIATE: 1})  # no queue: Raft does not need old messages
+    def __init__(
+        self,
+        context: sockets.Context,
+        address: str,
+        keys: ClientKeys | None,
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
+        super().__init__(context, address, keys, {zmq.IMMEDIATE: 1}, clock)  # no queue: Raft needs no old messages
+        self._clock = clock
         self.header = b""  # encoded, for all messages
         self.is_reported = False  # whether the caller has reported this connection
-        self.reach = Reach(time.monotonic())
+        self.reach = Reach(self._clock())
 
     @property
     def reaches_node(self) -> bool:
@@ -34,7 +41,7 @@ class PeerLink(Connection):
     def changes(self) -> list[Change]:
         changes = super().changes()
         if changes:
-            self.reach.changed(time.monotonic(), connected=self.connected)
+            self.reach.changed(self._clock(), connected=self.connected)
         return changes
 
     def send_frames(self, frames: Sequence[bytes]) -> bool:

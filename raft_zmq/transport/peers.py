@@ -53,12 +53,14 @@ class PeerTransport:
         addresses: AddressBook,
         *,
         on_connection: Callable[[str, bool], None],
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         """Bind the peer port; without `keys` the sender of a message is not verified.
 
         Raises SettingsError if the port cannot be bound. With keys, create the ZapHandler first.
         """
         self._context = context
+        self._clock = clock
         self._settings = settings
         self._keys = keys
         self._counters = counters
@@ -82,7 +84,7 @@ class PeerTransport:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, PEERS)
         sockets.bind(self.socket, settings.bind_host, settings.peer_port, "peer_port")
-        self._reader = MessageReader(self.socket, frames_max=1 + PEER_MESSAGES_MAX)
+        self._reader = MessageReader(self.socket, frames_max=1 + PEER_MESSAGES_MAX, clock=clock)
 
     def set_members(
         self,
@@ -133,7 +135,7 @@ class PeerTransport:
 
     def with_other_keys(self) -> tuple[str, ...]:
         """The peers that run, but with other keys or without encryption."""
-        since_s = time.monotonic() - _BROKEN_S_MAX
+        since_s = self._clock() - _BROKEN_S_MAX
         return tuple(sorted(peer for peer, at_s in self._other_keys.items() if at_s >= since_s and peer in self._links))
 
     def receive(self) -> list[Delivery]:
@@ -196,7 +198,7 @@ class PeerTransport:
     def _handle_answer(self, node_id: str, link: PeerLink, answer: PeerHeader) -> None:
         """Check which node is at the other end, and learn the addresses that it knows."""
         is_right = (answer.sender, answer.cluster_id) == (node_id, self._settings.cluster_id)
-        link.reach.answered(time.monotonic(), by_right_node=is_right)
+        link.reach.answered(self._clock(), by_right_node=is_right)
         if is_right:
             self._learn(answer)
         else:
@@ -258,7 +260,7 @@ class PeerTransport:
         keys = ClientKeys(self._keys.current.own, self._keys.current.nodes) if self._keys else None
         for _ in range(len(self.addresses.choices(node_id))):
             try:
-                link = PeerLink(self._context, self.addresses.contact(node_id).peer_address, keys)
+                link = PeerLink(self._context, self.addresses.contact(node_id).peer_address, keys, self._clock)
             except SettingsError as error:
                 self._reject(node_id, "bad_address", error)  # it must not stop the node
                 self.addresses.failed(node_id)

@@ -1,7 +1,7 @@
 """Read messages from a ROUTER socket, with limits on the number of frames and on the time."""
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import TypeAlias
 
 import zmq
@@ -17,7 +17,8 @@ Message: TypeAlias = tuple[bytes, list[Frame]]  # routing ID and frames
 class MessageReader:
     """Reads a message frame by frame. MAXMSGSIZE limits the size of a frame, but ZeroMQ does not limit their number."""
 
-    def __init__(self, socket: Socket, frames_max: int) -> None:
+    def __init__(self, socket: Socket, frames_max: int, clock: Callable[[], float] = time.monotonic) -> None:
+        self._clock = clock
         self._socket = socket
         self._frames_max = frames_max
         self._more = False  # whether the next frame belongs to the last message, which has too many
@@ -27,9 +28,9 @@ class MessageReader:
 
         A message with too many frames has frames_max + 1 of them. The others are dropped.
         """
-        until_s = time.monotonic() + _READ_S
+        until_s = self._clock() + _READ_S
         try:
-            while time.monotonic() < until_s:
+            while self._clock() < until_s:
                 if self._more:
                     self._more = self._socket.recv(zmq.DONTWAIT, copy=False).more
                     continue

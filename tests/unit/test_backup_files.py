@@ -23,6 +23,7 @@ from raft_zmq.errors import NotDoneError, RejectedError, StorageError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.backup import InvalidBackupError, accept
+from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import NodeStatus, SnapshotPart
 from raft_zmq.wire.codec import encode
@@ -117,7 +118,7 @@ def test_node_chooses_no_name_for_the_user(harm: Change, backup: Path) -> None:
     """It does not see the folder in which the user runs the command."""
     backup.write_bytes(harm(backup.read_bytes()))
     with pytest.raises(InvalidBackupError, match="FILE > NEW_FILE`"):
-        accept(Mock(path=backup))
+        accept(Mock(path=backup, disk=Disk()))
 
 
 @pytest.mark.parametrize(

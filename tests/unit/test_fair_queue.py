@@ -9,15 +9,8 @@ from raft_zmq.requests.fair_queue import FairQueue
 from raft_zmq.requests.responses import Admission
 
 
-@pytest.fixture(autouse=True)
-def clock(monkeypatch: pytest.MonkeyPatch) -> SimpleNamespace:
-    """A time that only the test changes."""
-    clock = SimpleNamespace(now_s=0.0, monotonic=lambda: clock.now_s)
-    monkeypatch.setattr(fair_queue, "time", clock)
-    return clock
-
-
-def test_turn_has_a_time_limit(clock: SimpleNamespace) -> None:
+def test_turn_has_a_time_limit() -> None:
+    clock = SimpleNamespace(now_s=0.0)
     done: list[int] = []
 
     def do(item: int) -> int:
@@ -25,7 +18,7 @@ def test_turn_has_a_time_limit(clock: SimpleNamespace) -> None:
         done.append(item)
         return 0
 
-    waiting: FairQueue[int] = FairQueue(do)
+    waiting: FairQueue[int] = FairQueue(do, lambda: clock.now_s)
     for item in range(200):
         waiting.add(b"a", item)
     while waiting:
@@ -44,7 +37,7 @@ def test_large_responses_end_a_turn() -> None:
         done.append(size_bytes)
         return size_bytes
 
-    waiting: FairQueue[int] = FairQueue(do)
+    waiting: FairQueue[int] = FairQueue(do, lambda: 0.0)
     for _ in range(10):
         waiting.add(b"a", fair_queue.RESPONSE_BYTES_MAX // 2)
     waiting.run()
@@ -58,7 +51,7 @@ def test_clients_take_turns() -> None:
         done.append(item)
         return 0
 
-    waiting: FairQueue[str] = FairQueue(do)
+    waiting: FairQueue[str] = FairQueue(do, lambda: 0.0)
     for _ in range(10 * fair_queue.ITEMS_IN_TURN):
         waiting.add(b"greedy", "greedy")
     waiting.add(b"modest", "modest")

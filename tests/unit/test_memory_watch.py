@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.core.membership import Member, Membership
-from raft_zmq.node import memory_watch
-from raft_zmq.node.memory_watch import LIMIT_S, MemoryWatch, limit_files
+from raft_zmq.node.memory_gauge import MemoryGauge, limit_files
+from raft_zmq.node.memory_watch import LIMIT_S, MemoryWatch
 
 MIB = 1 << 20
 MEMBERS = Membership(voters=(Member("n1"), Member("n2"), Member("n3")))
@@ -24,7 +24,7 @@ def use(monkeypatch):
     """Set the memory that the process uses, in MiB."""
 
     def using(mebibytes: int) -> None:
-        monkeypatch.setattr(memory_watch, "_used_bytes", lambda: mebibytes * MIB)
+        monkeypatch.setattr(MemoryGauge, "used_bytes", lambda _: mebibytes * MIB)
 
     return using
 

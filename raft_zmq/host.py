@@ -1,0 +1,39 @@
+"""What a client or a node takes from the machine that it runs on: time, random numbers and sockets."""
+
+import os
+import random
+import time
+
+import zmq
+
+from raft_zmq.transport import sockets
+
+
+class Host:
+    """The real machine. The simulator passes a subclass, so code that asks only its host replays exactly."""
+
+    def now_s(self) -> float:
+        """Seconds on a monotonic clock."""
+        return time.monotonic()
+
+    def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    def uniform(self, low: float, high: float) -> float:
+        """A random number for timeouts and pauses."""
+        return random.uniform(low, high)
+
+    def random_bytes(self, count: int) -> bytes:
+        """Unpredictable bytes for IDs."""
+        return os.urandom(count)
+
+    def context(self) -> sockets.Context:
+        """The ZeroMQ context. All clients of a process share one."""
+        return sockets.shared_context(os.getpid())
+
+    def new_poller(self) -> zmq.Poller:
+        """A poller for the sockets of `context`. Clients and nodes wait for the network only in its `poll`."""
+        return zmq.Poller()
+
+
+REAL_HOST = Host()

@@ -1,0 +1,71 @@
+"""What a node takes from its machine in addition to what a client does. The disk is in storage/disk.py."""
+
+import os
+import random
+import socket
+import threading
+import time
+from collections.abc import Callable
+
+from raft_zmq.host import Host
+from raft_zmq.node import process_faults
+from raft_zmq.node.memory_gauge import MemoryGauge
+from raft_zmq.node.monotonic import monotonic_s
+from raft_zmq.observability.http import HttpServer, MemberReport
+from raft_zmq.observability.log import EventLog
+from raft_zmq.settings import Settings
+from raft_zmq.transport import sockets
+from raft_zmq.wire.client_messages import InjectFault, NodeStatus
+
+
+class NodeHost(Host):
+    """The real machine of one node."""
+
+    def __init__(self) -> None:
+        self._random = random.Random()  # a program that seeds the shared one would give all nodes equal timeouts
+
+    def now_s(self) -> float:
+        """Seconds on a monotonic clock that also runs while the machine is suspended."""
+        return monotonic_s()
+
+    def unix_time_s(self) -> float:
+        return time.time()
+
+    def uniform(self, low: float, high: float) -> float:
+        return self._random.uniform(low, high)
+
+    def context(self) -> sockets.Context:
+        """A ZeroMQ context for this node alone, which the node terminates."""
+        return sockets.new_context()
+
+    def socket_pair(self) -> tuple[socket.socket, socket.socket]:
+        return socket.socketpair()
+
+    def start_thread(self, name: str, work: Callable[[], object]) -> None:
+        """Run `work` in the background. It returns its result through the node's mailbox."""
+        threading.Thread(target=work, name=name, daemon=True).start()
+
+    def yield_cpu(self) -> None:
+        os.sched_yield()
+
+    def memory_gauge(self) -> MemoryGauge:
+        return MemoryGauge()
+
+    def event_log(self, settings: Settings) -> EventLog:
+        return EventLog(settings.node_id, settings.log_level)
+
+    def serve_pages(
+        self,
+        settings: Settings,
+        status: Callable[[], NodeStatus],
+        metrics: Callable[[], bytes],
+        reports: Callable[[], list[MemberReport]],
+    ) -> Callable[[], None]:
+        """Start the HTTP server, and return the function that stops it. Raises SettingsError."""
+        return HttpServer(settings.bind_host, settings.http_port, status, metrics, reports).close
+
+    def inject_process_fault(
+        self, fault: InjectFault, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]
+    ) -> None:
+        """Kill, pause or restart the node on request of a client. Raises SettingsError if that is not possible."""
+        process_faults.inject(fault, discard_data, lose_unsynced)

@@ -1,0 +1,69 @@
+"""Measure the memory of the process, and read its limit from the control groups (cgroups(7))."""
+
+import contextlib
+import ctypes
+import os
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+CONTROL_GROUPS: Final = Path("/sys/fs/cgroup")
+_NO_LIMIT_BYTES: Final = 1 << 60  # version 1 has no word for "none", but a number near 2**63
+_OWN_GROUPS: Final = Path("/proc/self/cgroup")
+_OWN_PAGES: Final = Path("/proc/self/statm")
+
+
+class MemoryGauge:
+    """The memory of this process. `limits` are files with a limit, by default those of its control groups."""
+
+    def __init__(self, limits: Sequence[Path] | None = None) -> None:
+        self._limits = limit_files() if limits is None else limits
+
+    def limit_bytes(self) -> int:
+        """The lowest limit, 0 if there is none."""
+        found: list[int] = []
+        for file in self._limits:
+            with contextlib.suppress(OSError):  # the group was deleted after the process moved to another one
+                if (text := file.read_text(encoding="utf-8").strip()).isdecimal():
+                    found.append(int(text))
+        lowest = min(found, default=0)
+        return lowest if lowest < _NO_LIMIT_BYTES else 0
+
+    def used_bytes(self) -> int:
+        """The memory of the process without the pages of files, which the kernel can free."""
+        _, resident, shared, *_ = _OWN_PAGES.read_text(encoding="utf-8").split()
+        return (int(resident) - int(shared)) * os.sysconf("SC_PAGE_SIZE")
+
+    def allocated_blocks(self) -> int:
+        """The number of memory blocks that Python uses. Counting takes some milliseconds."""
+        return sys.getallocatedblocks()
+
+    def return_freed(self) -> None:
+        """Return freed memory to the kernel, where the C library can (glibc)."""
+        trim = getattr(ctypes.CDLL(None), "malloc_trim", None)
+        if trim is not None:
+            trim(0)
+
+
+def limit_files(root: Path = CONTROL_GROUPS, own_groups: Path = _OWN_GROUPS) -> list[Path]:
+    """The files with a memory limit for this process: of its control group and of those around it.
+
+    A container may see its own group as the root, whatever its path is outside.
+    """
+    try:
+        lines = own_groups.read_text(encoding="utf-8").splitlines()
+    except OSError:  # only Linux has control groups
+        return []
+    files: list[Path] = []
+    for line in lines:
+        _, controllers, path = line.split(":", 2)
+        if controllers == "":
+            top, name = root, "memory.max"
+        elif "memory" in controllers.split(","):
+            top, name = root / "memory", "memory.limit_in_bytes"
+        else:
+            continue
+        group = top / path.lstrip("/")
+        files += [place / name for place in (group, *group.parents) if place.is_relative_to(top)]
+    return [file for file in files if file.exists()]
