@@ -24,6 +24,8 @@ from raft_zmq.yaml_file import quotes_hint, read_yaml
 ENVIRONMENT_PREFIX = "RAFT_"
 NOT_SETTINGS = ("RAFT_CONFIG", "RAFT_SEED")  # the path of the settings file, and a seed for the simulator
 SERVICE_VARIABLE = re.compile("_(SERVICE_HOST|SERVICE_PORT|PORT)(_|$)")  # Kubernetes sets them for each Service
+_WILDCARDS = ("0.0.0.0", "::", "[::]")  # noqa: S104  # rejected here, not bound
+_LOCAL_HOST = re.compile(r"localhost|127\.[\d.]+|0\.0\.0\.0|\[?::1?\]?")
 
 _CORE = Config(node_id="", incarnation="")  # has the defaults of the settings that the core uses
 
@@ -122,7 +124,7 @@ def parse_members(text: str) -> tuple[Member, ...]:
     """Parse "id=host:peer_port:client_port,…". Raises SettingsError with the invalid part."""
     members: dict[str, Member] = {}
     for part in filter(None, (part.strip() for part in text.split(","))):
-        node_id, _, place = part.partition("=")
+        node_id, _, place = map(str.strip, part.partition("="))
         host, _, ports = place.rpartition(":")
         host, _, peer_port = host.rpartition(":")
         if not (node_id and is_host(host) and is_port(peer_port) and is_port(ports)):
@@ -215,3 +217,38 @@ def _check_together(settings: Settings, joins: bool) -> None:
         )
     if not parse_members(settings.members) and not joins:
         raise SettingsError("members: expected the initial members of the cluster, found none. Set RAFT_MEMBERS.")
+    _check_hosts(settings)
+    _check_distinct_addresses(parse_members(settings.members))
+
+
+def _check_hosts(settings: Settings) -> None:
+    """Reject hosts that other nodes cannot connect to. A wildcard works as long as all nodes share one machine."""
+    if settings.address and not is_host(settings.address):
+        raise SettingsError(
+            f"address: expected a host name or IP address, found {settings.address!r}. Remove any scheme or port: "
+            "the ports are peer_port and client_port."
+        )
+    hosts = {member.peer_address.rpartition(":")[0]: "members" for member in parse_members(settings.members)}
+    if all(_LOCAL_HOST.fullmatch(host) for host in hosts):
+        return
+    for host, setting in (hosts | {settings.address: "address"}).items():
+        if host in _WILDCARDS:
+            raise SettingsError(
+                f"{setting}: other nodes cannot connect to {host}. Use the node's host name or IP address; bind_host "
+                "selects the interfaces to listen on."
+            )
+
+
+def _check_distinct_addresses(members: tuple[Member, ...]) -> None:
+    owners: dict[str, str] = {}
+    for member in members:
+        for address in (member.peer_address.lower(), member.client_address.lower()):
+            if owners.get(address) == member.node_id:
+                raise SettingsError(
+                    f"members: {member.node_id} uses {address} for both peers and clients. Give it two ports."
+                )
+            if address in owners:
+                raise SettingsError(
+                    f"members: {owners[address]} and {member.node_id} both use {address}. Give each its own address."
+                )
+            owners[address] = member.node_id

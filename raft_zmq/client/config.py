@@ -6,7 +6,7 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-from raft_zmq.core.membership import is_port
+from raft_zmq.core.membership import is_host, is_port
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.pairs import ClientKeys, client_keys
 from raft_zmq.old_names import warn
@@ -85,9 +85,9 @@ def to_yaml(config: ClientConfig) -> str:
 
 def parse_endpoint(text: str) -> Endpoint:
     """Read "id=host:port" or "host:port"; raises SettingsError."""
-    node_id, equals, address = text.rpartition("=")
+    node_id, equals, address = map(str.strip, text.rpartition("="))
     host, _, port = address.rpartition(":")
-    if not host or not is_port(port) or (equals and not node_id):
+    if not is_host(host) or not is_port(port) or (equals and not node_id):
         raise SettingsError(
             f"endpoints: expected id=host:port or host:port, found {text!r}. Example: n1=127.0.0.1:6000"
         )

@@ -54,7 +54,13 @@ def test_error_names_the_file_and_the_problem(write, text, problem):
     assert "\n" not in str(raised.value)
 
 
-@pytest.mark.parametrize("text", ["", "host", ":1", "host:0", "host:65536", "host:x", "=host:1"])
+def test_spaces_are_not_part_of_an_endpoint():
+    assert parse_endpoint("n1 = [::1]:6000") == Endpoint("n1", "[::1]:6000")
+
+
+@pytest.mark.parametrize(
+    "text", ["", "host", ":1", "host:0", "host:65536", "host:x", "=host:1", "http://host:6000", "n1=host:6001:6000"]
+)
 def test_invalid_endpoint_is_rejected(text):
     with pytest.raises(SettingsError):
         parse_endpoint(text)

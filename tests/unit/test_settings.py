@@ -70,6 +70,35 @@ def test_check_config_reports_an_invalid_setting(tmp_path, capsys):
     assert not (tmp_path / "data").exists()
 
 
+@pytest.mark.parametrize(
+    ("setting", "error"),
+    [
+        ({"address": "0.0.0.0"}, "address: other nodes cannot connect to 0.0.0.0"),
+        ({"address": "[::]"}, "address: other nodes cannot connect to [::]"),
+        ({"members": "n1=0.0.0.0:6001:6000,n2=b:6001:6000"}, "members: other nodes cannot connect to 0.0.0.0"),
+        ({"address": "http://a"}, "address: expected a host name or IP address, found 'http://a'"),
+        ({"address": "a:6001"}, "address: expected a host name or IP address, found 'a:6001'"),
+        ({"members": "n1=a:6001:6000,n2=a:6001:7000"}, "members: n1 and n2 both use a:6001"),
+        ({"members": "n1=a:6001:6000,n2=A:7001:6001"}, "members: n1 and n2 both use a:6001"),
+        ({"members": "n1=a:6001:6001"}, "members: n1 uses a:6001 for both peers and clients"),
+    ],
+    ids=str,
+)
+def test_addresses_that_nobody_can_reach_are_rejected(setting, error):
+    with pytest.raises(SettingsError) as raised:
+        load({"node_id": "n1", "auth": "none", "members": "n1=a:6001:6000,n2=b:6001:6000"} | setting, {})
+    assert error in str(raised.value)
+
+
+def test_wildcard_address_works_within_one_machine():
+    members = "n1=0.0.0.0:6001:6000,n2=localhost:7001:7000,n3=127.0.0.1:8001:8000"
+    assert load({"node_id": "n1", "auth": "none", "members": members, "address": "0.0.0.0"}, {}).address == "0.0.0.0"
+
+
+def test_spaces_are_not_part_of_a_member_name():
+    assert parse_members("n1 = a:6001:6000, n2 =b:6001:6000") == parse_members("n1=a:6001:6000,n2=b:6001:6000")
+
+
 def test_ports_that_only_members_names_are_reported(tmp_path, capsys):
     arguments = ["--node-id=n1", "--auth=none", f"--data-dir={tmp_path}", "--check-config", "--members=n1=h:7001:6000"]
     run.main(arguments, standalone_mode=False)
