@@ -1,5 +1,6 @@
 """The commands of the key-value store: put, get, delete, cas, append, incr and scan."""
 
+import base64
 import re
 import sys
 from collections.abc import Callable
@@ -22,6 +23,15 @@ def _encoded(text: str) -> bytes:
 def _value(text: str) -> bytes:
     """Read the value from standard input if it is "-". The client rejects one that is too large."""
     return sys.stdin.buffer.read(VALUE_BYTES_MAX + 1) if text == "-" else _encoded(text)
+
+
+def _json_fields(**fields: bytes | None) -> dict[str, str | None]:
+    """Return bytes as JSON strings. Escapes are ambiguous, so invalid UTF-8 also gets a field NAME_base64."""
+    shown = {name: None if data is None else printable(data) for name, data in fields.items()}
+    for name, data in fields.items():
+        if data is not None and printable(data).encode() != data:
+            shown[f"{name}_base64"] = base64.b64encode(data).decode()
+    return shown
 
 
 def _needs_new_line(value: str | bytes) -> bool:
@@ -70,7 +80,7 @@ def put(control: Control, key: bytes, value: bytes) -> None:
     write `--` before KEY.
     """
     control.client().put(key, value)
-    control.show({"key": printable(key), "ok": True}, "ok")
+    control.show({**_json_fields(key=key), "ok": True}, "ok")
 
 
 @_key_command
@@ -86,7 +96,7 @@ def get(control: Control, raw: bool, key: bytes) -> None:
         check_no_terminal(sys.stdout, "raftctl get --raw KEY > FILE")
     value = control.client().get(key)
     if control.as_json:
-        control.show({"key": printable(key), "value": None if value is None else printable(value)}, None)
+        control.show(_json_fields(key=key, value=value), None)
     elif value is not None:
         shown = readable(value) if sys.stdout.isatty() else value
         click.echo(shown, nl=not raw and _needs_new_line(shown))
@@ -98,23 +108,24 @@ def get(control: Control, raw: bool, key: bytes) -> None:
 def delete(control: Control, key: bytes) -> None:
     """Delete KEY and print whether it existed."""
     existed = control.client().delete(key)
-    control.show({"key": printable(key), "existed": existed}, "deleted" if existed else "the key did not exist")
+    control.show({**_json_fields(key=key), "existed": existed}, "deleted" if existed else "the key did not exist")
 
 
 @_key_command
 @click.option("--absent", is_flag=True, help="Set KEY only if it does not exist, without EXPECTED.")
-@click.argument("values", type=_encoded, nargs=-1, required=True, metavar="[EXPECTED] VALUE")
-def cas(control: Control, absent: bool, key: bytes, values: tuple[bytes, ...]) -> None:
+@click.argument("values", nargs=-1, required=True, metavar="[EXPECTED] VALUE")
+def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> None:
     """Set KEY to VALUE if its current value is EXPECTED.
 
     This is an atomic compare-and-swap. If the current value is different, the command changes nothing and exits with 1.
+    With "-" as VALUE, the command reads the value from standard input.
     """
     if len(values) != (1 if absent else 2):
         wanted = "KEY VALUE with --absent" if absent else "KEY EXPECTED VALUE"
         raise click.UsageError(f"Expected {wanted}, found {len(values)} values after the key.")
-    expected = None if absent else values[0]
-    swapped = control.client().cas(key, expected, values[-1])
-    control.show({"key": printable(key), "swapped": swapped}, "swapped" if swapped else None)
+    expected = None if absent else _encoded(values[0])
+    swapped = control.client().cas(key, expected, _value(values[-1]))
+    control.show({**_json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
     if not swapped:
         what = "exists already" if expected is None else f"does not have the value {printable(expected)!r}"
         raise RaftLabError(f"The key {printable(key)!r} {what}. Nothing was changed.")
@@ -125,10 +136,10 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[bytes, ...]) -
 def append(control: Control, key: bytes, value: bytes) -> None:
     """Append VALUE to the value of KEY.
 
-    Prints the new length in bytes.
+    Prints the new length in bytes. With "-" as VALUE, the command reads the value from standard input.
     """
     length = control.client().append(key, value)
-    control.show({"key": printable(key), "bytes": length}, str(length))
+    control.show({**_json_fields(key=key), "bytes": length}, str(length))
 
 
 @_key_command
@@ -139,7 +150,7 @@ def incr(control: Control, key: bytes, amount: int) -> None:
     Prints the new number.
     """
     number = control.client().incr(key, amount)
-    control.show({"key": printable(key), "number": number}, str(number))
+    control.show({**_json_fields(key=key), "number": number}, str(number))
 
 
 @_value_command()
@@ -152,10 +163,11 @@ def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> No
     """Print keys and values, sorted by key, with one pair on each line.
 
     With PREFIX, print only keys that start with it. Control characters become escapes, for example \\n for a new line.
+    With --json, a key or value that is not valid UTF-8 is also given exactly, in key_base64 or value_base64.
     """
     parts = control.client().scan_parts(prefix, limit=limit, after=after)
     if control.as_json:
-        pairs = ({"key": printable(key), "value": printable(value)} for part in parts for key, value in part)
+        pairs = (_json_fields(key=key, value=value) for part in parts for key, value in part)
         control.show(list(pairs), None)
         return
     for part in parts:

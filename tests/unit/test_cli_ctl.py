@@ -89,6 +89,22 @@ def test_only_text_gets_a_new_line_in_a_file(leader, client_yaml, tmp_path, valu
     assert (tmp_path / "copy").read_bytes() == value + end
 
 
+def test_cas_reads_its_new_value_from_standard_input(run, monkeypatch):
+    run("put", "a", "-1")
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(b"new"), encoding="utf-8"))
+    assert run("cas", "a", "-1", "-") == (0, "swapped\n", "")
+    assert run("get", "a")[1] == "new\n"
+
+
+def test_json_distinguishes_a_byte_from_its_escape(run, leader):
+    for pair in (b"\\xff", b"\xff"):
+        leader.replica.machine._put(Put(pair, pair))
+    text = {"key": "\\xff", "value": "\\xff"}
+    binary = text | {"key_base64": "/w==", "value_base64": "/w=="}
+    assert json.loads(run("scan", "--json")[1]) == [text, binary]
+    assert json.loads(run("get", "\udcff", "--json")[1]) == binary
+
+
 def test_terminal_shows_values_as_lines(run, monkeypatch, leader):
     machine = leader.replica.machine
     for key, value in ((b"text", b"a\tb\nc\n"), (b"binary", b"\xff\x00\x1b[2J"), (b"word", "ñ".encode())):
