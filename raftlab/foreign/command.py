@@ -42,6 +42,7 @@ def new(file: Path, like: str | None, workflow: bool) -> None:
     templates = {
         file if template.name == FILE else file.with_name(template.name): template.read_text(encoding="utf-8")
         for template in sorted((TEMPLATES / (like or OWN)).iterdir())
+        if template.is_file()  # pip adds a __pycache__ folder
     }
     texts = {} if workflow and file.exists() and not like else templates
     if workflow:
