@@ -1,17 +1,24 @@
 # `make help` lists all targets. Everything runs in .venv, which is created on first use.
-SHELL := /bin/bash
-.SHELLFLAGS := -eu -o pipefail -c
+# macOS has GNU make 3.81, so this file uses nothing newer, such as .SHELLFLAGS.
+SHELL := /bin/bash -eu -o pipefail
 .DEFAULT_GOAL := help
 export PATH := $(CURDIR)/.venv/bin:$(PATH)
-# Ansible ignores ansible.cfg in a folder that all users may write to, such as a Windows folder under WSL. It also fails if
-# LANG names a locale that is not installed.
+# Ansible ignores ansible.cfg in a world-writable folder, such as a Windows folder under WSL. It also fails if LANG names
+# a locale that is not installed, or if the user's settings name a plugin that .venv lacks.
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
-export LC_ALL := $(shell locale -a 2>/dev/null | grep -iEm1 '^(C|en_US)\.utf-?8$$')
+export LC_ALL := $(shell locale -a 2>/dev/null | grep -iE '^(C|en_US)\.utf-?8$$' | sed -n 1p)
+unexport ANSIBLE_STDOUT_CALLBACK ANSIBLE_INVENTORY ANSIBLE_CACHE_PLUGIN
 # By default, Ansible writes to the home folder, which can be missing or read-only, for example in a container.
-ifeq ($(shell test -w "$$HOME" || echo read-only),read-only)
+ifeq ($(shell test -w "$${HOME-}" || echo read-only),read-only)
 export ANSIBLE_HOME := $(CURDIR)/.ansible
 export ANSIBLE_REMOTE_TMP := /tmp/ansible-$(shell id -u)
 endif
+# The user's pip settings decide where packages come from, but not where and how they are installed. A value also
+# overrides pip.conf.
+unexport PIP_TARGET PIP_PREFIX PIP_ROOT PIP_PYTHON PIP_CONSTRAINT PIP_NO_BINARY PIP_ONLY_BINARY PIP_NO_BUILD_ISOLATION
+export PIP_USER := false
+export PIP_NO_DEPS := false
+export PIP_REQUIRE_HASHES := false
 # Container images often set this. Without byte code, each process compiles all its modules again.
 export PYTHONDONTWRITEBYTECODE :=
 
@@ -27,9 +34,10 @@ CODE := raft_zmq raftlab client tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
 CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
 VENV := .venv/installed
-# Shows what pip does: on a terminal in one line that changes, otherwise in one line for each part.
-# This is no program for awk, because that of Debian and Ubuntu waits for a full block of input.
-export define SHOW_INSTALLATION
+DEV := .venv/installed-dev
+# Shows pip's progress: one updating line on a terminal, otherwise one line per phase. Not awk, because Debian's awk
+# buffers its input.
+define SHOW_INSTALLATION
 while read -r first second third rest; do
   case "$$first $$second" in
     Collecting*) part=Downloading detail=$$second ;;
@@ -41,6 +49,9 @@ while read -r first second third rest; do
 done
 if [ -t 1 ]; then printf '\r\033[K'; fi
 endef
+export SHOW_INSTALLATION
+INSTALL = PYTHONUNBUFFERED=1 .venv/bin/python -m pip install --disable-pip-version-check --no-compile \
+  --requirement $(1) | bash -c "$$SHOW_INSTALLATION"
 # The last step of an installation writes this file. The programs in .venv contain its path, so a moved or copied folder
 # needs a new one, and so does an interrupted installation.
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
@@ -48,7 +59,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 # build/kind.yaml exists as long as the lab has a cluster.
 NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
 
-.PHONY: unusable help lab destroy publish test test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv
+.PHONY: unusable help lab destroy publish test test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -64,7 +75,7 @@ publish: $(VENV) ## push both images to REGISTRY= and package a chart that uses 
 
 test: check test-code test-site test-deployment ## run the checks and tests that this machine can run
 
-test-deployment: tools ## run test-kind and test-lab at the same time; the output of test-lab follows at the end
+test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time; the output of test-lab follows at the end
 	@log=$$(mktemp); $(MAKE) --no-print-directory test-lab >"$$log" 2>&1 & lab=$$!; \
 	trap "kill $$lab 2>/dev/null || true" EXIT; \
 	$(MAKE) --no-print-directory test-kind && kind=passed || kind=failed; \
@@ -72,7 +83,7 @@ test-deployment: tools ## run test-kind and test-lab at the same time; the outpu
 	cat "$$log"; rm "$$log"; echo "test-kind: $$kind, test-lab: $$lab"; $(NAME_LAB); \
 	[ "$$kind $$lab" = "passed passed" ]
 
-check: $(VENV) ## check format, lint, types, import contracts, YAML and Ansible
+check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
 	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
 
 check-python:
@@ -85,7 +96,7 @@ check-yaml:
 	yamllint .
 	ansible-lint -q
 
-test-code: $(VENV) ## run the unit, simulation and integration tests, and print the coverage of the core
+test-code: $(DEV) ## run the unit, simulation and integration tests, and print the coverage of the core
 	coverage erase
 	coverage run -m pytest -n 2 --dist worksteal $(CORE_TESTS)
 	coverage combine --quiet
@@ -93,11 +104,11 @@ test-code: $(VENV) ## run the unit, simulation and integration tests, and print 
 	pytest -n 3 --dist worksteal $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py)) tests/simulation
 	pytest -n 6 --dist worksteal tests/integration
 
-test-lab: $(VENV) tools ## test the chart and the playbooks
+test-lab: $(DEV) tools ## test the chart and the playbooks
 	helm lint --strict chart
 	pytest -n 2 --dist worksteal -m "not kind" tests/chart tests/ansible tests/infra
 
-test-kind: $(VENV) ## run the lab on kind, and test its pods, its images and experiments, if Docker is running
+test-kind: $(DEV) ## run the lab on kind, and test its pods, its images and experiments, if Docker is running
 	@if docker version >/dev/null 2>&1; then \
 	  LAB_PLATFORM=kind ansible-playbook site.yml && \
 	  pytest -m kind -n 3 --dist worksteal tests/infra/test_pods.py tests/infra/test_images.py && \
@@ -107,16 +118,16 @@ test-kind: $(VENV) ## run the lab on kind, and test its pods, its images and exp
 	  echo 'test-kind: skipped, because Docker is not running (`docker version` fails)'; \
 	fi
 
-test-kind-more: $(VENV) ## test installations, playbooks, drills, the lab guide and other servers in the running lab on kind (45 minutes)
+test-kind-more: $(DEV) ## test installations, playbooks, drills, the lab guide and other servers in the running lab on kind (45 minutes)
 	pytest -m kind tests/infra tests/ansible tests/drills tests/servers
 
-test-servers: $(VENV) ## run all experiments with other servers, such as etcd if it is on PATH (30 minutes)
+test-servers: $(DEV) ## run all experiments with other servers, such as etcd if it is on PATH (30 minutes)
 	pytest -m "not kind" tests/servers
 
-test-drills: $(VENV) ## solve each drill with the commands of its documentation (2 minutes)
+test-drills: $(DEV) ## solve each drill with the commands of its documentation (2 minutes)
 	pytest -m "not kind" -n 2 --dist worksteal tests/drills
 
-test-site: $(VENV) ## build the web page, and test it, if Node.js and Chromium are installed
+test-site: $(DEV) ## build the web page, and test it, if Node.js and Chromium are installed
 	pytest tests/site
 
 tools: $(VENV) ## find kind, helm and kubectl, or download them into .venv/bin
@@ -125,14 +136,14 @@ tools: $(VENV) ## find kind, helm and kubectl, or download them into .venv/bin
 simulate: $(VENV) ## simulate random faults with SEEDS= seeds, starting at FIRST_SEED=
 	raftlab simulate --seeds $(SEEDS) $(if $(FIRST_SEED),--first-seed $(FIRST_SEED))
 
-golden: $(VENV) ## update the outputs of commands and golden scripts; read the diff before you commit it
+golden: $(DEV) ## update the outputs of commands and golden scripts; read the diff before you commit it
 	python -m tests.simulation.golden --write
 	python -m tests.outputs --write
 
-fuzz: $(VENV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
+fuzz: $(DEV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
 	python -m tests.fuzz --seconds $(FUZZ_SECONDS)
 
-bench: $(VENV) ## measure the results in docs/performance.md; BENCH="--only failover" selects a part
+bench: $(DEV) ## measure the results in docs/performance.md; BENCH="--only failover" selects a part
 	@python -m tests.performance $(BENCH)
 
 site: $(VENV) ## write the lab as a web page to build/site, for any static host
@@ -143,10 +154,12 @@ clean: ## delete all generated files; first run `make destroy`
 	rm -rf *.egg-info
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-.venv: $(VENV) ## install the dependencies of the lab and its tests
+.venv: $(VENV) ## install the lab and its commands
 
-$(VENV): requirements.txt pyproject.toml $(UNUSABLE)
-	@for python in $(PYTHON) python3 python3.13 python3.12 python3.11; do \
+dev: $(DEV) ## also install the test tools and linters
+
+$(VENV): requirements.txt pyproject.toml chart/Chart.yaml $(UNUSABLE)
+	@for python in $(PYTHON) python3 $(addprefix python3.,15 14 13 12 11); do \
 	  if "$$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then break; fi; python=; \
 	done; \
 	if [ -z "$$python" ]; then \
@@ -154,10 +167,13 @@ $(VENV): requirements.txt pyproject.toml $(UNUSABLE)
 	    "Install one, or select it: make PYTHON=/path/to/python3" >&2; \
 	  exit 2; \
 	fi; \
-	echo "Installing dependencies into .venv. This takes about two minutes."; \
-	"$$python" -m venv $(if $(UNUSABLE),--clear) .venv
-	@rm -rf *.egg-info  # of an earlier version: Python would find its version number
-	@PYTHONUNBUFFERED=1 .venv/bin/python -m pip install --disable-pip-version-check --no-compile \
-	  --requirement requirements.txt --editable . | bash -c "$$SHOW_INSTALLATION"
-	@for program in raftctl raft-node; do PYTHONDONTWRITEBYTECODE= .venv/bin/$$program --help >/dev/null; done  # byte code
+	echo "Installing the lab into .venv."; \
+	$(if $(UNUSABLE),"$$python" -m venv --clear .venv)
+	@$(call INSTALL,requirements.txt)
+	@for program in raftctl raft-node; do .venv/bin/$$program --help >/dev/null; done  # writes byte code
 	@echo "$(CURDIR)" > $@
+
+$(DEV): requirements-dev.txt $(VENV)
+	@echo "Installing the test tools and linters into .venv."
+	@$(call INSTALL,requirements-dev.txt)
+	@touch $@

@@ -149,10 +149,15 @@ def test_playbook_without_ansible_cfg_fails(play: Run, tmp_path: Path) -> None:
         assert "Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg" in done.output
 
 
+def copy_build_files(folder: Path) -> None:
+    (folder / "chart").mkdir()
+    for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml"):
+        shutil.copy(ROOT / name, folder / name)
+
+
 def test_unusable_environment_is_replaced(tmp_path: Path) -> None:
     """The programs of a virtual environment contain its path. An interrupted installation lacks some of them."""
-    for name in ("Makefile", "requirements.txt", "pyproject.toml"):
-        shutil.copy(ROOT / name, tmp_path)
+    copy_build_files(tmp_path)
     installed = tmp_path / ".venv" / "installed"
     installed.parent.mkdir()
 
@@ -184,8 +189,7 @@ esac
 @pytest.mark.timeout(60)
 def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, first: str, second: str) -> None:
     """It takes minutes. The stand-in for pip goes on only after its first lines were on the screen."""
-    for name in ("Makefile", "requirements.txt", "pyproject.toml"):
-        shutil.copy(ROOT / name, tmp_path)
+    copy_build_files(tmp_path)
     (tmp_path / "python").write_text(PYTHON)
     (tmp_path / "python").chmod(0o755)
     screen, output = open_output()

@@ -11,7 +11,7 @@
       ansible.builtin.shell:
         cmd: >-
           mkdir -p {{ images_wheelhouse_dir | quote }} && cd {{ images_wheelhouse_dir | quote }} &&
-          rm -f made-from raft_zmq-*.whl
+          rm -f made-from raft_zmq-*.whl && grep == {{ images_source_dir | quote }}/requirements.txt > constraints.txt
         chdir: "{{ images_source_dir }}"
       changed_when: true
 
@@ -35,7 +35,7 @@
           - --python-version={{ images_base_python }}
           - --platform=manylinux_2_28_{{ images_machine }}
           - --platform=manylinux2014_{{ images_machine }}
-          - --constraint={{ images_source_dir }}/requirements.txt
+          - --constraint={{ images_wheelhouse_dir }}/constraints.txt
           - --find-links={{ images_wheelhouse_dir }}
           - --dest={{ images_wheelhouse_dir }}
 

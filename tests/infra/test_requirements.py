@@ -1,0 +1,38 @@
+"""The requirements install without a compiler on every supported platform, and the lab's are small."""
+
+import re
+import subprocess
+
+import pytest
+import uv
+
+from tests.infra.named_tests import ROOT
+
+PYTHONS = ("3.11", "3.15")  # the oldest and the newest supported version
+PLATFORMS = ("x86_64-apple-darwin", "aarch64-apple-darwin", "x86_64-manylinux_2_28", "aarch64-manylinux_2_28")
+
+
+def pins(name):
+    return re.findall(r"(?m)^\w\S*==.*", (ROOT / name).read_text())
+
+
+def resolve(requirements, platform, python):
+    options = ("--only-binary=:all:", f"--python-platform={platform}", f"--python-version={python}")
+    command = [uv.find_uv_bin(), "pip", "compile", "--quiet", *options, "-"]
+    return subprocess.run(command, input="\n".join(requirements), capture_output=True, text=True)
+
+
+@pytest.mark.parametrize("python", PYTHONS)
+@pytest.mark.parametrize("platform", PLATFORMS)
+def test_every_requirement_has_a_wheel(platform, python):
+    done = resolve(pins("requirements.txt") + pins("requirements-dev.txt"), platform, python)
+    assert done.returncode == 0, done.stderr
+
+
+def test_missing_wheel_is_noticed():
+    assert "cryptography" in resolve(["cryptography==50.0.2"], "x86_64-apple-darwin", "3.11").stderr
+
+
+def test_lab_needs_no_test_tool():
+    lab, dev = ({pin.partition("==")[0] for pin in pins(name)} for name in ("requirements.txt", "requirements-dev.txt"))
+    assert {"pytest", "atheris", "ruff", "mypy", "ansible-lint"} <= dev - lab
