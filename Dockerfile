@@ -7,10 +7,10 @@
 #     --platform manylinux_2_28_x86_64 --platform manylinux2014_x86_64 \
 #     --dest build/wheelhouse build/wheelhouse/raft_zmq-*.whl
 #
-# Then build the images. VERSION must be the version of the wheel:
+# Then build the images. The chart expects its own version as the tag:
 #
-#   docker build --target server --tag localhost:5001/raft-zmq-server:0.2.0 .
-#   docker build --target client --tag localhost:5001/raft-zmq-client:0.2.0 .
+#   docker build --target server --tag localhost:5001/raft-zmq-server:VERSION .
+#   docker build --target client --tag localhost:5001/raft-zmq-client:VERSION .
 
 ARG BASE_IMAGE=python:3.13-slim
 
@@ -21,11 +21,10 @@ ARG BASE_IMAGE=python:3.13-slim
 FROM ${BASE_IMAGE} AS build-server
 # The classic builder keeps an image of this stage. `playbooks/destroy.yml` finds it by the label.
 LABEL org.opencontainers.image.title="raft-zmq-build"
-ARG VERSION=0.2.0
 COPY build/wheelhouse /wheelhouse
 RUN python -m venv --without-pip /opt/raft \
  && python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
-      --find-links /wheelhouse --disable-pip-version-check --root-user-action=ignore "raft-zmq==${VERSION}" \
+      --find-links /wheelhouse --disable-pip-version-check --root-user-action=ignore /wheelhouse/raft_zmq-*.whl \
  && python -m pip --python /opt/raft/bin/python uninstall --yes --quiet --disable-pip-version-check \
       --root-user-action=ignore openpyxl et-xmlfile \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
@@ -47,7 +46,7 @@ RUN python -m compileall -q --invalidation-mode unchecked-hash \
       -x '/(site-packages|config-.*|ensurepip|idlelib|lib2to3|pydoc_data|test|tkinter|turtledemo)/' \
       "$(python -c 'import os; print(os.path.dirname(os.__file__))')"
 ARG BASE_IMAGE=python:3.13-slim
-ARG VERSION=0.2.0
+ARG VERSION=unknown
 ARG REVISION=unknown
 LABEL org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}" \

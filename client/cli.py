@@ -20,7 +20,7 @@ from client import connections
 from client.scenario import Plan, Scenario
 from client.scenario_log import ScenarioLog
 from raft_zmq.client.client import RaftClient
-from raft_zmq.client.command_line import CommandGroup, retired_option
+from raft_zmq.client.command_line import CommandGroup, retired_option, version_option
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.config import load as load_config
 from raft_zmq.client.engine import Engine
@@ -47,7 +47,7 @@ config_option = partial(  # may come before or after the command
 
 @click.group(cls=CommandGroup)
 @config_option(envvar="CLIENT_CONFIG", show_envvar=True)
-@click.version_option(package_name="raft-zmq")
+@version_option("raftlab", "client")
 @click.pass_context
 def client(context: click.Context, config: Path | None) -> None:
     """Run the lab's scenario, a random workload or a benchmark against a Raft cluster.

@@ -29,7 +29,7 @@ COMMANDS = {  # title: {name: module}
 
 
 @click.group(cls=CommandGroup, sections=COMMANDS)
-@click.version_option(package_name="raft-zmq")
+@command_line.version_option("raftlab")
 def raftlab() -> None:
     """Break Raft clusters and explain what happened, write a Raft of your own, and teach others to.
 

@@ -43,7 +43,7 @@ COMMANDS = {  # title: {name: module}
     help="Timeout of the command in seconds.",
 )
 @json_option
-@click.version_option(package_name="raft-zmq")
+@command_line.version_option()
 @click.pass_context
 def raftctl(context: click.Context, config: Path | None, timeout_s: float) -> None:
     """Read and write keys, and manage a Raft cluster.

@@ -70,7 +70,7 @@ def _options(command: click.Command) -> click.Command:
     "stop all nodes, and use --check-data: choose the data whose last entry has the highest term, then index. "
     "Writes that it lacks are lost.",
 )
-@click.version_option(package_name="raft-zmq")
+@command_line.version_option()
 def run(config: Path | None, check_config: bool, directory: Path | None, recovered: Path | None, **flags: Any) -> None:
     """Load the settings and run the node."""
     if sum([check_config, directory is not None, recovered is not None]) > 1:

@@ -14,6 +14,7 @@ from typing import Any
 
 import click
 
+from raft_zmq import version
 from raft_zmq.errors import RaftLabError
 from raft_zmq.old_names import warn
 
@@ -69,6 +70,18 @@ def retired_option(name: str, is_flag: bool = False) -> Callable[[Any], Any]:
             warn(f"The option {name} has no effect any more. Remove it.")
 
     return click.option(name, hidden=True, expose_value=False, callback=show, is_flag=is_flag)
+
+
+def version_option(*packages: str) -> Callable[[Any], Any]:
+    """Add --version, which identifies the code of the engine and of these packages."""
+
+    def show(context: click.Context, parameter: click.Parameter, value: bool) -> None:  # noqa: ARG001  # click requires it
+        if value:
+            click.echo(f"{context.find_root().info_name}, version {version.build(*packages)}")
+            context.exit()
+
+    text = "Show the version and exit."
+    return click.option("--version", is_flag=True, is_eager=True, expose_value=False, callback=show, help=text)
 
 
 def run(

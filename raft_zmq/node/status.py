@@ -2,8 +2,8 @@
 
 import hashlib
 from collections.abc import Callable, Sized
-from importlib.metadata import version
 
+from raft_zmq import version
 from raft_zmq.core.interface import LogView, RaftCore, Status
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
@@ -14,7 +14,7 @@ from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import LogEntry, NodeStatus
 from raft_zmq.wire.commands import describe
 
-VERSION = version("raft-zmq")
+VERSION = version.build()
 LAG_S = 5.0
 BEHIND_MAX = 4096
 

@@ -1,8 +1,8 @@
 """Errors of a data directory."""
 
-from importlib.metadata import version
 from pathlib import Path
 
+from raft_zmq import version
 from raft_zmq.errors import StorageError
 
 
@@ -18,7 +18,7 @@ class NewerFormatError(DataDirectoryError):
     def __init__(self, file: Path, offset: int, reason: str) -> None:
         super().__init__(
             f"{file}, offset {offset}: the file has a newer format: {reason}. Nothing was changed. Use the version of "
-            f"raft-zmq that wrote it. This is version {version('raft-zmq')}."
+            f"raft-zmq that wrote it. This is version {version.build()}."
         )
         self.file = file
         self.offset = offset

@@ -6,11 +6,11 @@ import shutil
 import tempfile
 from collections import Counter
 from collections.abc import Callable, Sequence
-from importlib.metadata import version
 from pathlib import Path
 
 import msgspec
 
+from raft_zmq import version
 from raft_zmq.errors import SettingsError
 from raftlab import rules
 from raftlab.checker.check import check_run
@@ -26,7 +26,7 @@ from raftlab.experiments.markdown import evidence, folded, paragraphs
 from raftlab.experiments.repeat import Outcome, Repeater, kind, mistake, steps_before
 from raftlab.experiments.smallest import in_words
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
-from raftlab.installed import NAME, write_wheel
+from raftlab.installed import write_wheel
 
 FOLDER = "bug-report"  # in the folder of the run that failed …
 SERVER, RUN = "server", "run"  # … and the folders in it
@@ -137,7 +137,7 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
     system = f"{platform.system()} {platform.release()} ({platform.machine()})"
     setup = [
         f"Server: {copied.version or 'unknown version'}",
-        f"Lab: raftlab {version(NAME)}, Python {platform.python_version()}, {system}",
+        f"Lab: raftlab {version.build('raftlab')}, Python {platform.python_version()}, {system}",
         f"Machine: {os.cpu_count()} processors, load {os.getloadavg()[1]:.1f}",
         *(f"Lab in this run: {one.detail}" for one in files.expectations if one.expectation == LAB),
         *(_without_paths(command, folder) for command in copied.commands),

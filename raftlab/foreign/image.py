@@ -10,12 +10,12 @@ import shlex
 import tarfile
 import tempfile
 from collections.abc import Iterator, Sequence
-from importlib.metadata import version
 from pathlib import Path
 from typing import IO, NamedTuple
 
 import click
 
+from raft_zmq import version
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.foreign.contract import Server
 from raftlab.foreign.programs import split_variables
@@ -38,7 +38,7 @@ class Registry(NamedTuple):
     @property
     def lab_image(self) -> str:
         """The image with the lab's own Python, which `make lab` and `make publish` push."""
-        return f"{self.inside}/raft-zmq-client:{version('raft-zmq')}"
+        return f"{self.inside}/raft-zmq-client:{version.release()}"
 
     @property
     def platform(self) -> str:

@@ -18,7 +18,8 @@ def sources(tmp_path: Path) -> Path:
     for name in ("raft_zmq/core/log.py", "client/cli.py", "experiments/first.yaml", "Dockerfile"):
         (sources / name).parent.mkdir(parents=True, exist_ok=True)
         (sources / name).write_text(f"# {name}\n")
-    (sources / "pyproject.toml").write_text('[project]\nversion = "1.2.3"\n')
+    (sources / "chart").mkdir()
+    (sources / "chart" / "Chart.yaml").write_text("version: 1.2.3\n")
     return sources
 
 

@@ -2,13 +2,12 @@
 
 import json
 import re
-import tomllib
 
 import kubernetes_validate
 import pytest
 import yaml
 
-from tests.chart.conftest import CHART, NAMESPACE, ROOT, pod_spec
+from tests.chart.conftest import CHART, NAMESPACE, pod_spec
 
 KUBERNETES_VERSIONS = ("1.27", "1.34")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}
@@ -105,13 +104,6 @@ def test_one_template_holds_one_resource():
     for template in (CHART / "templates").rglob("*.yaml"):
         kinds = re.findall("^kind:", template.read_text(), re.MULTILINE)
         assert len(kinds) == (template.name != "validate.yaml"), template.name
-
-
-def test_wheel_chart_and_images_have_one_version():
-    version = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["version"]
-    chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
-    assert (chart["version"], chart["appVersion"]) == (version, version)
-    assert set(re.findall("^ARG VERSION=(.*)", (ROOT / "Dockerfile").read_text(), re.MULTILINE)) == {version}
 
 
 def test_backups_are_optional_and_outlive_the_release(render):

@@ -3,14 +3,13 @@
 import json
 import shutil
 import subprocess
-import tomllib
-from pathlib import Path
 
 import pytest
 
+from raft_zmq import version
+
 pytestmark = pytest.mark.kind
 
-PYPROJECT = Path(__file__).parents[2] / "pyproject.toml"
 LABELS = ("title", "description", "version", "revision", "base.name")
 BYTES_ABOVE_BASE_MAX = 40_000_000  # the base image is not ours to slim
 
@@ -44,8 +43,7 @@ def test_ports_and_volume_are_declared(image):
 def test_labels_say_what_it_is(image):
     labels = image.config["Labels"]
     assert all(labels.get(f"org.opencontainers.image.{name}") for name in LABELS)
-    version = tomllib.loads(PYPROJECT.read_text())["project"]["version"]
-    assert labels["org.opencontainers.image.version"] == version
+    assert labels["org.opencontainers.image.version"] == version.release()
 
 
 def test_it_adds_little_to_its_base(image):
@@ -107,7 +105,7 @@ def test_image_has_the_versions_of_the_wheel(container):
 @pytest.mark.timeout(300)
 def test_client_image_of_private_checkout_is_readable(tmp_path):
     """Under umask 027 a checkout has files that only their owner may read; the container's user is another one."""
-    root = PYPROJECT.parent
+    root = version.ROOT
     shutil.copytree(root / "client", tmp_path / "client", ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copytree(root / "build" / "wheelhouse", tmp_path / "build" / "wheelhouse")
     shutil.copy(root / "Dockerfile", tmp_path)

@@ -27,12 +27,12 @@
   ansible.builtin.set_fact:
     images_source_tag: "src-{{ images_inputs | join(' ') | hash('sha256') | truncate(12, true, '') }}"
     images_version: >-
-      {{ lookup('ansible.builtin.file', images_source_dir ~ '/pyproject.toml')
-         | regex_search('(?m)^version = "([^"]+)"', '\1') | first }}
+      {{ images_chart.version }}
   vars:
+    images_chart: "{{ lookup('ansible.builtin.file', images_source_dir ~ '/chart/Chart.yaml') | from_yaml }}"
     images_files: "{{ (images_code.files + images_build_files.files) | sort(attribute='path') }}"
     images_inputs: >-
-      {{ [images_base, images_base_python, images_architecture]
+      {{ [images_chart.version, images_base, images_base_python, images_architecture]
          + images_files | map(attribute='path') | map('relpath', images_source_dir) | list
          + images_files | map(attribute='checksum') | list }}
 

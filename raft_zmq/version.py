@@ -1,0 +1,30 @@
+"""The version that nodes and commands report, such as 0.3.0+3f9c2a1b: the release, and a hash of the code.
+
+The hash tells builds between releases apart. It needs no Git and no build step, so it is also right in an image, in an
+edited checkout and after `git pull`.
+"""
+
+import hashlib
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).parents[1]
+
+
+def release() -> str:
+    """Return the release number. Its only source is the chart, because Helm can read it from nowhere else."""
+    chart = ROOT / "chart" / "Chart.yaml"  # in a checkout, whose package metadata is as old as its installation
+    if chart.is_file() and (found := re.search(r"(?m)^version: &version (\S+)", chart.read_text(encoding="utf-8"))):
+        return found[1]
+    from importlib.metadata import version  # a slow import
+
+    return version("raft-zmq")
+
+
+def build(*packages: str) -> str:
+    """Return the release with a hash of the engine's modules, and of those of these other packages."""
+    digest = hashlib.sha256()
+    for package in ("raft_zmq", *packages):
+        for path in sorted((ROOT / package).rglob("[!.]*.py")):  # editors leave hidden lock files
+            digest.update(path.relative_to(ROOT).as_posix().encode() + b"\0" + path.read_bytes())
+    return f"{release()}+{digest.hexdigest()[:8]}"
