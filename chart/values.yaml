@@ -8,12 +8,12 @@ fullnameOverride: ""
 replicas: 3
 
 # Whether to run `raftctl init` and the test client after the installation. Set this to false to restore a backup. With
-# GitOps or `helm template`, set it to false once the cluster runs: the chart cannot see that there.
+# GitOps or `helm template`, set it to false once the cluster runs, so that losing all disks does not start an empty one.
 startCluster: true
 
 image:
   # The registry of a cluster that `make lab` created. For other clusters, `make publish REGISTRY=…` pushes the images
-  # to your registry and packages a chart that uses it.
+  # to your registry and packages a chart that uses it. May be empty.
   registry: localhost:5001
   # Tag of both images (default: the appVersion of the chart)
   tag: ""
@@ -23,8 +23,11 @@ image:
   pullSecrets: []
   server:
     repository: raft-zmq-server
+    # Digest that pins the image, for example sha256:4bc4… A digest after the tag (1.2.3@sha256:…) means the same.
+    digest: ""
   client:
     repository: raft-zmq-client
+    digest: ""
 
 # Settings of the nodes, for example `log_level: debug`. `raft-node --help` lists them with their defaults.
 raft: {}
@@ -32,7 +35,7 @@ raft: {}
 auth:
   # curve: nodes encrypt all connections and accept only known keys. none: no encryption and no keys, for experiments.
   mode: curve
-  # Name of a Secret with the key `cluster.secret`, a random text of at least 32 characters (default: the chart creates
+  # Name of a Secret with the key `cluster.secret`, a random string of at least 32 characters (default: the chart creates
   # one)
   existingSecret: ""
   # Accepted clients by name. The role is admin, read-write, read-only, or none to revoke the client. Running nodes
@@ -44,7 +47,7 @@ auth:
 # Volume of each node
 storage:
   size: 2Gi
-  # Storage class (default: the default class of the Kubernetes cluster)
+  # Storage class, or "-" for volumes without a class (default: the default class of the Kubernetes cluster)
   className: ""
 
 # Regular backups to a volume of their own, which stays after `helm uninstall`
@@ -79,15 +82,29 @@ securityContext:
 # upgrade, name its pod here, for example raft-1.
 upgradeWithout: ""
 
-# Scheduling and metadata of the pods
-terminationGracePeriodSeconds: 15
-minReadySeconds: 2
+# Metadata and scheduling of all pods: nodes, jobs, backups, the test client and `helm test`
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
-affinity: {}
 priorityClassName: ""
+
+# Only for the pods of the nodes, each as in the Kubernetes API
+affinity: {}
+terminationGracePeriodSeconds: 15
+minReadySeconds: 2
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
+extraInitContainers: []
+extraContainers: []  # a node's memory limit counts only its own container
+
+# Timing of the nodes' probes, for example `livenessProbe: {failureThreshold: 12}`. By default, a node has 10 minutes to
+# start, is restarted after 30 s without a response, and leaves the Service after 4 s without being ready.
+startupProbe: {}
+livenessProbe: {}
+readinessProbe: {}
 
 networkPolicy:
   enabled: true

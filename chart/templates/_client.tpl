@@ -7,73 +7,52 @@ installed for a backup gets the Service alone, because the client would write it
 {{- define "raft.clientRuns" -}}
 {{- $live := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) | default dict -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace (include "raft.clientName" .) -}}
-{{- $same := eq (dig "metadata" "annotations" "raft-zmq/checksum" "" $live) (include "raft.clientPod" . | sha256sum) -}}
+{{- $same := eq (dig "metadata" "annotations" "raft-zmq/checksum" "" $live) (include "raft.clientChecksum" .) -}}
 {{- $active := has (dig "status" "phase" "" $live) (list "Pending" "Running") -}}
 {{- $first := ternary (include "raft.startsCluster" .) (not $service) .Release.IsInstall -}}
 {{- if and .Values.client.enabled (or $first (and $same $active)) }}yes{{ end -}}
 {{- end -}}
 
-{{/* Spec of the client pod. */}}
-{{- define "raft.clientPod" -}}
+{{/* Changes with the spec of the client pod. Its labels and annotations can change in place. */}}
+{{- define "raft.clientChecksum" -}}
+{{- $shared := include "raft.pod" (dict "root" . "component" "client") | fromYaml -}}
+{{- print (toJson $shared.spec) (include "raft.clientSpec" .) | sha256sum -}}
+{{- end -}}
+
+{{/* The part of the client pod's spec that it does not share with other pods. */}}
+{{- define "raft.clientSpec" -}}
+{{- $container := dict "root" . "image" "client" "resources" .Values.client.resources -}}
 restartPolicy: Never
-serviceAccountName: {{ include "raft.fullname" . }}
-automountServiceAccountToken: false
-enableServiceLinks: false
 terminationGracePeriodSeconds: 0  # the name is free at once for another installation
-securityContext: {{- include "raft.podSecurityContext" . | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
-imagePullSecrets:
-  {{- range . }}
-  - name: {{ . }}
-  {{- end }}
-{{- end }}
-{{- with .Values.nodeSelector }}
-nodeSelector: {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with .Values.tolerations }}
-tolerations: {{- toYaml . | nindent 2 }}
-{{- end }}
 {{- if eq .Values.auth.mode "curve" }}
 # Only this container sees the cluster secret. It writes client.yaml with the addresses of the nodes and the client's keys.
 {{- end }}
 initContainers:
-  - name: config
-    image: {{ include "raft.image" (list . .Values.image.client) }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
+  - {{- include "raft.container" (set $container "name" "config") | nindent 4 }}
     command: [sh, -ec, "umask 077; raftctl keys client \"$0\" >/etc/raft-client/client.yaml", {{ .Values.client.keyName | quote }}]
     env:
       - {{ include "raft.configEnv" . }}
-    resources: {{- toYaml .Values.client.resources | nindent 6 }}
-    securityContext: {{- include "raft.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       - {{ include "raft.configMount" . }}
       - {name: client-config, mountPath: /etc/raft-client}
 containers:
-  - name: client
-    image: {{ include "raft.image" (list . .Values.image.client) }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
+  - {{- include "raft.container" (set $container "name" "client") | nindent 4 }}
     args: {{- toYaml .Values.client.args | nindent 6 }}
     env:
-      - {name: CLIENT_NAME, value: {{ include "raft.clientName" . }}}
-      - {name: CLIENT_DNS_NAME, value: {{ include "raft.clientName" . }}.{{ include "raft.domain" . }}}
+      - {name: CLIENT_NAME, value: {{ include "raft.clientName" . | quote }}}
+      - {name: CLIENT_DNS_NAME, value: "{{ include "raft.clientName" . }}.{{ include "raft.domain" . }}"}
       - {name: RAFTCTL_CONFIG, value: /etc/raft-client/client.yaml}
       - {name: CLIENT_SERVICE, value: "{{ include "raft.service" . }}:6000"}
       - {name: CLIENT_PORT, value: {{ .Values.client.port | quote }}}
     ports:
       - {name: http, containerPort: {{ .Values.client.port }}}
-    resources: {{- toYaml .Values.client.resources | nindent 6 }}
-    securityContext: {{- include "raft.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       - {name: client-config, mountPath: /etc/raft-client, readOnly: true}
       - {name: history, mountPath: /history}
   {{- if contains "/history/history.jsonl" (join " " .Values.client.args) }}
-  # Prints the history when the client has ended.
-  - name: history
-    image: {{ include "raft.image" (list . .Values.image.client) }}
-    imagePullPolicy: {{ .Values.image.pullPolicy }}
+  # Prints the history when the client has exited.
+  - {{- include "raft.container" (set $container "name" "history") | nindent 4 }}
     args: [follow, /history/history.jsonl]
-    resources: {{- toYaml .Values.client.resources | nindent 6 }}
-    securityContext: {{- include "raft.containerSecurityContext" . | nindent 6 }}
     volumeMounts:
       - {name: history, mountPath: /history, readOnly: true}
   {{- end }}

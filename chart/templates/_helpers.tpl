@@ -43,8 +43,8 @@ The limit of 40 characters leaves space for "-headless" and the pod number in a 
 {{/* Labels for selectors, the same in all chart versions because selectors cannot change. Takes (list root component). */}}
 {{- define "raft.selectorLabels" -}}
 {{- $root := index . 0 -}}
-app.kubernetes.io/name: {{ include "raft.name" $root }}
-app.kubernetes.io/instance: {{ $root.Release.Name }}
+app.kubernetes.io/name: {{ include "raft.name" $root | quote }}
+app.kubernetes.io/instance: {{ quote $root.Release.Name }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end -}}
 
@@ -52,10 +52,24 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- define "raft.labels" -}}
 {{- $root := index . 0 -}}
 {{ include "raft.selectorLabels" . }}
-app.kubernetes.io/part-of: {{ $root.Chart.Name }}
+app.kubernetes.io/part-of: {{ quote $root.Chart.Name }}
 app.kubernetes.io/version: {{ $root.Chart.AppVersion | quote }}
-app.kubernetes.io/managed-by: {{ $root.Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" }}
+app.kubernetes.io/managed-by: {{ quote $root.Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" | quote }}
+{{- end -}}
+
+{{/* Namespace and labels of a resource. Takes (list root component). */}}
+{{- define "raft.metadata" -}}
+namespace: {{ quote (index . 0).Release.Namespace }}
+labels: {{- include "raft.labels" . | nindent 2 }}
+{{- end -}}
+
+{{/* A size such as 2Gi, or a number of bytes, as a string. int64 prevents an exponent. */}}
+{{- define "raft.quantity" -}}{{ ternary . (int64 .) (kindIs "string" .) | quote }}{{- end -}}
+
+{{/* Storage class of a volume claim. As in other charts, "-" selects volumes that have no class. */}}
+{{- define "raft.storageClass" -}}
+{{- with .Values.storage.className }}storageClassName: {{ ternary "" . (eq . "-") | quote }}{{ end -}}
 {{- end -}}
 
 {{/* Label of the pods that the NetworkPolicy allows to connect to the client port. */}}
@@ -70,14 +84,26 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
     - {port: 5353, protocol: TCP}
 {{- end -}}
 
-{{/* Full name of an image. Takes (list root image), where image is .Values.image.server or .client. */}}
-{{- define "raft.image" -}}
-{{- $root := index . 0 -}}
-{{- printf "%s/%s:%s" $root.Values.image.registry (index . 1).repository (default $root.Chart.AppVersion $root.Values.image.tag) -}}
-{{- end -}}
-
 {{/* Domain of the Services. The DNS search path of each pod adds the domain of the Kubernetes cluster. */}}
 {{- define "raft.domain" -}}{{ .Release.Namespace }}.svc{{- end -}}
+
+{{/*
+Whether `lookup` works. Without a connection, as in `helm template` and Argo CD, it returns {} instead of an empty list.
+*/}}
+{{- define "raft.seesCluster" -}}
+{{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace "" }}yes{{ end -}}
+{{- end -}}
+
+{{- define "raft.ownsSecret" -}}
+{{- if and (eq .Values.auth.mode "curve") (not .Values.auth.existingSecret) }}yes{{ end -}}
+{{- end -}}
+
+{{/* Whether a Job generates the cluster secret. A template that cannot see the existing one would replace it every time. */}}
+{{- define "raft.needsKeygen" -}}
+{{- if and (include "raft.ownsSecret" .) (not (include "raft.seesCluster" .)) }}yes{{ end -}}
+{{- end -}}
+
+{{- define "raft.keygen" -}}{{ include "raft.fullname" . }}-keygen{{- end -}}
 
 {{/* The existing StatefulSet, or {}. Always {} for `helm template`, which does not read the cluster. */}}
 {{- define "raft.live" -}}
@@ -148,47 +174,6 @@ can still contain them. null means the default. toJson keeps the format of numbe
 {{- end }}
 {{- end -}}
 
-{{/*
-Security context of a pod, as the level `restricted` of the Pod Security Standards requires. int64 prevents an exponent in
-large IDs.
-*/}}
-{{- define "raft.podSecurityContext" -}}
-runAsNonRoot: true
-{{- with .Values.securityContext.userId }}
-runAsUser: {{ int64 . }}
-runAsGroup: {{ int64 . }}
-fsGroup: {{ int64 . }}
-{{- end }}
-fsGroupChangePolicy: OnRootMismatch
-seccompProfile:
-  type: RuntimeDefault
-{{- end -}}
-
-{{/* The same for a container, with a read-only root file system. */}}
-{{- define "raft.containerSecurityContext" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities:
-  drop: [ALL]
-{{- end -}}
-
-{{/*
-Files of a node in /etc/raft: settings, clients and the cluster secret. Running pods receive changes only because the volume
-is mounted as a whole, without subPath. The node and `raftctl` in its pod find the settings through RAFT_CONFIG.
-*/}}
-{{- define "raft.configVolume" -}}
-name: config
-projected:
-  defaultMode: 0440
-  sources:
-    - configMap:
-        name: {{ include "raft.fullname" . }}
-{{- if eq .Values.auth.mode "curve" }}
-    - secret:
-        name: {{ include "raft.secret" . }}
-{{- end }}
-{{- end -}}
-
 {{/* Whether the chart may start the Raft cluster. Values of older releases do not say it. */}}
 {{- define "raft.startsCluster" -}}
 {{- if ne (toString .Values.startCluster) "false" }}yes{{ end -}}
@@ -220,12 +205,4 @@ Numbers of the nodes that have a volume, as a JSON list. `helm uninstall` and `k
 {{- if regexMatch "^[0-9]+$" $number }}{{ $numbers = append $numbers (int $number) }}{{ end -}}
 {{- end -}}
 {{- toJson $numbers -}}
-{{- end -}}
-
-{{- define "raft.configEnv" -}}
-{name: RAFT_CONFIG, value: /etc/raft/raft.yaml}
-{{- end -}}
-
-{{- define "raft.configMount" -}}
-{name: config, mountPath: /etc/raft, readOnly: true}
 {{- end -}}

@@ -21,8 +21,8 @@
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ include "raft.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ include "raft.fullname" $ | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "raft.labels" (list $ "monitoring") | nindent 4 }}
     {{- with .labels }}

@@ -7,16 +7,9 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "raft.fullname" . }}-backup-{{ sha256sum $pod | trunc 8 }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "backup") | nindent 4 }}
+  name: "{{ include "raft.fullname" . }}-backup-{{ sha256sum $pod | trunc 8 }}"
+  {{- include "raft.metadata" (list . "backup") | nindent 2 }}
 spec:
-  template:
-    metadata:
-      labels:
-        {{- include "raft.selectorLabels" (list . "backup") | nindent 8 }}
-        {{ include "raft.clientLabel" . }}: "true"
-    spec:
-      {{- $pod | nindent 6 }}
+  template: {{- $pod | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -3,16 +3,13 @@
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  name: {{ include "raft.fullname" $ }}-backups
-  namespace: {{ $.Release.Namespace }}
-  labels: {{- include "raft.labels" (list $ "backup") | nindent 4 }}
+  name: "{{ include "raft.fullname" $ }}-backups"
+  {{- include "raft.metadata" (list $ "backup") | nindent 2 }}
   annotations:
     helm.sh/resource-policy: keep  # the backups outlive the release
 spec:
   accessModes: [ReadWriteOnce]
-  {{- with $.Values.storage.className }}
-  storageClassName: {{ . }}
-  {{- end }}
-  resources: {requests: {storage: {{ .size }}}}
+  {{- include "raft.storageClass" $ | nindent 2 }}
+  resources: {requests: {storage: {{ include "raft.quantity" .size }}}}
 {{- end }}
 {{- end }}

@@ -1,15 +1,8 @@
-{{- $pod := include "raft.clientPod" . -}}
 {{- if include "raft.clientRuns" . }}
+{{- $annotations := dict "kubectl.kubernetes.io/default-container" "client" "raft-zmq/checksum" (include "raft.clientChecksum" .) }}
 # `kubectl logs client` shows the run, and `kubectl logs client -c history` shows the recorded history.
 apiVersion: v1
 kind: Pod
-metadata:
-  name: {{ include "raft.clientName" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "client") | nindent 4 }}
-  annotations:
-    kubectl.kubernetes.io/default-container: client
-    raft-zmq/checksum: {{ sha256sum $pod }}
-spec:
-  {{- $pod | nindent 2 }}
+{{ include "raft.pod" (dict "root" . "component" "client" "name" (include "raft.clientName" .) "annotations" $annotations) }}
+  {{- include "raft.clientSpec" . | nindent 2 }}
 {{- end }}

@@ -3,9 +3,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "raft.clientName" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "client") | nindent 4 }}
+  name: {{ include "raft.clientName" . | quote }}
+  {{- include "raft.metadata" (list . "client") | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,12 +1,11 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "raft.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.fullname" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     raft-zmq/formed: {{ include "raft.formed" . | quote }}
-    raft-zmq/pods: {{ include "raft.podsHash" . }}
+    raft-zmq/pods: {{ include "raft.podsHash" . | quote }}
 data:
   raft.yaml: |
     members: {{ include "raft.members" . }}

@@ -7,14 +7,14 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ include "raft.fullname" $ }}-dashboard
-  namespace: {{ $.Release.Namespace }}
+  name: "{{ include "raft.fullname" $ }}-dashboard"
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "raft.labels" (list $ "monitoring") | nindent 4 }}
     grafana_dashboard: "1"  # Grafana's sidecar loads ConfigMaps with this label
 data:
   # Grafana loads no dashboard of its folder if two have the same title or uid, and the sidecar keeps one file of each name.
-  {{ replace "/" "-" $release }}.json: |
+  "{{ replace "/" "-" $release }}.json": |
     {{- $.Files.Get "files/dashboard.json" | replace `job=\"raft\"` $job | replace `"title": "Raft"` $title
           | replace `"uid": "raft-zmq"` $uid | nindent 4 }}
 {{- end }}

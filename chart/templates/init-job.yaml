@@ -4,15 +4,8 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "raft.fullname" . }}-init-{{ print $pod .Release.Revision | sha256sum | trunc 8 }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "init") | nindent 4 }}
+  name: "{{ include "raft.fullname" . }}-init-{{ print $pod .Release.Revision | sha256sum | trunc 8 }}"
+  {{- include "raft.metadata" (list . "init") | nindent 2 }}
 spec:
-  template:
-    metadata:
-      labels:
-        {{- include "raft.selectorLabels" (list . "init") | nindent 8 }}
-        {{ include "raft.clientLabel" . }}: "true"
-    spec:
-      {{- $pod | nindent 6 }}
+  template: {{- $pod | nindent 4 }}
 {{- end }}

@@ -4,14 +4,13 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "raft.fullname" . }}-clients
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "client") | nindent 4 }}
+  name: "{{ include "raft.fullname" . }}-clients"
+  {{- include "raft.metadata" (list . "client") | nindent 2 }}
 spec:
   podSelector:
     matchLabels:
-      app.kubernetes.io/name: {{ include "raft.name" . }}
-      app.kubernetes.io/instance: {{ .Release.Name }}
+      app.kubernetes.io/name: {{ include "raft.name" . | quote }}
+      app.kubernetes.io/instance: {{ quote .Release.Name }}
     matchExpressions:
       - {key: app.kubernetes.io/component, operator: In, values: [init, client, backup, test]}
   policyTypes: [Egress]

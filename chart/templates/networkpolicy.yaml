@@ -4,9 +4,8 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "raft.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.fullname" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 6 }}

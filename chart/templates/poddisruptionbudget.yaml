@@ -1,9 +1,8 @@
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "raft.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.fullname" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

@@ -2,9 +2,8 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "raft.headless" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.headless" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

@@ -1,14 +1,13 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "raft.service" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.service" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
   {{- with .Values.service.annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  type: {{ .Values.service.type }}
+  type: {{ quote .Values.service.type }}
   selector: {{- include "raft.selectorLabels" (list . "server") | nindent 4 }}
   ports:
     - name: client

@@ -1,7 +1,6 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "raft.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.fullname" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
 automountServiceAccountToken: false

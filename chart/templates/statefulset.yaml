@@ -1,18 +1,26 @@
 {{- $readiness := include "raft.readiness" . -}}
+{{- /* The checksum replaces the pods when the settings change. */ -}}
+{{- $annotations := dict "checksum/config" (include "raft.settings" . | sha256sum) "kubectl.kubernetes.io/default-container" "raft" -}}
+{{- /* The defaults are here, because `helm upgrade --reuse-values` does not see new defaults in values.yaml. */ -}}
+{{- $live := dict "path" "/livez" "port" "http" -}}
+{{- $probes := dict
+  "startupProbe" (dict "httpGet" $live "periodSeconds" 1 "timeoutSeconds" 2 "failureThreshold" 600)
+  "livenessProbe" (dict "httpGet" $live "periodSeconds" 5 "timeoutSeconds" 3 "failureThreshold" 6)
+  "readinessProbe" (dict "httpGet" (dict "path" $readiness "port" "http") "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 2)
+-}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "raft.fullname" . }}
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "raft.labels" (list . "server") | nindent 4 }}
+  name: {{ include "raft.fullname" . | quote }}
+  {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     raft-zmq/replicas: {{ int .Values.replicas | quote }}
 spec:
-  serviceName: {{ include "raft.headless" . }}
+  serviceName: {{ include "raft.headless" . | quote }}
   replicas: {{ include "raft.replicas" . }}
   # Pods must start together, because none is ready without a majority.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.minReadySeconds }}
+  minReadySeconds: {{ int64 .Values.minReadySeconds }}
   updateStrategy:
     type: RollingUpdate
     {{- if and (contains "repair" $readiness) (semverCompare ">=1.35.0-0 <1.35.4-0" .Capabilities.KubeVersion.Version) }}
@@ -26,40 +34,9 @@ spec:
   selector:
     matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 6 }}
   template:
-    metadata:
-      labels:
-        {{- include "raft.selectorLabels" (list . "server") | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      annotations:
-        # Replaces the pods when the settings change.
-        checksum/config: {{ include "raft.settings" . | sha256sum }}
-        {{- with .Values.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-    spec:
-      serviceAccountName: {{ include "raft.fullname" . }}
-      automountServiceAccountToken: false
-      enableServiceLinks: false
+    {{- include "raft.pod" (dict "root" . "component" "server" "annotations" $annotations) | nindent 4 }}
       # A preStop hook is not needed: on SIGTERM, a leader transfers its leadership and stops within two seconds.
-      terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
-      securityContext: {{- include "raft.podSecurityContext" . | nindent 8 }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . }}
-        {{- end }}
-      {{- end }}
-      {{- with .Values.priorityClassName }}
-      priorityClassName: {{ . }}
-      {{- end }}
-      {{- with .Values.nodeSelector }}
-      nodeSelector: {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      terminationGracePeriodSeconds: {{ int64 .Values.terminationGracePeriodSeconds }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -72,52 +49,52 @@ spec:
           labelSelector:
             matchLabels: {{- include "raft.selectorLabels" (list $ "server") | nindent 14 }}
         {{- end }}
+      {{- with .Values.extraInitContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
-        - name: raft
-          image: {{ include "raft.image" (list . .Values.image.server) }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+        - {{- include "raft.container" (dict "root" . "name" "raft" "image" "server" "resources" .Values.resources) | nindent 10 }}
           env:
             - {{ include "raft.configEnv" . }}
             # A pod that is added later joins the cluster by itself, because it knows its address.
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: RAFT_ADDRESS
-              value: $(POD_NAME).{{ include "raft.headless" . }}.{{ include "raft.domain" . }}
+              value: "$(POD_NAME).{{ include "raft.headless" . }}.{{ include "raft.domain" . }}"
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: client, containerPort: 6000}
             - {name: peer, containerPort: 6001}
             - {name: http, containerPort: 8080}
           # /livez: the main loop runs. /readyz: the node knows a leader and has caught up.
-          startupProbe:
-            httpGet: {path: /livez, port: http}
-            periodSeconds: 1
-            timeoutSeconds: 2
-            failureThreshold: 120
-          livenessProbe:
-            httpGet: {path: /livez, port: http}
-            periodSeconds: 5
-            timeoutSeconds: 3
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: {{ quote $readiness }}, port: http}
-            periodSeconds: 2
-            timeoutSeconds: 2
-            failureThreshold: 2
-          resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext: {{- include "raft.containerSecurityContext" . | nindent 12 }}
+          {{- range $name, $probe := $probes }}
+          {{ $name }}: {{- mergeOverwrite $probe (get $.Values $name | default dict) | toYaml | nindent 12 }}
+          {{- end }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/raft}
             - {{ include "raft.configMount" . }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+        {{- with .Values.extraContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - {{- include "raft.configVolume" . | nindent 10 }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ . }}
-        {{- end }}
+        {{- include "raft.storageClass" . | nindent 8 }}
         resources:
           requests:
-            storage: {{ .Values.storage.size }}
+            storage: {{ include "raft.quantity" .Values.storage.size }}

@@ -6,12 +6,14 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 import yaml
+
+from tests.chart.api_server import READING, serving
 
 ROOT = Path(__file__).parents[2]
 CHART = ROOT / "chart"
@@ -51,12 +53,19 @@ def read_manifests(done: subprocess.CompletedProcess[str]) -> Manifests:
     return by_name
 
 
+@pytest.fixture(scope="session")
+def empty_cluster() -> Iterator[tuple[str, ...]]:
+    """Options with which Helm renders as in a first `helm install`."""
+    with serving([]) as server:
+        yield *READING[1:], f"--kube-apiserver={server}"
+
+
 @pytest.fixture
-def render(helm: str) -> Callable[..., Manifests]:
-    """Return all resources of the chart, including hooks and tests. The caller may change them."""
+def render(helm: str, empty_cluster: tuple[str, ...]) -> Callable[..., Manifests]:
+    """Return all resources of a new release, including hooks and tests. The caller may change them."""
 
     def render(values: Manifest | None = None, release: str = "raft") -> Manifests:
-        return read_manifests(template_once(helm, values=json.dumps(values or {}), release=release))
+        return read_manifests(template_once(helm, *empty_cluster, values=json.dumps(values or {}), release=release))
 
     return render
 
@@ -67,7 +76,12 @@ def values(request: pytest.FixtureRequest) -> Manifest:
     return request.param
 
 
-def pod_spec(manifest: Manifest) -> Manifest | None:
+def pod_template(manifest: Manifest) -> Manifest | None:
     """Return the pod that a manifest is or creates, if any."""
-    spec = manifest.get("spec", {})
-    return spec if manifest["kind"] == "Pod" else spec.get("template", {}).get("spec")
+    if manifest["kind"] == "CronJob":
+        return manifest["spec"]["jobTemplate"]["spec"]["template"]
+    return manifest if manifest["kind"] == "Pod" else manifest.get("spec", {}).get("template")
+
+
+def pod_spec(manifest: Manifest) -> Manifest | None:
+    return (pod_template(manifest) or {}).get("spec")

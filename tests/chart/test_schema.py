@@ -38,6 +38,9 @@ def rejection(helm, values):
         ({"image": {"registry": "example.org/"}}, "/image/registry", "pattern"),
         ({"image": {"registry": "https://example.org"}}, "/image/registry", "pattern"),
         ({"image": {"tag": "a b"}}, "/image/tag", "pattern"),
+        ({"image": {"server": {"digest": "latest"}}}, "/image/server/digest", "pattern"),
+        ({"livenessProbe": {"exec": {}}}, "/livenessProbe", "additional properties 'exec' not allowed"),
+        ({"extraEnv": [{"value": "1"}]}, "/extraEnv/0", "missing property 'name'"),
         ({"service": {"type": "ExternalName"}}, "/service/type", "must be one of"),
         ({"networkPolicy": {"clients": [{}]}}, "/networkPolicy/clients/0", "minProperties"),
         ({"tolerations": [{"effect": "Never"}]}, "/tolerations/0/effect", "must be one of"),
@@ -117,7 +120,7 @@ def test_schema_describes_every_property():
 
 def test_schema_and_defaults_have_the_same_keys():
     defaults = yaml.safe_load((CHART / "values.yaml").read_text())
-    assert set(SCHEMA["properties"]) - {"global"} - REMOVED == set(defaults)
+    assert set(SCHEMA["properties"]) - {"global", "enabled"} - REMOVED == set(defaults)
     for name in ("client", "image", "auth", "storage", "networkPolicy"):
         assert set(SCHEMA["properties"][name]["properties"]) == set(defaults[name]), name
 

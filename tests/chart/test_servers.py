@@ -52,12 +52,3 @@ def test_pod_settings_suit_a_raft_node(render):
 def test_the_image_comes_from_registry_repository_and_tag(render, image, expected):
     (container,) = render({"image": image})["StatefulSet", "raft"]["spec"]["template"]["spec"]["containers"]
     assert container["image"] == expected
-
-
-def test_scheduling_values_reach_the_pod(render):
-    scheduling = {
-        "nodeSelector": {"disk": "ssd"},
-        "tolerations": [{"key": "dedicated", "operator": "Exists"}],
-        "priorityClassName": "important",
-    }
-    assert scheduling.items() <= render(scheduling)["StatefulSet", "raft"]["spec"]["template"]["spec"].items()

@@ -23,6 +23,11 @@ all optional values:
         - topologyKey: kubernetes.io/hostname
           labelSelector: {matchLabels: {app.kubernetes.io/component: server}}
   priorityClassName: important
+  extraEnv: [{name: TZ, value: UTC}]
+  extraEnvFrom: [{configMapRef: {name: tuning}}]
+  extraVolumes: [{name: scratch, emptyDir: {}}]
+  extraVolumeMounts: [{name: scratch, mountPath: /scratch}]
+  livenessProbe: {failureThreshold: 12}
   monitoring: {enabled: true, labels: {release: prometheus}}
   networkPolicy:
     clients: [{namespaceSelector: {matchLabels: {team: shop}}}]

@@ -1,0 +1,108 @@
+{{/*
+Metadata of a pod and the start of its spec: everything that the pods of the chart share. The caller continues the spec.
+Parameters: root, component, and optionally labels, annotations, token (whether the pod may call the Kubernetes API) and
+name (of a pod that is not a template).
+*/}}
+{{- define "raft.pod" -}}
+{{- $root := .root -}}
+{{- $values := $root.Values -}}
+{{- /* The labels of a template have no chart version, which would replace the pods in every upgrade. */ -}}
+{{- $labels := include (ternary "raft.labels" "raft.selectorLabels" (hasKey . "name")) (list $root .component) | fromYaml -}}
+metadata:
+  {{- with .name }}
+  name: {{ quote . }}
+  namespace: {{ quote $root.Release.Namespace }}
+  {{- end }}
+  labels: {{- merge $labels (.labels | default dict) $values.podLabels | toYaml | nindent 4 }}
+  {{- with merge dict (.annotations | default dict) $values.podAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  serviceAccountName: {{ include (ternary "raft.keygen" "raft.fullname" (hasKey . "token")) $root | quote }}
+  automountServiceAccountToken: {{ hasKey . "token" }}
+  enableServiceLinks: false
+  # The level `restricted` of the Pod Security Standards. int64 prevents an exponent in large IDs.
+  securityContext:
+    runAsNonRoot: true
+    {{- with $values.securityContext.userId }}
+    runAsUser: {{ int64 . }}
+    runAsGroup: {{ int64 . }}
+    fsGroup: {{ int64 . }}
+    {{- end }}
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile:
+      type: RuntimeDefault
+  {{- with $values.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - {{ ternary . (dict "name" .) (kindIs "map" .) | toJson }}
+    {{- end }}
+  {{- end }}
+  {{- range $field := list "priorityClassName" "nodeSelector" "tolerations" }}
+  {{- with get $values $field }}
+  {{- dict $field . | toYaml | nindent 2 }}
+  {{- end }}
+  {{- end }}
+{{- end -}}
+
+{{/* Start of a container. Parameters: root, name, image (server or client), and optionally resources. */}}
+{{- define "raft.container" -}}
+name: {{ .name }}
+image: {{ include "raft.image" (list .root .image) | quote }}
+imagePullPolicy: {{ quote .root.Values.image.pullPolicy }}
+{{- if hasKey . "resources" }}
+resources: {{- toYaml .resources | nindent 2 }}
+{{- else }}
+resources:  # requests and limits, so that every quota accepts the pod
+  requests: {cpu: 50m, memory: 64Mi}
+  limits: {cpu: "1", memory: 128Mi}
+{{- end }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end -}}
+
+{{/*
+Reference of an image. Takes (list root "server") or (list root "client"). Two images cannot have the same digest, so a
+digest in the shared tag is that of the server.
+*/}}
+{{- define "raft.image" -}}
+{{- $root := index . 0 -}}
+{{- $which := index . 1 -}}
+{{- $image := get $root.Values.image $which -}}
+{{- $tag := $root.Values.image.tag -}}
+{{- $parts := ternary $tag (int64 $tag | toString) (kindIs "string" $tag) | splitList "@" -}}
+{{- $digest := $image.digest | default (ternary (rest $parts | join "") "" (eq $which "server")) -}}
+{{- list $root.Values.image.registry $image.repository | compact | join "/" -}}
+:{{ first $parts | default $root.Chart.AppVersion }}{{ with $digest }}@{{ . }}{{ end -}}
+{{- end -}}
+
+{{/*
+Files of a node in /etc/raft: settings, clients and the cluster secret. Running pods receive changes only because the volume
+is mounted as a whole, without subPath. The node and `raftctl` in its pod find the settings through RAFT_CONFIG.
+*/}}
+{{- define "raft.configVolume" -}}
+name: config
+projected:
+  defaultMode: 0440
+  sources:
+    - configMap:
+        name: {{ include "raft.fullname" . | quote }}
+{{- if eq .Values.auth.mode "curve" }}
+    - secret:
+        name: {{ include "raft.secret" . | quote }}
+        {{- if include "raft.needsKeygen" . }}
+        items: [{key: cluster.secret, path: cluster.secret}]  # the pod starts once the key exists
+        {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "raft.configEnv" -}}
+{name: RAFT_CONFIG, value: /etc/raft/raft.yaml}
+{{- end -}}
+
+{{- define "raft.configMount" -}}
+{name: config, mountPath: /etc/raft, readOnly: true}
+{{- end -}}
