@@ -7,12 +7,13 @@ from collections.abc import Callable
 from raft_zmq.measures import Measures
 from raft_zmq.requests.fair_queue import FairQueue
 from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.wire.client_messages import Read
 
 QUERY_BYTES_MAX = 16 << 10
 
 
 class Reads:
-    """The reads of one node. `query` asks the state machine."""
+    """The reads of one node. `query` asks the state machine, and `hold` takes over a long poll."""
 
     def __init__(
         self,
@@ -20,10 +21,12 @@ class Reads:
         measures: Measures,
         query: Callable[[bytes], bytes],
         clock: Callable[[], float] = time.monotonic,
+        hold: Callable[[Pending], None] = lambda _pending: None,
     ) -> None:
         self._responses = responses
         self._measures = measures
         self._query = query
+        self._hold = hold
         self.waiting: list[Pending] = []  # for the next read index
         self._granted: deque[tuple[int, list[Pending]]] = deque()  # with the read index that must be applied first
         self._due = FairQueue(self._respond, clock)
@@ -38,6 +41,10 @@ class Reads:
             self._responses.reject(pending, "invalid", message)
         else:
             self.waiting.append(pending)
+
+    def add_granted(self, pending: Pending) -> None:
+        """Add a long poll that needs no read index."""
+        self._due.add(pending.connection, pending)
 
     def granted(self, reads: list[Pending], read_index: int, last_applied: int) -> None:
         """Respond to the reads of a round, or let them wait until the read index is applied."""
@@ -61,7 +68,11 @@ class Reads:
         return taken
 
     def _respond(self, read: Pending) -> int:
+        request = read.request
+        if type(request) is not Read:
+            self._hold(read)
+            return 0
         self._measures.counters.reads += 1
-        found = self._query(read.request.query)  # type: ignore[union-attr]  # `add` receives reads only
+        found = self._query(request.query)
         self._responses.done_encoded(read, found)
         return len(found)

@@ -1,6 +1,7 @@
 """All requests of one node: what each one waits for, and its response."""
 
 import itertools
+import math
 import os
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -15,9 +16,11 @@ from raft_zmq.measures import Measures
 from raft_zmq.requests.administration import core_input
 from raft_zmq.requests.reads import Reads
 from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.requests.waits import LockWaits, Watches
 from raft_zmq.requests.writes import Writes, command_of
 from raft_zmq.state_machine import version_1
-from raft_zmq.state_machine.replica import SESSION_EXPIRED
+from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.replica import CHECKED_VERSION, SESSION_EXPIRED, Replica
 from raft_zmq.wire import client_messages as wire
 
 PROPOSAL_WRITES_MAX = 256  # a larger batch saves little time, and delays other requests
@@ -29,6 +32,7 @@ class Requests:
     1. `receive` takes the requests that have arrived.
     2. `begin_turn` returns the inputs for the core: all waiting writes are one, and all waiting reads.
     3. `decided` and `applied` take the results of each Ready, `leadership_lost` the end of this node's leadership.
+    4. `expire` ends long polls; call it several times a second.
     """
 
     def __init__(
@@ -42,14 +46,19 @@ class Requests:
         *,
         clock: Callable[[], float] = time.monotonic,
         random_bytes: Callable[[int], bytes] = os.urandom,
+        replica: Replica | None = None,
     ) -> None:
-        """`address_of` returns the current address of a member for clients."""
+        """`address_of` returns the current address of a member for clients. Long polls need the node's `replica`."""
+        replica = replica or Replica(KeyValueStore())
+        self._is_store = replica.store is not None
         self._raft = raft
         self._address_of = address_of
         self._responses = responses
         self._measures = measures
-        self._writes = Writes(responses, waiting_bytes_max, lambda: version_1.spoken_version(raft.status().membership))
-        self._reads = Reads(responses, measures, query, clock)
+        self._writes = Writes(responses, waiting_bytes_max, self._protocol_version, is_store=self._is_store)
+        self._reads = Reads(responses, measures, query, clock, self._hold)
+        self._watches = Watches(replica, responses, clock, lambda: raft.status().membership.bootstrap_id)
+        self._lock_waits = LockWaits(replica, responses)
         self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # requests of administrators, for the next turn
         self._tickets = itertools.count(1)
@@ -73,11 +82,41 @@ class Requests:
                 self._writes.add(pending, request.command, memory_full)  # type: ignore[union-attr]
             elif kind is wire.Read:
                 self._reads.add(pending, request.query)  # type: ignore[union-attr]
+            elif kind is wire.Watch or kind is wire.AwaitLock:
+                self._add_long_poll(pending)
             elif isinstance(request, wire.BootstrapCluster | wire.ChangeMembers | wire.Transfer):
                 self._administration.append(pending)
             else:
                 others.append(pending)
         return others
+
+    def _add_long_poll(self, pending: Pending) -> None:
+        """Committed changes are final, so a watch that continues on the leader needs no read index."""
+        request = pending.request
+        is_leader = self._raft.status().role is Role.LEADER
+        if is_leader and isinstance(request, wire.Watch) and self._watches.is_applied(request.after):
+            self._reads.add_granted(pending)
+        else:
+            self._reads.waiting.append(pending)
+
+    def _hold(self, pending: Pending) -> None:
+        request = pending.request
+        if self._protocol_version() < CHECKED_VERSION:  # after a failover, an older leader would end the watch
+            self._responses.not_upgraded(pending, type(request).__name__)
+        elif isinstance(request, wire.AwaitLock):
+            self._lock_waits.add(pending, request)
+        elif isinstance(request, wire.Watch) and self._is_store:
+            self._watches.add(pending, request)
+        else:
+            self._responses.reject(pending, "invalid", "watches need the key-value store, not a custom state machine")
+
+    def _protocol_version(self) -> int:
+        return version_1.spoken_version(self._raft.status().membership)
+
+    def expire(self, now_s: float) -> None:
+        """Respond to the long polls whose time is over."""
+        self._watches.expire(now_s)
+        self._lock_waits.expire(now_s)
 
     def begin_turn(self) -> list[Input]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
@@ -99,6 +138,7 @@ class Requests:
             else:
                 self._asked[ticket] = [pending]
         self._reads.begin_turn()
+        self._watches.run()
         return asked
 
     def _take_administration(self) -> list[Pending]:
@@ -133,13 +173,15 @@ class Requests:
                 self._membership_changed(entry)
             elif write := self._in_log.pop(entry.index, None):
                 oldest_s = min(oldest_s, write.arrived_s)
-                if result == SESSION_EXPIRED:
+                if result is SESSION_EXPIRED:
                     self._responses.reject(write, "session_expired", "The session has expired. Open a new one.")
                 else:
                     self._responses.done_encoded(write, result)
         if oldest_s < committed_s:
             self._measures.commit_s.observe(committed_s - oldest_s)
         self._reads.applied(last_applied)
+        self._lock_waits.applied()
+        self._watches.run()
 
     def _membership_changed(self, entry: Entry) -> None:
         """Report success once the configuration that a change leads to is committed.
@@ -155,6 +197,7 @@ class Requests:
         lost, self._in_log = self._in_log, {}
         for pending in lost.values():
             self._responses.unknown(pending)
+        self.expire(math.inf)  # the next long polls are redirected
 
     def reject_waiting(self, kind: str, message: str) -> None:
         """Reject the requests that have not reached the core."""
@@ -165,7 +208,7 @@ class Requests:
     @property
     def has_work(self) -> bool:
         """Whether the next turn has something to do at once."""
-        return bool(self._writes or self._reads or self._administration)
+        return bool(self._writes or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests and uncommitted writes. Any thread may call this."""

@@ -79,6 +79,9 @@ class Responses:
         """Report an error that a retry does not solve."""
         self._add(pending, wire.Rejected(pending.request.request_id, kind, message))
 
+    def not_upgraded(self, pending: Pending, what: str) -> None:
+        self.reject(pending, "not_upgraded", wire.not_upgraded(what))
+
     def rejected_by_core(self, pending: Pending, rejection: Rejected, leader_id: str, address: str) -> None:
         """Pass on why the core rejected the request: name the leader, ask for a retry, or report the error."""
         if rejection.reason == "not_leader":

@@ -4,15 +4,29 @@ from collections import deque
 from collections.abc import Callable
 
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.wire.commands import decode_client_command, frees_memory
+from raft_zmq.state_machine.kv import failed
+from raft_zmq.wire.commands import (
+    SINCE_VERSION,
+    UNREADABLE,
+    SessionCommand,
+    decode_client_command,
+    decode_operation,
+    frees_memory,
+)
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
 
 
 class Writes:
-    """The writes of one node that are not proposed yet. `protocol_version` returns that of the members."""
+    """The writes of one node that are not proposed yet. It accepts only what every member can apply.
 
-    def __init__(self, responses: Responses, waiting_bytes_max: int, protocol_version: Callable[[], int]) -> None:
+    `protocol_version` returns that of the members. `is_store`: operations are those of the key-value store.
+    """
+
+    def __init__(
+        self, responses: Responses, waiting_bytes_max: int, protocol_version: Callable[[], int], *, is_store: bool
+    ) -> None:
         self._protocol_version = protocol_version
+        self._is_store = is_store
         self._responses = responses
         self._waiting_bytes_max = waiting_bytes_max
         self._waiting: deque[Pending] = deque()
@@ -24,9 +38,17 @@ class Writes:
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Let a write wait for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
         decoded = decode_client_command(command)
+        kind: type = type(decoded)
+        if self._is_store and type(decoded) is SessionCommand and len(command) <= COMMAND_BYTES_MAX:
+            try:
+                kind = type(decode_operation(decoded.operation))
+            except UNREADABLE as error:
+                self._responses.done_encoded(pending, failed(f"expected an encoded operation, found: {error}"))
+                return
         if decoded is None:
-            message = "expected an encoded SessionCommand or OpenSession"
-            self._responses.reject(pending, "invalid", message)
+            self._responses.reject(pending, "invalid", "expected an encoded command of a client")
+        elif SINCE_VERSION[kind] > 1 and SINCE_VERSION[kind] > self._protocol_version():
+            self._responses.not_upgraded(pending, kind.__name__)
         elif len(command) > COMMAND_BYTES_MAX:
             message = f"expected a command of at most {COMMAND_BYTES_MAX} bytes, found {len(command)}"
             self._responses.reject(pending, "invalid", message)

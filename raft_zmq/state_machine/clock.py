@@ -1,4 +1,4 @@
-"""Decide when the leader advances cluster time, by which all nodes expire idle sessions (thesis 6.3)."""
+"""Decide when the leader advances cluster time, by which all nodes expire sessions and locks (thesis 6.3)."""
 
 from raft_zmq.wire.commands import AdvanceClock
 
@@ -6,29 +6,39 @@ STEPS_PER_TTL = 10
 
 
 class ClusterClock:
-    """Advances cluster time in steps of a tenth of the session time-to-live, while there are sessions.
+    """Advances cluster time in steps of a tenth of the shortest time-to-live, while there are sessions or locks.
 
-    A gap between two steps counts as one step, however long it was (for example a paused process or a change of
-    leader). A session therefore never expires before it was idle for the time-to-live in real time.
+    Cluster time never runs faster than real time, so nothing expires early. A long gap between two steps, such as a
+    pause of the process or an election, hardly counts, because clients could not renew anything meanwhile.
     """
 
     def __init__(self, session_ttl_s: float) -> None:
         self._ttl_ms = max(STEPS_PER_TTL, round(session_ttl_s * 1000))
         self._step_ms = self._ttl_ms // STEPS_PER_TTL
-        self.next_s = 0.0  # time of the next step, by the caller's monotonic clock
+        self._stepped_s = -self._step_ms / 1000  # time of the last step, by the caller's monotonic clock
+
+    @property
+    def next_s(self) -> float:
+        """The time of the next step if there are no locks."""
+        return self._stepped_s + self._step_ms / 1000
 
     def restart(self, now_s: float) -> None:
         """Schedule the next step; called when the node becomes leader."""
-        self.next_s = now_s + self._step_ms / 1000
+        self._stepped_s = now_s
 
-    def due(self, now_s: float, cluster_time_ms: int, sessions: int) -> AdvanceClock | None:
+    def due(
+        self, now_s: float, cluster_time_ms: int, sessions: int, lock_ttl_ms: int | None = None
+    ) -> AdvanceClock | None:
         """The command that the leader must propose now, or None.
 
-        `cluster_time_ms` and `sessions` are the applied cluster time and the number of open sessions.
+        `cluster_time_ms`, the number of `sessions` and the shortest `lock_ttl_ms` are those of the applied state.
         """
-        if now_s < self.next_s:
+        interval_ms = min(self._step_ms, (lock_ttl_ms or self._ttl_ms) // STEPS_PER_TTL)
+        if now_s < self._stepped_s + interval_ms / 1000:
             return None
+        elapsed_ms = max(interval_ms, int((now_s - self._stepped_s) * 1000))
         self.restart(now_s)
-        if sessions == 0:
+        if sessions == 0 and lock_ttl_ms is None:
             return None
-        return AdvanceClock(cluster_time_ms=cluster_time_ms + self._step_ms, session_ttl_ms=self._ttl_ms)
+        step_ms = min(elapsed_ms, 2 * interval_ms, self._step_ms)
+        return AdvanceClock(cluster_time_ms=cluster_time_ms + step_ms, session_ttl_ms=self._ttl_ms)

@@ -10,10 +10,13 @@ from sortedcontainers import SortedList
 from raft_zmq import old_names
 from raft_zmq.errors import StorageError
 from raft_zmq.state_machine.copy_on_write_dict import CopyOnWriteDict
+from raft_zmq.state_machine.history import History
 from raft_zmq.wire import commands
+from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 CHUNK_BYTES = 64 << 10
 SCAN_BYTES_MAX = (4 << 20) - (64 << 10)  # of several pairs in one response, which clients of version 0.1.0 accept
+PAGE_PAIRS_MAX = 1000
 INTEGER_DIGITS_MAX = 20  # length of "-9223372036854775808"
 INTEGER_MIN, INTEGER_MAX = -(2**63), 2**63 - 1
 
@@ -28,14 +31,20 @@ _TRUE: Final = _encode(commands.Outcome(True))
 _FALSE: Final = _encode(commands.Outcome(False))
 
 
-def _failed(error: str) -> bytes:
+def failed(error: str) -> bytes:
+    """The outcome of an operation or query that changed nothing."""
     return _encode(commands.Outcome(error=error[:ERROR_CHARACTERS_MAX]))
 
 
 class KeyValueStore:
-    """A `StateMachine` that maps keys to values. Its length is the number of keys."""
+    """A `StateMachine` that maps keys to values. Its length is the number of keys.
+
+    Its `Replica` sets `is_lock_held` and the revision of `history`.
+    """
 
     def __init__(self) -> None:
+        self.history = History()
+        self.is_lock_held: Callable[[bytes, int], bool] = lambda _name, _token: False
         self._values = CopyOnWriteDict()
         self._keys = SortedList()  # used by scans
         self._handlers: dict[type, Callable[[Any], bytes]] = {
@@ -44,8 +53,11 @@ class KeyValueStore:
             commands.CompareAndSwap: self._compare_and_swap,
             commands.Append: self._append,
             commands.Increment: self._increment,
+            commands.Transact: self._transact,
             commands.Get: self._get,
             commands.Scan: self._scan,
+            commands.GetMany: self._get_many,
+            commands.GetPrefix: self._get_prefix,
         }
 
     def __len__(self) -> int:
@@ -56,18 +68,22 @@ class KeyValueStore:
         try:
             decoded = commands.decode_operation(operation)
         except commands.UNREADABLE as error:
-            return _failed(f"expected an encoded operation, found: {error}")
+            return failed(f"expected an encoded operation, found: {error}")
         except TypeError:
             outcomes: bytes = old_names.apply_each(self.apply, operation)
             return outcomes
-        return self._handlers[type(decoded)](decoded)
+        return self.execute(decoded)
+
+    def execute(self, operation: commands.Operation) -> bytes:
+        """Execute a decoded operation, and return an encoded `Outcome`."""
+        return self._handlers[type(operation)](operation)
 
     def query(self, query: bytes) -> bytes:
         """Execute an encoded `Query`, and return an encoded `Outcome`."""
         try:
             decoded = _decode_query(query)
         except commands.UNREADABLE as error:
-            return _failed(f"expected an encoded query, found: {error}")
+            return failed(f"expected an encoded query, found: {error}")
         return self._handlers[type(decoded)](decoded)
 
     def snapshot(self) -> Iterator[bytes]:
@@ -92,16 +108,21 @@ class KeyValueStore:
     def _store(self, key: bytes, value: bytes) -> None:
         if self._values.put(key, value):
             self._keys.add(key)
+        self.history.record(key, value)
+
+    def _remove(self, key: bytes) -> bool:
+        existed = self._values.remove(key)
+        if existed:
+            self._keys.remove(key)
+            self.history.record(key, None)
+        return existed
 
     def _put(self, operation: commands.Put) -> bytes:
         self._store(operation.key, operation.value)
         return _DONE
 
     def _delete(self, operation: commands.Delete) -> bytes:
-        if not self._values.remove(operation.key):
-            return _FALSE
-        self._keys.remove(operation.key)
-        return _TRUE
+        return _TRUE if self._remove(operation.key) else _FALSE
 
     def _compare_and_swap(self, operation: commands.CompareAndSwap) -> bytes:
         if self._values.get(operation.key) != operation.expected:
@@ -112,7 +133,7 @@ class KeyValueStore:
     def _append(self, operation: commands.Append) -> bytes:
         value = (self._values.get(operation.key) or b"") + operation.value
         if len(value) > commands.VALUE_BYTES_MAX:
-            return _failed(f"append: expected a value of at most {commands.VALUE_BYTES_MAX} bytes, found {len(value)}")
+            return failed(f"append: expected a value of at most {commands.VALUE_BYTES_MAX} bytes, found {len(value)}")
         self._store(operation.key, value)
         return _encode(commands.Outcome(len(value)))
 
@@ -120,32 +141,63 @@ class KeyValueStore:
         value = self._values.get(operation.key)
         found = 0 if value is None else _integer(value)
         if found is None:
-            return _failed("increment: expected a decimal integer as the value, found something else")
+            return failed("increment: expected a decimal integer as the value, found something else")
         total = found + operation.amount
         if not INTEGER_MIN <= total <= INTEGER_MAX:
-            return _failed(f"increment: expected a sum within 64 bits, found {total}")
+            return failed(f"increment: expected a sum within 64 bits, found {total}")
         self._store(operation.key, b"%d" % total)
         return _encode(commands.Outcome(total))
+
+    def _transact(self, operation: commands.Transact) -> bytes:
+        for name, token in operation.locks:
+            if not self.is_lock_held(name, token):
+                return _encode(commands.Outcome(name))
+        if any(self._values.get(key) != value for key, value in operation.expected):
+            return _FALSE
+        for key, value in operation.writes:
+            if value is None:
+                self._remove(key)
+            else:
+                self._store(key, value)
+        return _TRUE
 
     def _get(self, query: commands.Get) -> bytes:
         return _encode(commands.Outcome(self._values.get(query.key)))
 
+    def _get_many(self, query: commands.GetMany) -> bytes:
+        pairs = [(key, value) for key in query.keys if (value := self._values.get(key)) is not None]
+        size_bytes = sum(len(key) + len(value) for key, value in pairs)
+        if size_bytes > COMMAND_BYTES_MAX:
+            return failed(f"get_many: expected at most {COMMAND_BYTES_MAX} bytes, found {size_bytes}; read fewer keys")
+        return _encode(commands.Outcome(commands.Page(self.history.revision, pairs)))
+
+    def _get_prefix(self, query: commands.GetPrefix) -> bytes:
+        pairs, is_cut = self._pairs(query.prefix, query.after, PAGE_PAIRS_MAX)
+        more = is_cut or len(pairs) == PAGE_PAIRS_MAX
+        return _encode(commands.Outcome(commands.Page(self.history.revision, pairs, more)))
+
     def _scan(self, query: commands.Scan) -> bytes:
+        pairs, is_cut = self._pairs(query.prefix, query.after, query.limit)
+        if is_cut:
+            return failed(
+                f"scan: expected at most {SCAN_BYTES_MAX} bytes of pairs, found more in the first "
+                f"{len(pairs) + 1}; ask with a smaller limit"
+            )
+        return _encode(commands.Outcome(pairs))
+
+    def _pairs(self, prefix: bytes, after: bytes, limit: int) -> tuple[list[tuple[bytes, bytes]], bool]:
+        """The first pairs after a key, and whether their size rather than `limit` ended the list."""
         pairs: list[tuple[bytes, bytes]] = []
         size_bytes = 0
-        first, is_included = max(query.prefix, query.after), query.prefix > query.after
-        for key in islice(self._keys.irange(first, inclusive=(is_included, True)), query.limit):
-            if not key.startswith(query.prefix):
+        for key in islice(self._keys.irange(max(prefix, after), inclusive=(prefix > after, True)), limit):
+            if not key.startswith(prefix):
                 break
             value = self._values[key]
             size_bytes += len(key) + len(value)
             if pairs and size_bytes > SCAN_BYTES_MAX:
-                return _failed(
-                    f"scan: expected at most {SCAN_BYTES_MAX} bytes of pairs, found more in the first "
-                    f"{len(pairs) + 1}; ask with a smaller limit"
-                )
+                return pairs, True
             pairs.append((key, value))
-        return _encode(commands.Outcome(pairs))
+        return pairs, False
 
 
 def _integer(value: bytes) -> int | None:

@@ -1,4 +1,4 @@
-"""Apply committed entries to the client sessions, the state machine and the digest.
+"""Apply committed entries to the client sessions, the locks, the state machine and the digest.
 
 The result depends only on the entries. Two nodes that have applied the same entries therefore have the same state, and
 their digests at an index are equal (Figure 3, State Machine Safety).
@@ -17,24 +17,37 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.errors import StorageError
 from raft_zmq.events import Applied
 from raft_zmq.state_machine import version_1
+from raft_zmq.state_machine.errors import UnknownEntryError, apply_error, exception_outcome
+from raft_zmq.state_machine.history import History
 from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.kv import KeyValueStore, failed
+from raft_zmq.state_machine.locks import CLAIMS_MAX, Claim, Locks
 from raft_zmq.state_machine.sessions import OUTCOMES_MAX, Session, Sessions
-from raft_zmq.wire.commands import UNREADABLE, AdvanceClock, Command, OpenSession, Outcome, SessionCommand
-from raft_zmq.wire.frames import batches
+from raft_zmq.wire import commands
+from raft_zmq.wire.commands import SINCE_VERSION, UNREADABLE, Outcome, SessionCommand, decode_operation
+from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, batches
 
 SNAPSHOT_FORMAT: Final = 1
 COPY_FORMAT: Final = 2  # of a snapshot with entries that the state does not contain yet
+LOCKS_FORMAT: Final = 3  # of every snapshot from protocol version 3 on, which older versions must reject
 CHUNK_BYTES: Final = 64 << 10
 SESSION_BYTES: Final = 64  # approximate size of a session without its outcomes
 
-SESSION_EXPIRED: Final = b""  # returned instead of an outcome: the session has expired, so the command was ignored
+# From this protocol version on, the leader only proposes what all members understand. Earlier logs may contain any
+# bytes of a client, which all versions treat as an operation that fails.
+CHECKED_VERSION: Final = 3
+
+
+class _Expired(bytes):
+    """Compare it by identity, because a custom state machine may return an empty outcome."""
+
+
+SESSION_EXPIRED: Final = _Expired()  # instead of an outcome: the session has expired, so the command was ignored
 
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode_command: Final = msgspec.msgpack.Decoder(Command).decode
+_decode_command: Final = msgspec.msgpack.Decoder(commands.Command).decode
 _DONE: Final = _encode(Outcome())
-_STALE: Final = _encode(
-    Outcome(error="stale: expected a number that the session has not yet acknowledged; the outcome is forgotten")
-)
+_STALE: Final = failed("stale: expected a number that the session has not yet acknowledged; the outcome is forgotten")
 
 
 class _Header(msgspec.Struct, frozen=True, array_like=True):
@@ -47,23 +60,30 @@ class _Header(msgspec.Struct, frozen=True, array_like=True):
     cluster_time_ms: int
     sessions: int  # number of sessions in the next chunks
     later_entries: int = 0  # number of entries in the chunks after them, to apply to this state
+    claims: int = 0  # number of lock claims in the chunks between the sessions and the entries
+    protocol_version: int = 1
 
 
 class Replica:
-    """A state machine with client sessions (thesis 6.3) and a digest of all applied entries.
+    """A state machine with client sessions (thesis 6.3), locks and a digest of all applied entries.
 
     `apply` adds an event to `checkpoints` at every index that is a power of two. The reader clears the list.
+    `survives_errors`: an exception of a custom state machine becomes the outcome of its operation.
     """
 
-    def __init__(self, machine: StateMachine) -> None:
+    def __init__(self, machine: StateMachine, *, survives_errors: bool = False) -> None:
         self.machine = machine
+        self.store = machine if isinstance(machine, KeyValueStore) and not _has_own_apply(machine) else None
+        self.history = History() if self.store is None else self.store.history
+        self._survives_errors = survives_errors
         self._apply_operation = old_names.apply_function(machine)
         self.last_applied = 0
         self.last_applied_term = 0
         self.checkpoints: list[Applied] = []
         self._digest = 0
         self._sessions = Sessions()
-        self._values_are_limited = False
+        self._use_locks(Locks())
+        self._configure(NO_MEMBERS, 0)
 
     @property
     def digest(self) -> str:
@@ -80,43 +100,55 @@ class Replica:
 
     @property
     def cluster_time_ms(self) -> int:
-        """Cluster time, set by the last applied AdvanceClock. Sessions expire by it."""
+        """Cluster time, set by the last applied AdvanceClock. Sessions and locks expire by it."""
         return self._sessions.cluster_time_ms
 
     def apply(self, entries: Sequence[Entry]) -> list[bytes | None]:
         """Apply the entries after `last_applied` and return one result for each.
 
-        The result of a COMMAND is an encoded Outcome or SESSION_EXPIRED. For other kinds it is None.
+        The result of a COMMAND is an encoded Outcome or SESSION_EXPIRED. For other kinds it is None. Raises
+        UnknownEntryError and ApplyError, after which the replica must not be used.
         """
         results: list[bytes | None] = []
         for entry in entries:
             assert entry.index == self.last_applied + 1, f"entry {entry.index} applied after {self.last_applied}"
-            self.last_applied = entry.index
+            self.last_applied = self.history.revision = entry.index
             self.last_applied_term = entry.term
             self._digest = chain(self._digest, entry)
             if not entry.index & (entry.index - 1):
                 self.checkpoints.append(self.position())
             if entry.kind == EntryKind.CONFIGURATION:
-                self._values_are_limited = version_1.limits_values(memberships.decode(entry.data))
+                self._configure(memberships.decode(entry.data), entry.index)
             results.append(self._command(entry) if entry.kind == EntryKind.COMMAND else None)
         return results
+
+    def query(self, query: bytes) -> bytes:
+        """Read the state. A query changes nothing, so an exception only concerns its client."""
+        try:
+            return _as_bytes(self.machine.query(query))
+        except Exception as error:  # noqa: BLE001  # of a custom state machine
+            return exception_outcome(error)
 
     def snapshot(self, later: Sequence[Entry] = ()) -> Iterator[bytes]:
         """The applied state at this call, as chunks. Any thread may iterate over them.
 
         `restore` also applies the `later` entries, which this replica has not applied.
         """
-        sessions = self._sessions.frozen()
+        sessions, claims = self._sessions.frozen(), self.locks.frozen()
+        configurations = (memberships.decode(entry.data) for entry in later if entry.kind == EntryKind.CONFIGURATION)
+        version = max([self.protocol_version, *(membership.protocol_version for membership in configurations)])
         header = _Header(
-            COPY_FORMAT if later else SNAPSHOT_FORMAT,
+            LOCKS_FORMAT if version >= CHECKED_VERSION else COPY_FORMAT if later else SNAPSHOT_FORMAT,
             self.last_applied,
             self.last_applied_term,
             self._digest,
             self.cluster_time_ms,
             len(sessions),
             len(later),
+            len(claims),
+            self.protocol_version,
         )
-        return _chunks(header, sessions, later, self.machine.snapshot())
+        return _chunks(header, sessions, claims, later, self.machine.snapshot())
 
     def restore(self, chunks: Iterable[bytes], membership: Membership = NO_MEMBERS) -> None:
         """Replace the state with that of a snapshot, given its configuration.
@@ -126,14 +158,17 @@ class Replica:
         remaining = iter(chunks)
         try:
             header = msgspec.msgpack.decode(next(remaining, b""), type=_Header)
-            if header.snapshot_format > COPY_FORMAT:
+            if header.snapshot_format > LOCKS_FORMAT:
                 raise StorageError(
-                    f"The snapshot has the newer format {header.snapshot_format}; expected {COPY_FORMAT}. "
+                    f"The snapshot has the newer format {header.snapshot_format}; expected {LOCKS_FORMAT}. "
                     "Use the version of raft-zmq that wrote it."
                 )
             sessions: list[Session] = []
             while len(sessions) < header.sessions:
                 sessions += msgspec.msgpack.decode(next(remaining, b""), type=list[Session])
+            claims: list[Claim] = []
+            while len(claims) < header.claims:
+                claims += msgspec.msgpack.decode(next(remaining, b""), type=list[Claim])
             later: list[Entry] = []
             while len(later) < header.later_entries:
                 later += msgspec.msgpack.decode(next(remaining, b""), type=list[Entry])
@@ -144,27 +179,57 @@ class Replica:
                 f"Cannot read the header and sessions of the snapshot: {error}. "
                 "Use the version of raft-zmq that wrote it."
             ) from error
+        self._sessions = Sessions(header.cluster_time_ms, sessions)
+        self._use_locks(Locks(claims))
+        version = max(header.protocol_version, membership.protocol_version)
+        self._configure(msgspec.structs.replace(membership, protocol_version=version), header.last_applied)
+        self.history.restart(header.last_applied)
         self.machine.restore(remaining)
-        self._values_are_limited = version_1.limits_values(membership)
         self.last_applied = header.last_applied
         self.last_applied_term = header.last_applied_term
         self._digest = header.digest
-        self._sessions = Sessions(header.cluster_time_ms, sessions)
         self.apply(later)
         self.checkpoints.clear()
+
+    def _use_locks(self, locks: Locks) -> None:
+        self.locks = locks
+        if self.store is not None:
+            self.store.is_lock_held = locks.is_held
+
+    def _configure(self, membership: Membership, index: int) -> None:
+        """The meaning of an entry depends on the configuration before it, never on the version of the node."""
+        if membership.protocol_version > NODE_PROTOCOL_VERSION:
+            raise UnknownEntryError(index, f"protocol version {membership.protocol_version}")
+        self.protocol_version = membership.protocol_version
+        self._values_are_limited = version_1.limits_values(membership)
+        self._sessions.evicts = membership.protocol_version >= CHECKED_VERSION
 
     def _command(self, entry: Entry) -> bytes:
         try:
             command = _decode_command(entry.data)
         except UNREADABLE as error:
-            return _encode(Outcome(error=f"expected an encoded command, found: {error}"))
-        if isinstance(command, SessionCommand):
+            return self._not_understood("command", error)
+        if type(command) is SessionCommand:
             return self._session_command(command)
-        if isinstance(command, OpenSession):
-            opened = self._sessions.open(command.nonce, entry.index)
-            return _encode(Outcome(opened) if isinstance(opened, int) else Outcome(error=opened))
-        assert isinstance(command, AdvanceClock)
-        self._sessions.advance_clock(command.cluster_time_ms, command.session_ttl_ms)
+        if SINCE_VERSION[type(command)] > self.protocol_version:
+            return self._not_understood("command", type(command).__name__)
+        match command:
+            case commands.OpenSession(nonce):
+                opened = self._sessions.open(nonce, entry.index)
+                return _encode(Outcome(opened)) if isinstance(opened, int) else failed(opened)
+            case commands.CloseSession(session_id):
+                if session := self._sessions.use(session_id):
+                    self._sessions.end(session)
+            case commands.ClaimLock(name, owner, ttl_ms):
+                token = self.locks.claim(name, owner, ttl_ms, entry.index)
+                if token is None:
+                    return failed(f"lock: expected fewer than {CLAIMS_MAX} holders and waiters; try again later")
+                return _encode(Outcome(token))
+            case commands.ReleaseLock(name, owner):
+                self.locks.release(name, owner)
+            case commands.AdvanceClock(cluster_time_ms, session_ttl_ms):
+                self._sessions.advance_clock(cluster_time_ms, session_ttl_ms)
+                self.locks.advance_clock(self.cluster_time_ms)
         return _DONE
 
     def _session_command(self, command: SessionCommand) -> bytes:
@@ -181,9 +246,46 @@ class Replica:
             if len(session.outcomes) >= OUTCOMES_MAX:
                 self._sessions.end(session)
                 return SESSION_EXPIRED
-            rejection = version_1.rejection(self.machine, command.operation) if self._values_are_limited else None
-            outcome = session.outcomes[number] = rejection or self._apply_operation(command.operation)
+            outcome = session.outcomes[number] = self._operation(command.operation)
         return outcome
+
+    def _operation(self, encoded: bytes) -> bytes:
+        if self._values_are_limited and (rejection := version_1.rejection(self.machine, encoded)):
+            return rejection
+        if self.store is None:
+            return self._custom_operation(encoded)
+        try:
+            operation = decode_operation(encoded)
+        except UNREADABLE as error:
+            return self._not_understood("operation", error)
+        if SINCE_VERSION[type(operation)] > self.protocol_version:
+            return self._not_understood("operation", type(operation).__name__)
+        return self.store.execute(operation)
+
+    def _custom_operation(self, operation: bytes) -> bytes:
+        try:
+            return _as_bytes(self._apply_operation(operation))
+        except Exception as error:
+            if self._survives_errors and not isinstance(error, MemoryError):  # which other nodes may not have
+                return exception_outcome(error)
+            raise apply_error(self.machine, self.last_applied, operation, error) from error
+
+    def _not_understood(self, what: str, found: object) -> bytes:
+        if self.protocol_version >= CHECKED_VERSION:
+            raise UnknownEntryError(self.last_applied, f"an unknown {what} ({found})")
+        return failed(f"expected an encoded {what}, found: {found}")
+
+
+def _as_bytes(result: object) -> bytes:
+    """Check the result of a custom state machine. Raises TypeError."""
+    if not isinstance(result, (bytes, bytearray)):
+        raise TypeError(f"expected bytes as the result, found {type(result).__name__}")
+    return bytes(result)
+
+
+def _has_own_apply(store: KeyValueStore) -> bool:
+    """Whether this is a subclass that may know other operations."""
+    return type(store).apply is not KeyValueStore.apply
 
 
 def chain(digest: int, entry: Entry) -> int:
@@ -193,12 +295,18 @@ def chain(digest: int, entry: Entry) -> int:
 
 
 def _chunks(
-    header: _Header, sessions: list[Session], later: Sequence[Entry], machine_chunks: Iterator[bytes]
+    header: _Header,
+    sessions: list[Session],
+    claims: list[Claim],
+    later: Sequence[Entry],
+    machine_chunks: Iterator[bytes],
 ) -> Iterator[bytes]:
     """The chunks of the snapshot, encoded one at a time."""
     yield _encode(header)
     for some in batches(sessions, _size_bytes, len(sessions), CHUNK_BYTES):
         yield _encode(some)
+    for queued in batches(claims, lambda claim: len(claim.name) + len(claim.owner), len(claims), CHUNK_BYTES):
+        yield _encode(queued)
     for entries in batches(later, lambda entry: len(entry.data), len(later), CHUNK_BYTES):
         yield _encode(entries)
     yield from machine_chunks

@@ -5,6 +5,7 @@ limits are constants: a setting could differ between nodes.
 """
 
 import hashlib
+from collections import OrderedDict
 from collections.abc import Iterable
 
 import msgspec
@@ -37,11 +38,16 @@ class Session(msgspec.Struct, array_like=True):
 
 
 class Sessions:
-    """The open sessions and the cluster time by which they expire."""
+    """The open sessions and the cluster time by which they expire.
+
+    With `evicts`, a new session replaces the least recently used one when there is no room. Its client opens another
+    one. Before protocol version 3, the new session is rejected instead.
+    """
 
     def __init__(self, cluster_time_ms: int = 0, sessions: Iterable[Session] = ()) -> None:
         self.cluster_time_ms = cluster_time_ms
-        self._by_id = {session.session_id: session for session in sessions}
+        self.evicts = False
+        self._by_id = OrderedDict((session.session_id, session) for session in sessions)  # in the order of eviction
         self._by_nonce = {session.nonce: session for session in self._by_id.values()}
 
     def __len__(self) -> int:
@@ -53,6 +59,8 @@ class Sessions:
             return f"open session: expected a nonce of 1 to {NONCE_BYTES_MAX} bytes, found {len(nonce)}"
         session = self._by_nonce.get(nonce)
         if session is None:
+            if len(self._by_id) >= SESSIONS_MAX and self.evicts:
+                self.end(next(iter(self._by_id.values())))
             if len(self._by_id) >= SESSIONS_MAX:
                 return f"open session: expected fewer than {SESSIONS_MAX} live sessions; try again when some have ended"
             session = Session(id_of(nonce, index), nonce, self.cluster_time_ms)
@@ -67,6 +75,8 @@ class Sessions:
         session = self._by_id.get(session_id)
         if session is not None:
             session.last_used_ms = self.cluster_time_ms
+            if self.evicts:
+                self._by_id.move_to_end(session_id)
         return session
 
     def end(self, session: Session) -> None:
@@ -81,8 +91,8 @@ class Sessions:
             self.end(session)
 
     def frozen(self) -> list[Session]:
-        """Copies of all open sessions, oldest first."""
-        return [msgspec.structs.replace(one, outcomes=one.outcomes.copy()) for one in self._by_id.values()]
+        """Copies of all open sessions, in the order of eviction."""
+        return [msgspec.structs.replace(session, outcomes=session.outcomes.copy()) for session in self._by_id.values()]
 
 
 def id_of(nonce: bytes, index: int) -> int:

@@ -11,7 +11,6 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.wire.commands import UNREADABLE, Append, CompareAndSwap, Get, Operation, Outcome, Put, decode_operation
-from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 VALUE_BYTES_MAX = 3 << 19
 
@@ -31,7 +30,7 @@ def spoken_version(membership: Membership) -> int:
     members do not communicate with them.
     """
     is_of_first_release = membership.node_ids() and not membership.bootstrap_id
-    return NODE_PROTOCOL_VERSION if is_of_first_release else membership.protocol_version
+    return max(2 if is_of_first_release else 1, membership.protocol_version)
 
 
 def rejection(machine: StateMachine, operation: bytes) -> bytes | None:

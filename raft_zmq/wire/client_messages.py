@@ -11,11 +11,13 @@ import msgspec
 
 from raft_zmq.core.interface import Follower
 from raft_zmq.core.membership import Member
+from raft_zmq.wire.commands import Change, Key, Owner, Prefix
 
 NODES_MAX = 100  # maximum number of nodes in one request; decoding the millions that fit in a frame would take seconds
 _Members = Annotated[tuple[Member, ...], msgspec.Meta(max_length=NODES_MAX)]
 _Names = Annotated[tuple[str, ...], msgspec.Meta(max_length=NODES_MAX)]
 RequestId = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]
+_WaitSeconds = Annotated[float, msgspec.Meta(ge=0, le=5)]
 
 
 class _Request(msgspec.Struct, frozen=True, array_like=True, tag=True, gc=False):
@@ -25,7 +27,7 @@ class _Request(msgspec.Struct, frozen=True, array_like=True, tag=True, gc=False)
 
 
 class Write(_Request, frozen=True, gc=False):
-    """Replicate and apply an encoded `commands.SessionCommand` or `commands.OpenSession`.
+    """Replicate and apply an encoded `commands.ClientCommand`.
 
     Response: Done with an encoded `commands.Outcome` (OpenSession: its output is the session id).
     """
@@ -37,6 +39,25 @@ class Read(_Request, frozen=True, gc=False):
     """Linearizable read of an encoded `commands.Query`. Response: Done with an encoded `commands.Outcome`."""
 
     query: bytes
+
+
+class Watch(_Request, frozen=True, gc=False):
+    """Get the changes of keys with this prefix after a revision. The node waits up to `wait_s` for the first one.
+
+    Response: Done with encoded Changes. Without `after`, they only have the current revision.
+    """
+
+    prefix: Prefix
+    after: Annotated[int, msgspec.Meta(ge=0)] | None
+    wait_s: _WaitSeconds
+
+
+class AwaitLock(_Request, frozen=True, gc=False):
+    """Wait up to `wait_s` while the claim of `owner` is queued behind others. Response: Done with nil."""
+
+    name: Key
+    owner: Owner
+    wait_s: _WaitSeconds
 
 
 class Status(_Request, frozen=True, gc=False):
@@ -142,6 +163,8 @@ class InjectFault(_Request, frozen=True):
 DirectRequest = (
     Write
     | Read
+    | Watch
+    | AwaitLock
     | Status
     | LogRange
     | BootstrapCluster
@@ -198,12 +221,20 @@ class Busy(_Response, frozen=True, gc=False):
 class Rejected(_Response, frozen=True, gc=False):
     """Not executed: the node rejected the request. `message` has the reason and the fix.
 
-    `kind`: invalid, session_expired, not_allowed, disk_full, memory_full, change_in_progress, already_formed or
-    not_ready.
+    `kind`: invalid, session_expired, not_allowed, disk_full, memory_full, change_in_progress, already_formed,
+    not_ready or not_upgraded.
     """
 
     kind: str
     message: str
+
+
+def not_upgraded(what: str) -> str:
+    """The message of a Rejected for something that only newer nodes support."""
+    return (
+        f"{what} needs this version of raft-zmq on all members. Upgrade, start or remove the other members; "
+        "`raftctl status` lists them."
+    )
 
 
 class Unknown(_Response, frozen=True, gc=False):
@@ -213,6 +244,18 @@ class Unknown(_Response, frozen=True, gc=False):
 
 
 Response = Done | Redirect | Busy | Rejected | Unknown
+
+
+class Changes(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """All changes of a prefix after the requested revision and up to `revision`, oldest first.
+
+    `compacted`: the node no longer has them. Revisions are comparable as long as `bootstrap_id` stays the same.
+    """
+
+    revision: int
+    changes: list[Change]
+    compacted: bool
+    bootstrap_id: str
 
 
 class SnapshotPart(msgspec.Struct, frozen=True, array_like=True, gc=False):

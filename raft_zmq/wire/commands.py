@@ -1,7 +1,7 @@
 """The operations and queries of the key-value store, and the commands that log entries hold.
 
-The client encodes a command. The leader replicates the bytes without decoding them, and the state machine of every node
-decodes them when it applies the entry. Keys and values may hold any bytes.
+The client encodes a command. The leader checks that all members understand it (`SINCE_VERSION`) and replicates the
+bytes. Every node decodes them when it applies the entry. Keys and values may hold any bytes.
 
 Unlike messages, operations and commands must not have unknown fields. If only some nodes knew a field, their states
 would differ.
@@ -14,9 +14,15 @@ import msgspec
 UNREADABLE = (msgspec.DecodeError, UnicodeDecodeError)  # msgspec raises these for invalid bytes
 KEY_BYTES_MAX = 4096
 VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes apply committed entries again after a restart
+KEYS_MAX = 1000  # in each list of a transaction or a query
+LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX = 1000, 3_600_000
+EXCEPTION_MARK = b"\xc1exception: "  # starts the outcome that replaces an exception of a custom state machine
 
 Key = Annotated[bytes, msgspec.Meta(min_length=1, max_length=KEY_BYTES_MAX)]
 Value = Annotated[bytes, msgspec.Meta(max_length=VALUE_BYTES_MAX)]
+Prefix = Annotated[bytes, msgspec.Meta(max_length=KEY_BYTES_MAX)]
+Owner = Annotated[bytes, msgspec.Meta(min_length=1, max_length=64)]
+_Few = msgspec.Meta(max_length=KEYS_MAX)
 
 
 class _Operation(msgspec.Struct, frozen=True, array_like=True, tag=True, gc=False, forbid_unknown_fields=True):
@@ -61,6 +67,18 @@ class Increment(_Operation, frozen=True, gc=False):
     amount: Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
 
+class Transact(_Operation, frozen=True, gc=False):
+    """Make all `writes` if all `locks` (name, token) are held and all keys have the `expected` values.
+
+    A value of None means that the key does not exist, or is deleted. Output: true if the writes were made, false if a
+    value differs, or the name of a lock that is not held.
+    """
+
+    locks: Annotated[tuple[tuple[Key, int], ...], _Few]
+    expected: Annotated[tuple[tuple[Key, Value | None], ...], _Few]
+    writes: Annotated[tuple[tuple[Key, Value | None], ...], _Few]
+
+
 class Get(_Operation, frozen=True, gc=False):
     """Read the key. Output: its value as bytes, or nil."""
 
@@ -73,19 +91,48 @@ class Scan(_Operation, frozen=True, gc=False):
     Output: an array of [key, value].
     """
 
-    prefix: Annotated[bytes, msgspec.Meta(max_length=KEY_BYTES_MAX)]
+    prefix: Prefix
     limit: Annotated[int, msgspec.Meta(ge=1, le=10_000)] = 1000
     after: bytes = b""
 
 
-Operation = Put | Delete | CompareAndSwap | Append | Increment
-Query = Get | Scan
+class GetMany(_Operation, frozen=True, gc=False):
+    """Read several keys at one revision. Output: a Page with those that exist."""
+
+    keys: Annotated[tuple[Key, ...], _Few]
+
+
+class GetPrefix(_Operation, frozen=True, gc=False):
+    """Read the first pairs whose key starts with `prefix`, after the key `after`. Output: a Page."""
+
+    prefix: Prefix
+    after: bytes = b""
+
+
+Operation = Put | Delete | CompareAndSwap | Append | Increment | Transact
+Query = Get | Scan | GetMany | GetPrefix
+
+
+class Page(msgspec.Struct, frozen=True, gc=False):
+    """Pairs at one revision, which is the index of an entry. `more`: further pairs follow."""
+
+    revision: int
+    pairs: list[tuple[bytes, bytes]]
+    more: bool = False
+
+
+class Change(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """The new value of a key, or None if it was deleted. All changes of a transaction have the same revision."""
+
+    revision: int
+    key: bytes
+    value: bytes | None
 
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The result of an operation or a query: its output, or an error text."""
 
-    output: bytes | bool | int | list[tuple[bytes, bytes]] | None = None
+    output: bytes | bool | int | list[tuple[bytes, bytes]] | Page | None = None
     error: str | None = None
 
 
@@ -111,15 +158,45 @@ class OpenSession(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False,
 class AdvanceClock(msgspec.Struct, frozen=True, array_like=True, tag=3, gc=False, forbid_unknown_fields=True):
     """Set cluster time, in milliseconds (thesis 6.3). Only the leader proposes this command.
 
-    Every node then closes the sessions that were idle for longer than the time-to-live.
+    Every node then closes the sessions that were idle for longer than the time-to-live, and removes expired locks.
     """
 
     cluster_time_ms: Annotated[int, msgspec.Meta(ge=0)]
     session_ttl_ms: Annotated[int, msgspec.Meta(ge=1)]
 
 
-ClientCommand = SessionCommand | OpenSession
+class CloseSession(msgspec.Struct, frozen=True, array_like=True, tag=4, gc=False, forbid_unknown_fields=True):
+    """End a session, if it is open. Output: nil."""
+
+    session_id: Annotated[int, msgspec.Meta(ge=1)]
+
+
+class ClaimLock(msgspec.Struct, frozen=True, array_like=True, tag=5, gc=False, forbid_unknown_fields=True):
+    """Join the queue of a lock, or renew the claim of this `owner`. It is idempotent, so it needs no session.
+
+    Output: the fencing token if the owner holds the lock, 0 if it waits.
+    """
+
+    name: Key
+    owner: Owner
+    ttl_ms: Annotated[int, msgspec.Meta(ge=LOCK_TTL_MS_MIN, le=LOCK_TTL_MS_MAX)]
+
+
+class ReleaseLock(msgspec.Struct, frozen=True, array_like=True, tag=6, gc=False, forbid_unknown_fields=True):
+    """Remove the claim of this `owner`, if it exists. Output: nil."""
+
+    name: Key
+    owner: Owner
+
+
+ClientCommand = SessionCommand | OpenSession | CloseSession | ClaimLock | ReleaseLock
 Command = ClientCommand | AdvanceClock
+
+# The protocol version that introduced each kind of entry. A new kind needs a version that is not released yet.
+SINCE_VERSION: dict[type, int] = {
+    **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
+    **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
+}
 
 _TEXTS = {
     Put: "put {key}={value}",
@@ -127,7 +204,11 @@ _TEXTS = {
     CompareAndSwap: "cas {key}={value} if it is {expected}",
     Append: "append {key}+={value}",
     Increment: "incr {key} by {amount}",
+    Transact: "transact {writes}",
     OpenSession: "open session",
+    CloseSession: "close session",
+    ClaimLock: "claim lock {name}",
+    ReleaseLock: "release lock {name}",
     AdvanceClock: "advance clock",
 }
 _TEXT_BYTES_MAX = 60  # of a key or a value
@@ -147,13 +228,16 @@ def decode_client_command(command: bytes) -> ClientCommand | None:
 
 
 def frees_memory(command: ClientCommand) -> bool:
-    """Whether a command deletes a key, or opens a session, which a client needs to delete keys."""
-    if isinstance(command, OpenSession):
+    """Whether a command only deletes keys, or concerns sessions and locks, which a client needs to delete keys."""
+    if not isinstance(command, SessionCommand):
         return True
     try:
-        return isinstance(decode_operation(command.operation), Delete)
+        operation = decode_operation(command.operation)
     except UNREADABLE:  # an operation of another state machine
         return False
+    if isinstance(operation, Transact):
+        return all(value is None for _, value in operation.writes)
+    return isinstance(operation, Delete)
 
 
 def describe(command: bytes) -> str:
@@ -168,7 +252,9 @@ def describe(command: bytes) -> str:
     return text.format_map({name: _text(value) for name, value in msgspec.structs.asdict(found).items()})
 
 
-def _text(value: bytes | int | None) -> str:
+def _text(value: bytes | int | tuple[tuple[bytes, object], ...] | None) -> str:
+    if isinstance(value, tuple):
+        return _text(b", ".join(key for key, _ in value))
     if not isinstance(value, bytes):
         return "missing" if value is None else str(value)
     text = repr(value[:_TEXT_BYTES_MAX].decode(errors="replace"))[1:-1]

@@ -276,8 +276,8 @@ def test_bad_snapshot_is_rejected(log):
         good[:1],
         [good[0], b"\x90"],
         [*good[:2], b"\xff"],
-        [encode([3, *header[1:]]), *good[1:]],
-        [encode([*header[:-1], 1]), good[1], encode([Entry(99, 1, EntryKind.NOOP, b"")]), *good[2:]],
+        [encode([4, *header[1:]]), *good[1:]],
+        [encode([*header[:6], 1]), good[1], encode([Entry(99, 1, EntryKind.NOOP, b"")]), *good[2:]],
     ):
         with pytest.raises(StorageError):
             copy.restore(bad)

@@ -16,6 +16,7 @@ from msgspec import inspect
 from raft_zmq.core.membership import Membership
 from raft_zmq.storage.snapshot_file import SnapshotMeta
 from raft_zmq.wire.client_messages import (
+    AwaitLock,
     CopyData,
     LogEntry,
     NodeStatus,
@@ -24,8 +25,9 @@ from raft_zmq.wire.client_messages import (
     Request,
     Response,
     RestoreCluster,
+    Watch,
 )
-from raft_zmq.wire.commands import Command, Operation, Outcome, Query
+from raft_zmq.wire.commands import SINCE_VERSION, Command, GetMany, GetPrefix, Operation, Outcome, Query
 from raft_zmq.wire.frames import ClientHeader, PeerHeader
 from raft_zmq.wire.node_messages import NodeMessage
 from tests.released import OldVersion
@@ -47,7 +49,8 @@ TYPES = {
     "raft_zmq.storage.snapshot_file:SnapshotMeta": SnapshotMeta,
 }
 
-NEW_REQUESTS = {CopyData, ReadSnapshot, RecoverCluster, RestoreCluster}  # an older node rejects them: bad_request
+# An older node rejects them.
+NEW_REQUESTS = {CopyData, ReadSnapshot, RecoverCluster, RestoreCluster, Watch, AwaitLock, GetMany, GetPrefix}
 
 # Read each message with the old version, and return what that version would write.
 READ = """
@@ -98,7 +101,7 @@ def test_messages_are_read_in_both_directions(tmp_path: Path) -> None:
         (place, kind, msgspec.msgpack.encode(sample(inspect.type_info(one))))
         for place, kind in TYPES.items()
         for one in get_args(kind) or (kind,)
-        if one not in NEW_REQUESTS
+        if one not in NEW_REQUESTS and SINCE_VERSION.get(one, 1) == 1
     ]
     reader = OldVersion(tmp_path).start("-c", READ, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     output, _ = reader.communicate(json.dumps([(place, data.hex()) for place, _, data in sent]).encode(), TIMEOUT_S)

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from raft_zmq.core import membership
-from raft_zmq.core.messages import Entry, PeerMessage
+from raft_zmq.core.messages import Entry
 from raft_zmq.state_machine import sessions
 from raft_zmq.wire import client_messages as client
 from raft_zmq.wire import commands, frames
@@ -23,14 +23,7 @@ EXAMPLES: dict[str, Any] = {  # by the type of the message
     "open-session-responses": list[client.Response],
     "put-requests": list[client.Request],
     "put-responses": list[client.Response],
-    "get-requests": list[client.Request],
-    "get-responses": list[client.Response],
-    "redirect-responses": list[client.Response],
-    "compare-and-swap": commands.Operation,
-    "increment": commands.Operation,
-    "scan-outcome": commands.Outcome,
     "peer-header": frames.PeerHeader,
-    "append-entries": PeerMessage,
 }
 
 TAGGED = [
@@ -47,6 +40,8 @@ UNTAGGED = [
     frames.Contact,
     client.LogEntry,
     client.SnapshotPart,
+    client.Changes,
+    commands.Change,
     commands.Outcome,
     membership.Member,
     Entry,

@@ -1,0 +1,159 @@
+"""Long polls: requests that the node holds until a key changes or a lock is free, or until their `wait_s` ends.
+
+A watcher requests the next changes when it has processed the last ones, so the node queues nothing for a slow one.
+Responses to watchers are rate-limited. Beyond the limit they carry more changes each, and writers keep their speed.
+"""
+
+from collections import deque
+from collections.abc import Callable
+from typing import Final
+
+import msgspec
+
+from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.state_machine.history import CHANGE_BYTES, HISTORY_BYTES
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
+from raft_zmq.wire.commands import Change
+
+RESPONSES_PER_S: Final = 1000  # to all watchers together, and the size of a burst
+RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
+RESPONSES_IN_TURN: Final = 64
+CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
+FEED_IDLE_S: Final = 10.0  # the index of a prefix is kept for this time after its last request
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+
+
+class LockWaits:
+    """The clients that wait for locks, by the name of the lock."""
+
+    def __init__(self, replica: Replica, responses: Responses) -> None:
+        self._replica = replica
+        self._responses = responses
+        self._held: dict[bytes, list[tuple[Pending, AwaitLock]]] = {}
+
+    def add(self, pending: Pending, request: AwaitLock) -> None:
+        if self._replica.locks.is_waiting(request.name, request.owner):
+            self._held.setdefault(request.name, []).append((pending, request))
+        else:
+            self._responses.done(pending, None)
+
+    def applied(self) -> None:
+        """Wake the waiters whose turn has come."""
+        if changed := self._replica.locks.changed:
+            for name in sorted(changed):
+                for pending, request in self._held.pop(name, ()):
+                    self.add(pending, request)
+            changed.clear()
+
+    def expire(self, now_s: float) -> None:
+        held, self._held = self._held, {}
+        for waiters in held.values():
+            for pending, request in waiters:
+                if now_s >= pending.arrived_s + request.wait_s:
+                    self._responses.done(pending, None)
+                else:
+                    self.add(pending, request)
+
+
+class Watches:
+    """The watchers of one node. `bootstrap_id` returns that of the cluster."""
+
+    def __init__(
+        self, replica: Replica, responses: Responses, clock: Callable[[], float], bootstrap_id: Callable[[], str]
+    ) -> None:
+        self._history = replica.history
+        self._responses = responses
+        self._clock = clock
+        self._bootstrap_id = bootstrap_id
+        self._held: dict[bytes, list[tuple[Pending, Watch]]] = {}  # by prefix, until it changes
+        self._ready: deque[tuple[Pending, Watch]] = deque()  # until the rate limit allows a response
+        self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
+        self._tokens = float(RESPONSES_PER_S)
+        self._refilled_s = clock()
+        self._progress_at_bytes = 0
+
+    def __bool__(self) -> bool:
+        """Whether the next turn can send a response."""
+        return bool(self._ready) and self._tokens > 0
+
+    def is_applied(self, revision: int | None) -> bool:
+        return revision is not None and revision <= self._history.revision
+
+    def add(self, pending: Pending, request: Watch) -> None:
+        """Accept a watch. Its revision is applied, unless a read index has shown that it does not exist."""
+        if request.after is None or not self.is_applied(request.after):
+            self._respond(pending, [], self._history.revision, compacted=request.after is not None)
+            return
+        self._requested_s[request.prefix] = pending.arrived_s
+        feed = self._history.feed(request.prefix, request.after)
+        has_news = feed.since > request.after or (feed.changes and feed.changes[-1].revision > request.after)
+        if has_news or not request.wait_s:
+            self._ready.append((pending, request))
+        else:
+            self._held.setdefault(request.prefix, []).append((pending, request))
+
+    def run(self) -> None:
+        """Respond to the watchers of changed prefixes, as far as the rate limit allows."""
+        history = self._history
+        if history.recorded_bytes >= self._progress_at_bytes:
+            # An idle watcher learns the current revision in time to resume from the history of another node.
+            self._progress_at_bytes = history.recorded_bytes + HISTORY_BYTES // 2
+            history.changed.update(self._held)
+        if history.changed:
+            for prefix in sorted(history.changed):
+                self._ready += self._held.pop(prefix, ())
+            history.changed.clear()
+        if not self._ready:
+            return
+        now_s = self._clock()
+        self._tokens = min(RESPONSES_PER_S, self._tokens + (now_s - self._refilled_s) * RESPONSES_PER_S)
+        self._refilled_s = now_s
+        floor = max(0.0, self._tokens - RESPONSES_IN_TURN)
+        while self._ready and self._tokens > floor:
+            self._tokens -= 1 + self._send_changes(*self._ready.popleft()) / RESPONSE_UNIT_BYTES
+
+    def expire(self, now_s: float) -> None:
+        """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""
+        held, self._held = self._held, {}
+        for prefix, watchers in held.items():
+            for pending, request in watchers:
+                if now_s >= pending.arrived_s + request.wait_s:
+                    self._send_changes(pending, request)
+                else:
+                    self._held.setdefault(prefix, []).append((pending, request))
+        while self._ready and now_s >= self._ready[0][0].arrived_s + FEED_IDLE_S:
+            self._responses.retry_later(self._ready.popleft()[0])
+        if idle := [prefix for prefix, at_s in self._requested_s.items() if now_s >= at_s + FEED_IDLE_S]:
+            for prefix in idle:
+                del self._requested_s[prefix]
+            self._history.keep_feeds({*self._requested_s, *self._held})
+
+    def _send_changes(self, pending: Pending, request: Watch) -> int:
+        """Respond with whole revisions. Returns their size in bytes."""
+        assert request.after is not None
+        revision = self._history.revision
+        feed = self._history.feed(request.prefix, request.after)
+        if feed.since > request.after:
+            self._respond(pending, [], revision, compacted=True)
+            return 0
+        changes = feed.after(request.after)
+        count, size_bytes = _whole_revisions(changes)
+        self._respond(pending, changes[:count], changes[count - 1].revision if count < len(changes) else revision)
+        return size_bytes
+
+    def _respond(self, pending: Pending, changes: list[Change], revision: int, *, compacted: bool = False) -> None:
+        self._responses.done_encoded(pending, _encode(Changes(revision, changes, compacted, self._bootstrap_id())))
+
+
+def _whole_revisions(changes: list[Change]) -> tuple[int, int]:
+    """The number and size of the first changes that fit into a response. It has at least one revision."""
+    count = whole_bytes = size_bytes = revision = 0
+    for number, change in enumerate(changes):
+        if change.revision != revision:
+            count, whole_bytes, revision = number, size_bytes, change.revision
+        size_bytes += CHANGE_BYTES + len(change.key) + len(change.value or b"")
+        if count and size_bytes > CHANGES_BYTES_MAX:
+            return count, whole_bytes
+    return len(changes), size_bytes

@@ -1,0 +1,42 @@
+"""Reasons why a node cannot apply a committed entry. It stops, because skipping the entry would corrupt its state."""
+
+import traceback
+
+from raft_zmq.errors import StorageError
+from raft_zmq.wire.commands import EXCEPTION_MARK
+
+QUOTED_CHARACTERS_MAX = 200
+
+
+class UnknownEntryError(StorageError):
+    """A newer version or another state machine wrote the entry."""
+
+    exit_code = 2
+
+    def __init__(self, index: int, found: str) -> None:
+        super().__init__(
+            f"Cannot apply entry {index}: it has {found[:QUOTED_CHARACTERS_MAX]}. The data is intact. Start the node "
+            "with the version of raft-zmq and the setting state_machine that wrote the entry."
+        )
+
+
+class ApplyError(StorageError):
+    """A custom state machine raised an exception."""
+
+
+def apply_error(machine: object, index: int, operation: bytes, error: Exception) -> ApplyError:
+    quoted = repr(operation[:QUOTED_CHARACTERS_MAX]) + "…" * (len(operation) > QUOTED_CHARACTERS_MAX)
+    place = traceback.extract_tb(error.__traceback__)[-1]
+    return ApplyError(
+        f"{type(machine).__name__}.apply failed at entry {index}, operation {quoted}: {_describe(error)} "
+        f"({place.filename}, line {place.lineno}). The data is intact. Fix `apply`, or set on_apply_error=continue to "
+        "report the exception to the client instead. Then restart all nodes."
+    )
+
+
+def exception_outcome(error: Exception) -> bytes:
+    return EXCEPTION_MARK + _describe(error).encode(errors="replace")
+
+
+def _describe(error: Exception) -> str:
+    return f"{type(error).__name__}: {error}"[:QUOTED_CHARACTERS_MAX]

@@ -1,0 +1,109 @@
+"""The recent changes of the key-value store, for watches.
+
+Every node records them as it applies entries, so a watch can resume at a new leader. They are not part of snapshots.
+"""
+
+from collections import Counter, deque
+from collections.abc import Iterable, Iterator
+from itertools import takewhile
+
+from raft_zmq.wire.commands import Change
+
+HISTORY_BYTES = 16 << 20
+CHANGE_BYTES = 200  # memory of a change apart from its key and value
+
+
+class Feed:
+    """The changes of one prefix. It has all changes after the revision `since`."""
+
+    __slots__ = ("changes", "since")
+
+    def __init__(self, since: int, changes: Iterable[Change]) -> None:
+        self.since = since
+        self.changes = deque(changes)
+
+    def after(self, revision: int) -> list[Change]:
+        """The changes after a revision, oldest first. The cost does not depend on the number of older ones."""
+        return list(_newest_first(self.changes, revision))[::-1]
+
+
+class History:
+    """The newest changes up to HISTORY_BYTES, indexed by the prefixes that clients watch.
+
+    `revision` is the index of the last applied entry. `changed` has the watched prefixes with new changes; its reader
+    clears it.
+    """
+
+    def __init__(self) -> None:
+        self.revision = 0
+        self.changed: set[bytes] = set()
+        self.recorded_bytes = 0  # in total, including dropped changes
+        self._since = 0
+        self._changes: deque[Change] = deque()
+        self._size_bytes = 0
+        self._feeds: dict[bytes, Feed] = {}
+        self._lengths: Counter[int] = Counter()  # of the watched prefixes
+
+    def record(self, key: bytes, value: bytes | None) -> None:
+        """Add a change of the current revision. The value of a deleted key is None."""
+        change = Change(self.revision, key, value)
+        self._changes.append(change)
+        size_bytes = CHANGE_BYTES + len(key) + len(value or b"")
+        self._size_bytes += size_bytes
+        self.recorded_bytes += size_bytes
+        if self._feeds:
+            for prefix, feed in self._feeds_of(key):
+                feed.changes.append(change)
+                self.changed.add(prefix)
+        while self._size_bytes > HISTORY_BYTES and self._changes[0].revision < self.revision:
+            self._drop_oldest()
+
+    def feed(self, prefix: bytes, after: int) -> Feed:
+        """Return the feed of a prefix. It has all changes after `after`, unless its `since` is higher."""
+        feed = self._feeds.get(prefix)
+        if feed is None:
+            feed = self._feeds[prefix] = Feed(self.revision, ())
+            self._lengths[len(prefix)] += 1
+        if self._since <= after < feed.since:
+            found = [change for change in _newest_first(self._changes, after) if change.key.startswith(prefix)]
+            feed.since, feed.changes = after, deque(reversed(found))
+        return feed
+
+    def keep_feeds(self, prefixes: set[bytes]) -> None:
+        """Remove the feeds of all other prefixes."""
+        self._feeds = {prefix: feed for prefix, feed in self._feeds.items() if prefix in prefixes}
+        self._lengths = Counter(map(len, self._feeds))
+
+    def clear(self) -> None:
+        """Drop all changes to free their memory."""
+        while self._changes:
+            self._drop_oldest()
+
+    def restart(self, revision: int) -> None:
+        """Continue after a snapshot, whose changes are unknown."""
+        self.clear()
+        self.changed.update(self._feeds)
+        self.keep_feeds(set())
+        self.revision = self._since = revision
+
+    def _drop_oldest(self) -> None:
+        change = self._changes.popleft()
+        self._size_bytes -= CHANGE_BYTES + len(change.key) + len(change.value or b"")
+        self._since = change.revision
+        if self._feeds:
+            for _, feed in self._feeds_of(change.key):
+                if feed.changes and feed.changes[0] is change:
+                    feed.changes.popleft()
+                    feed.since = change.revision
+
+    def _feeds_of(self, key: bytes) -> list[tuple[bytes, Feed]]:
+        feeds = self._feeds
+        return [
+            (prefix, feeds[prefix])
+            for length in self._lengths
+            if length <= len(key) and (prefix := key[:length]) in feeds
+        ]
+
+
+def _newest_first(changes: deque[Change], after: int) -> Iterator[Change]:
+    return takewhile(lambda change: change.revision > after, reversed(changes))
