@@ -10,6 +10,7 @@ import click
 from raft_zmq.errors import SettingsError
 from raftlab.foreign.cluster import local_cluster
 from raftlab.foreign.file import describes_pods, read_server
+from raftlab.foreign.sources import SOURCE, SOURCES
 from raftlab.foreign.trial import begin
 from raftlab.foreign.workflow import ADDRESS, workflow_for
 
@@ -30,20 +31,26 @@ def server() -> None:
 
 
 @server.command()
-@click.argument("file", type=click.Path(path_type=Path, dir_okay=False), default=FILE)
-@click.option("--like", type=click.Choice(KINDS), help="Server that is yours, or most like it.")
+@click.argument("paths", nargs=-1, type=click.Path(path_type=Path), metavar="[PATH] [FILE]")
+@click.option("--like", type=click.Choice(KINDS), help="Kind of server to start from.")
 @click.option(
     "--workflow",
     is_flag=True,
-    help="Also write a workflow for GitHub Actions, which tests the server on each push. It uses FILE if that exists.",
+    help="Also write a GitHub Actions workflow that tests the server on each push. It uses FILE if that exists.",
 )
-def new(file: Path, like: str | None, workflow: bool) -> None:
-    """Write a commented FILE to fill in. For some kinds, also write the client and a script that starts a node."""
+def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
+    """Write a commented FILE (default: server.yaml), and the helper programs that this kind of server needs.
+
+    PATH is your solution for `--like mit`, and your node's executable for `--like maelstrom`.
+    """
+    source, file = _split(paths, like)
     templates = {
         file if template.name == FILE else file.with_name(template.name): template.read_text(encoding="utf-8")
         for template in sorted((TEMPLATES / (like or OWN)).iterdir())
         if template.is_file()  # pip adds a __pycache__ folder
     }
+    if like and source:
+        templates[file] = templates[file].replace(SOURCE, SOURCES[like](source, file.parent))
     texts = {} if workflow and file.exists() and not like else templates
     if workflow:
         texts |= workflow_for(file)
@@ -60,6 +67,18 @@ def new(file: Path, like: str | None, workflow: bool) -> None:
     click.echo(
         f"Read the comments in {shlex.quote(str(file))}, then run: raftlab server check {shlex.quote(str(file))}"
     )
+
+
+def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path]:
+    """The user's code, if this kind needs it, and the file to write."""
+    if like in SOURCES and not paths:
+        raise click.UsageError(f"--like {like} needs the path of your code: raftlab server new --like {like} PATH")
+    source, files = (paths[0], paths[1:]) if like in SOURCES else (None, paths)
+    if len(files) > 1:
+        raise click.UsageError(f"Got unexpected extra argument ({files[1]})")
+    if files and files[0].is_dir():
+        raise click.UsageError(f"{files[0]} is a folder. Name the file to write, such as {files[0] / FILE}.")
+    return source, files[0] if files else Path(FILE)
 
 
 @server.command()

@@ -72,6 +72,7 @@ class Server(_Fields, frozen=True, kw_only=True):
 
     `in_memory` is whether the nodes keep nothing on disk, so that an ended node has forgotten everything.
     A placeholder for an address can end with a number, if nodes talk to each other over several ports: `{listen2}`.
+    `mit` is a solution of the MIT lab, from which the node's program is built.
     Only Kubernetes uses the last two: the image (default: built from the folder), and a manifest with settings of pods.
     """
 
@@ -81,6 +82,7 @@ class Server(_Fields, frozen=True, kw_only=True):
     between: Annotated[str, Meta(min_length=1, description="the text between two entries")] = " "
     in_memory: Annotated[bool, Meta(description="true or false")] = False
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] | None = None
+    mit: Annotated[str, Meta(description="the folder with raft.go")] = ""
     image: str = ""
     manifest: str = ""
 

@@ -21,6 +21,7 @@ from raftlab.foreign.contract import (
     Write,
 )
 from raftlab.foreign.programs import fill_folder, program, split_variables
+from raftlab.foreign.sources import build_mit_node
 
 SHELL = re.compile(r"^(?:\||\|\||&|&&|;|<|>|>>|2>|2>&1)$")  # words that only a shell understands
 SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a program in the folder that another one runs
@@ -37,8 +38,10 @@ KNOWN_IN_PEER = ("i", "number", "name", "peer", "peer_port", "client", "client_p
 
 
 def read_server(path: Path, runs_here: bool = True) -> Server:
-    """Read and check the file, and the programs in it if they run on this machine. Raises SettingsError."""
+    """Read and check the file. If its programs run on this machine, build and check them. Raises SettingsError."""
     server: Server = read_file(path, Server, STRUCTS, "raftlab server new FILE")
+    if server.mit and runs_here:
+        build_mit_node(path.parent / server.mit, path.parent)
     _check(path, _mistakes(server, path.parent if runs_here else None))
     if isinstance(server.client, HttpClient) and (server.client.put.read or server.client.put.missing):
         warn(f"{path}:{value_line(path, 'client')}: `read` and `missing` have an effect only in `get`. Remove them.")

@@ -19,6 +19,7 @@ from raft_zmq import version
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.foreign.contract import Server
 from raftlab.foreign.programs import split_variables
+from raftlab.foreign.sources import MIT_NODE, build_mit_node
 from raftlab.remote import programs
 from raftlab.remote.release import lab_context
 
@@ -66,7 +67,7 @@ def provide(server: Server, home: Path, registry: Registry) -> str:
         return server.image
     click.echo("Building the image of the server …")
     environment = {PLATFORM: registry.platform}
-    if (home / "Dockerfile").exists():
+    if (home / "Dockerfile").exists() and not server.mit:  # that of a student's repository lacks the node
         built = _run(["docker", "build", "--quiet", str(home)], environment=environment)
     else:
         with tempfile.TemporaryFile() as context:
@@ -100,13 +101,20 @@ def _compile(server: Server, home: Path, folder: Path, platform: str) -> Iterato
     """Compile the programs of the server and its client that are written in Go."""
     commands = [server.node, *([server.client] if isinstance(server.client, str) else [])]
     programs = {split_variables(shlex.split(command))[1][0].removeprefix("./") for command in commands}
+    if server.mit:
+        programs.discard(MIT_NODE)
+        yield build_mit_node(home / server.mit, folder, os.environ | _go_target(platform))
     for name in sorted(programs):
         if source := _go_source(name, home):
-            architecture = platform.removeprefix("linux/").partition("/")[0]
-            architecture = architecture or _run(["docker", "version", "--format={{.Server.Arch}}"]).strip()
-            environment = {"CGO_ENABLED": "0", "GOOS": "linux", "GOARCH": architecture}
-            _run(["go", "build", "-o", str(folder / name), source], home, environment)
+            _run(["go", "build", "-o", str(folder / name), source], home, _go_target(platform))
             yield folder / name
+
+
+def _go_target(platform: str) -> dict[str, str]:
+    """The variables that make Go compile for the image."""
+    architecture = platform.removeprefix("linux/").partition("/")[0]
+    architecture = architecture or _run(["docker", "version", "--format={{.Server.Arch}}"]).strip()
+    return {"CGO_ENABLED": "0", "GOOS": "linux", "GOARCH": architecture}
 
 
 def _go_source(name: str, home: Path) -> str:

@@ -45,7 +45,7 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     target.mkdir(parents=True)
     node = _copy_named(server.node, home, target)
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
-    server = msgspec.structs.replace(server, node=node, client=client, image="", manifest="")
+    server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="")
     (target / FILE).write_text(to_yaml(server), encoding="utf-8")
     try:
         commands = _start(target / FILE)

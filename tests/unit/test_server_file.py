@@ -12,6 +12,7 @@ from raftlab.cli import raftlab
 from raftlab.foreign.command import KINDS
 from raftlab.foreign.file import STRUCTS, read_server
 from raftlab.foreign.layout import plan
+from raftlab.foreign.sources import SOURCES
 
 ROOT = Path(__file__).parents[2]
 CLIENT = "client: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}"
@@ -202,7 +203,7 @@ def test_texts_with_spaces_stay_one_argument(tmp_path):
     assert len(peers) == 2
 
 
-@pytest.mark.parametrize("like", [[], *(["--like", kind] for kind in KINDS)])
+@pytest.mark.parametrize("like", [[], *(["--like", kind] for kind in KINDS if kind not in SOURCES)])
 def test_new_file_is_valid(tmp_path, monkeypatch, like):
     monkeypatch.chdir(tmp_path)
     raftlab.main(["server", "new", *like], standalone_mode=False)

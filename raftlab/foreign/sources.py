@@ -1,0 +1,45 @@
+"""Templates that wrap the user's code: how server.yaml names that code, and the build of an MIT solution."""
+
+import json
+import os
+import shlex
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from raft_zmq.errors import SettingsError
+from raftlab.foreign.programs import FOLDER
+from raftlab.mit.build import build
+from raftlab.mit.solution import require_solution
+
+SOURCE = "$SOURCE"  # in a template
+MIT_NODE = "mit-node"
+INTERPRETERS = {".py": "python3", ".rb": "ruby", ".js": "node", ".mjs": "node", ".jar": "java -jar"}
+
+
+def build_mit_node(solution: Path, folder: Path, environment: Mapping[str, str] = os.environ) -> Path:
+    """Build the server in this folder. Raises SettingsError."""
+    build(require_solution(solution), "server", folder / MIT_NODE, environment)
+    return folder / MIT_NODE
+
+
+def _mit_solution(path: Path, home: Path) -> str:
+    return json.dumps(_relative(require_solution(path).folder, home), ensure_ascii=False)  # also valid YAML
+
+
+def _maelstrom_command(path: Path, home: Path) -> str:
+    if not path.is_file():
+        raise SettingsError(f"{path} is not a file. Name the executable that you pass to `maelstrom test --bin`.")
+    program = shlex.quote(f"{FOLDER}/{_relative(path, home)}")
+    if os.access(path, os.X_OK):
+        return program
+    if path.suffix not in INTERPRETERS:
+        raise SettingsError(f"{path} is not executable. Build your node and name the result, or run chmod +x on it.")
+    return f"{INTERPRETERS[path.suffix]} {program}"
+
+
+def _relative(path: Path, home: Path) -> str:
+    return os.path.relpath(path.parent.resolve() / path.name, home.resolve())
+
+
+# By kind of server: the text for SOURCE, given the user's path and the folder of server.yaml.
+SOURCES: dict[str, Callable[[Path, Path], str]] = {"mit": _mit_solution, "maelstrom": _maelstrom_command}
