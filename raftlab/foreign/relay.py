@@ -31,7 +31,6 @@ POLL_S = 0.02
 SENDER_POLL_S = 0.1
 SENDER_S = 1.0  # a node may connect before the lab knows its process
 WINDOW_S = 0.7  # in which messages show who leads
-MESSAGES_MAX = 100_000  # whose times are stored, from one node to another
 
 CLOSED = b""
 END_OF_DATA = b"\0end of data"  # the sender says no more, but it still listens
@@ -45,7 +44,7 @@ class Network:
         self.delay_s: dict[str, float] = {}  # by sender
         self.loss: dict[str, float] = {}  # share of the messages, by sender
         self.streams: set[Stream] = set()
-        self.sent_s: dict[str, deque[float]] = _no_messages()  # the times of the last messages, by "n1>n2"
+        self.sent_s: dict[str, deque[float]] = defaultdict(deque)  # the times within WINDOW_S, by "n1>n2"
         self.broken: Counter[str] = Counter()  # messages that a fault held back, delayed or lost, by "n1>n2"
 
     def arrival_s(self, sender: str, now_s: float) -> float:
@@ -60,7 +59,7 @@ class Network:
 class Stream:
     """One direction of a connection."""
 
-    def __init__(self, network: Network, sender: str, receiver: str, source: "End", sink: "End") -> None:
+    def __init__(self, network: Network, sender: str, receiver: str, source: "Endpoint", sink: "Endpoint") -> None:
         self._network, self._sender, self._receiver = network, sender, receiver
         self._source, self._sink = source, sink
         self._held: deque[tuple[float, bytes]] = deque()  # when it arrives, and the data
@@ -85,7 +84,10 @@ class Stream:
 
     def _count(self, data: bytes, is_broken: bool) -> None:
         pair = f"{self._sender}>{self._receiver}"
-        self._network.sent_s[pair].append(time.time())
+        sent_s, now_s = self._network.sent_s[pair], time.time()
+        sent_s.append(now_s)
+        while sent_s[0] < now_s - WINDOW_S:
+            sent_s.popleft()
         if data not in (CLOSED, END_OF_DATA):
             self._network.broken[pair] += is_broken
 
@@ -119,17 +121,17 @@ class Stream:
         return (self._sender, self._receiver) in self._network.cut
 
 
-class End(asyncio.Protocol):
+class Endpoint(asyncio.Protocol):
     """One of the two sockets of a connection through the relay."""
 
     def __init__(self) -> None:
         self.stream: Stream | None = None  # takes what this end receives
-        self.other: End | None = None
+        self.other: Endpoint | None = None
         self._transport: asyncio.Transport | None = None
         self._early: list[bytes] = []  # received before the other end was connected
         self._has_ended = False  # sends no more
 
-    def join(self, stream: Stream, other: "End") -> None:
+    def join(self, stream: Stream, other: "Endpoint") -> None:
         """Continue with a connected other end."""
         self.stream, self.other = stream, other
         for data in self._early:
@@ -207,7 +209,7 @@ class End(asyncio.Protocol):
             self.other.resume()
 
 
-class Door:
+class Listener:
     """The relay's address of one link. It accepts connections only while the node behind it does."""
 
     def __init__(self, link: Link, connect: Callable[[Link, socket.socket], object]) -> None:
@@ -227,7 +229,7 @@ class Door:
         with contextlib.suppress(BlockingIOError, ConnectionAbortedError):  # it has ended again
             self._connect(self._link, self._socket.accept()[0])
 
-    def shut(self) -> bool:
+    def close(self) -> bool:
         """Reject connections again; returns False if that is so already."""
         if not self._is_open:
             return False
@@ -246,9 +248,9 @@ class Relay:
         self._senders = Senders()
         self._lateness = Lateness(in_thread=False)
         self._tasks: set[asyncio.Task[None]] = set()
-        self._doors = {link: Door(link, self._begin) for link in links}
-        for door in self._doors.values():
-            self._run(door.watch())
+        self._listeners = {link: Listener(link, self._begin) for link in links}
+        for listener in self._listeners.values():
+            self._run(listener.watch())
         self._run(self._measure())
 
     def know(self, nodes: dict[str, int]) -> str:
@@ -273,11 +275,6 @@ class Relay:
         """The number of messages that faults have held back, delayed or lost until now, by "n1>n2"."""
         return self._network.broken
 
-    def messages(self) -> dict[str, list[float]]:
-        """The times of the last messages since the last call, by "n1>n2"."""
-        sent_s, self._network.sent_s = self._network.sent_s, _no_messages()
-        return {pair: [round(at_s, 5) for at_s in times_s] for pair, times_s in sent_s.items()}
-
     def late_s(self) -> float:
         """The longest time that this process kept a message waiting since the last call."""
         return self._lateness.take()
@@ -288,19 +285,19 @@ class Relay:
     async def _join(self, link: Link, accepted: socket.socket) -> None:
         """Connect the new connection with its node."""
         loop = asyncio.get_running_loop()
-        _, end = await loop.connect_accepted_socket(End, accepted)
+        _, end = await loop.connect_accepted_socket(Endpoint, accepted)
         try:
-            _, target = await loop.create_connection(End, link.to_host, link.to_port)
+            _, target = await loop.create_connection(Endpoint, link.to_host, link.to_port)
         except OSError:
             end.close()
-            if self._doors[link].shut():
-                await self._doors[link].watch()
+            if self._listeners[link].close():
+                await self._listeners[link].watch()
             return
         sender = link.sender or await self._sender(end)
         end.join(Stream(self._network, sender, link.to, end, target), target)
         target.join(Stream(self._network, link.to, sender, target, end), end)
 
-    async def _sender(self, end: End) -> str:
+    async def _sender(self, end: Endpoint) -> str:
         """The node at this end. Threads look for it, so that the messages of others go on."""
         loop = asyncio.get_running_loop()
         until_s = loop.time() + SENDER_S
@@ -319,10 +316,6 @@ class Relay:
         task = asyncio.create_task(work)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
-
-
-def _no_messages() -> dict[str, deque[float]]:
-    return defaultdict(lambda: deque(maxlen=MESSAGES_MAX))
 
 
 def _bound(link: Link) -> socket.socket:

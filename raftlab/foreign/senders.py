@@ -4,7 +4,7 @@ from raftlab.remote.sockets import Address, find_inode, processes_of, sockets_of
 
 
 class Senders:
-    """The nodes and their processes. A node is the process that the lab started, and all others in its session."""
+    """The nodes and their processes. A node is the process that the lab started, and all its descendants."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, int] = {}
@@ -12,7 +12,8 @@ class Senders:
     def find(self, local: Address, remote: Address) -> str | None:
         """The node whose socket has these two ends.
 
-        Returns "" if no node has it, which may start just now, and None if the connection does not exist any more.
+        Returns "" if no node has it, which may start just now, and None if the connection no longer exists, or
+        the system does not tell.
         """
         inode = find_inode(local, remote)
         if not inode:

@@ -9,11 +9,12 @@ all of them can lose, so that no correct server is accused:
 """
 
 import os
+import resource
 import stat
 import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from errno import EIO
+from errno import EIO, ENOSYS
 from pathlib import Path
 from threading import Lock, Thread
 from typing import TypeVar
@@ -34,8 +35,15 @@ ASKED = dict.fromkeys((*SYNCS, "rename", "renameat", "renameat2")) | {
     "open": Condition(1, EACH_WRITE_SYNCS),
     "openat": Condition(2, EACH_WRITE_SYNCS),
     "pwritev2": Condition(5, 2 | 4),  # RWF_DSYNC, RWF_SYNC
+    "io_setup": None,  # these two can sync unseen. Most servers work without io_uring, but few without libaio.
+    "io_uring_setup": None,
 }
-MISSING = ("io_uring_setup", "io_setup", "openat2")  # they can sync unseen. Servers use other system calls instead.
+MISSING = ("openat2",)  # its flags are not in an argument. Servers use `openat` instead.
+USES_AIO = (
+    "it uses Linux AIO (libaio), whose syncs the lab cannot see. Turn off asynchronous I/O in the server, for example "
+    "with innodb_use_native_aio=0"
+)
+DESCRIPTORS = 1 << 16  # each file stays open, and a database has thousands
 AT_WORKING_FOLDER = 0xFFFFFF9C  # in place of a descriptor
 DESCRIPTOR = 0xFFFFFFFF  # the part of an argument that has it
 PATH_BYTES_MAX = 4096
@@ -43,9 +51,9 @@ ENDED_S = 5.0  # until all processes of a killed server have ended
 
 
 class Loss(msgspec.Struct):
-    """What a node lost with its power: bytes by file. `synced_s` is the time of its last sync, 0 without one.
+    """What a node lost with its power: bytes by file. `problem` says why unsynced data was kept, if so.
 
-    `problem` says why unsynced data was kept, if so.
+    `synced_s` is when the node itself last synced a file in its data directory, 0 if it never did.
     """
 
     files: dict[str, int] = {}
@@ -67,6 +75,7 @@ class Disk:
         self.delay_s = 0.0  # of each sync
         self.fails = False  # each sync
         self.syncs = 0  # until now
+        self.refused_io_uring = False
 
     def start(self, start: Callable[[], T]) -> T:
         """Call the function that starts the node, and watch the syncs of all its processes from now on.
@@ -79,26 +88,35 @@ class Disk:
         except NotAllowedError as error:
             self.problem = str(error)
             return start()
+        _allow_descriptors()
         return started
 
     def sync(self) -> None:
         """Count everything that the node has written as synced."""
+        if self.problem:
+            return
         with self._lock:
-            self._sync_all()
+            try:
+                self._sync_all()
+            except OSError as error:
+                self.problem = _cannot_copy(error)
 
     def lose_unsynced(self) -> Loss:
         """Lose what the node has not synced. Its processes must have been killed."""
         if self._watcher:
             self._watcher.join(ENDED_S)
             if self._watcher.is_alive():
-                self.problem = "one of its processes has a session of its own, and still runs"
+                self.problem = "one of its processes could not be killed"
         with self._lock:
             self._find_opened()
             paths = [*self._paths()]
-            problem = self.problem or ("" if paths else "it has no file in its folder for data")
+            problem = self.problem or ("" if paths else "it has no file in its data directory")
             if problem:
                 return Loss(problem=problem)
-            lost = {str(path.relative_to(self._folder)): self._file(path).lose_unsynced(path) for path in paths}
+            try:
+                lost = {str(path.relative_to(self._folder)): self._file(path).lose_unsynced(path) for path in paths}
+            except OSError as error:
+                return Loss(problem=f"a file cannot be rolled back: {error}")
             written_s = [file.written_s for file in self._files.values() if file.syncs_itself]
             return Loss({name: count for name, count in lost.items() if count}, max(self._synced_s, *written_s, 0.0))
 
@@ -109,6 +127,12 @@ class Disk:
         if not call.name:
             self.problem = "it has a 32-bit program, whose syncs cannot be seen"
             return None
+        if call.name == "io_setup":
+            self.problem = USES_AIO
+            return None
+        if call.name == "io_uring_setup":
+            self.refused_io_uring = True
+            return ENOSYS
         is_sync = call.name in SYNCS
         if is_sync:
             self.syncs += 1
@@ -122,7 +146,7 @@ class Disk:
             except (FileNotFoundError, ProcessLookupError):  # the system call will fail, or the process was killed
                 return None
             except OSError as error:
-                self.problem = f"a sync cannot be seen: {error}"
+                self.problem = _cannot_copy(error)
                 return None
         return 0 if is_sync else None
 
@@ -131,13 +155,14 @@ class Disk:
         file = Path(f"/proc/{call.thread}/fd/{call.arguments[0] & DESCRIPTOR}")
         match call.name:
             case "fsync" | "fdatasync" | "sync_file_range":
-                self._sync(file)
+                self._sync_for_server(file)
             case "sync" | "syncfs":
                 self._sync_all()
+                self._synced_s = time.time()
             case "msync":
                 for path in _mapped_files(call):
                     with suppress(FileNotFoundError):  # it has no name, or is no file
-                        self._sync(path)
+                        self._sync_for_server(path)
             case "pwritev2":
                 self._file(file).syncs_itself = True
             case "open" | "openat":
@@ -158,6 +183,10 @@ class Disk:
         found = path.stat()
         if stat.S_ISREG(found.st_mode):
             self._file(path, found).sync()
+
+    def _sync_for_server(self, path: Path) -> None:
+        self._sync(path)
+        if path.is_file() and path.resolve().is_relative_to(self._folder.resolve()):
             self._synced_s = time.time()
 
     def _sync_all(self) -> None:
@@ -180,6 +209,16 @@ class Disk:
             for path in (Path(folder, name) for name in names):
                 if path.is_file() and not path.is_symlink():
                     yield path
+
+
+def _cannot_copy(error: OSError) -> str:
+    return f"the lab cannot copy a synced file: {error.strerror}"
+
+
+def _allow_descriptors() -> None:
+    allowed, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if 0 <= allowed < DESCRIPTORS:  # "unlimited" is negative
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(DESCRIPTORS, most) if most > 0 else DESCRIPTORS, most))
 
 
 def _path(call: Call) -> Path:

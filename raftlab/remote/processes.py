@@ -3,7 +3,7 @@
     python -m raftlab.remote.processes
 
 The first line of the input is the folder for the data of the nodes, the others are calls (calls.py).
-Each node is a session of its own, so that a signal reaches all of its processes.
+A signal for a node reaches all of its processes (process_tree.py).
 """
 
 import asyncio
@@ -24,7 +24,7 @@ from raftlab.remote.calls import open_input, open_pipe, serve
 from raftlab.remote.children import adopt_orphans, environment, kill_children
 from raftlab.remote.disk import Disk, Loss
 from raftlab.remote.lateness import Lateness
-from raftlab.remote.process_group import send_signal
+from raftlab.remote.process_tree import MARKER, ProcessTree
 from raftlab.remote.sockets import Connection, connections_of, is_possible
 
 OUTPUT_BYTES_MAX = 64 << 20  # of one node
@@ -33,6 +33,10 @@ DATA = "data"
 POLL_S = 0.01
 STOP_S = 5.0  # how long a node may take to end after SIGTERM
 NOT_RUNNABLE = 126  # the exit code of a shell for a program that the system cannot run
+NO_IO_URING = (
+    "raftlab: io_uring is disabled in experiments with disk faults, because the lab cannot see its syncs. If the "
+    "server needs it, select its synchronous I/O backend, or skip these experiments."
+)
 
 
 class Program(msgspec.Struct, frozen=True):
@@ -50,6 +54,7 @@ class Process:
         self.node, self._is_watched = node, watched
         self._store = store  # takes the name of the node and a line that it has printed
         self._process: subprocess.Popen[bytes] | None = None
+        self._tree: ProcessTree | None = None
         self._reader: asyncio.Task[None] | None = None
         self._is_runnable = True
         self.disk = Disk(Path(node.folder))
@@ -58,6 +63,7 @@ class Process:
         """Start it with the data that it has, unless it runs. Returns the process ID; 0 if the system cannot run it."""
         if self._process and self.exit_code is None:
             return self.pid
+        await self.end(signal.SIGKILL)  # what a crash has left behind
         Path(self.node.folder).mkdir(parents=True, exist_ok=True)
         try:
             self._process = self.disk.start(self._run) if self._is_watched else self._run()
@@ -65,6 +71,7 @@ class Process:
             self._is_runnable = False
             self._store(self.node.name, f"Cannot run {self.node.command[0]}: {error.strerror}.".encode())
             return 0
+        self._tree = ProcessTree(self._process.pid, Path(self.node.folder))
         self._reader = asyncio.create_task(self._read(await open_pipe(self._process.stdout, OUTPUT_LINE_BYTES_MAX)))
         return self._process.pid
 
@@ -75,7 +82,7 @@ class Process:
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            env=environment(),
+            env={**environment(), MARKER: str(Path(self.node.folder))},
             start_new_session=True,
         )
 
@@ -93,27 +100,31 @@ class Process:
 
     def send(self, name: signal.Signals) -> None:
         """Send a signal to all processes of the node."""
-        if self._process:
-            send_signal(self._process, name)
+        if self._tree:
+            self._tree.send(name)
 
     async def end(self, name: signal.Signals) -> None:
-        """End it with this signal, or at last with SIGKILL."""
-        if self._process:
+        """Stop it with this signal, or at last with SIGKILL, and wait until all its processes have exited."""
+        if not self._process or not self._tree:
+            return
+        if name != signal.SIGKILL:
             self.send(name)
             self.send(signal.SIGCONT)
             until_s = time.monotonic() + STOP_S
-            while self.exit_code is None:
-                if time.monotonic() > until_s:
-                    self.send(signal.SIGKILL)
+            while self.exit_code is None and time.monotonic() < until_s:
                 await asyncio.sleep(POLL_S)
-            self.send(signal.SIGKILL)  # its other processes
-            with contextlib.suppress(ChildProcessError):  # all have ended
-                while True:
-                    os.waitpid(-self._process.pid, 0)
+        killed = self._tree.send(signal.SIGKILL) if self._tree else []
+        self._tree = None  # its process IDs can be reused
+        self._process.wait()
+        for pid in killed:
+            with contextlib.suppress(ChildProcessError):  # only Linux lets this process adopt them
+                os.waitpid(pid, 0)
 
     async def _read(self, stream: asyncio.StreamReader) -> None:
         while line := await _line(stream):
             self._store(self.node.name, line.rstrip(b"\r\n"))
+        if self.disk.refused_io_uring and self._tree:  # the lab has not killed it
+            self._store(self.node.name, NO_IO_URING.encode())
 
 
 async def _line(stream: asyncio.StreamReader) -> bytes:
@@ -167,6 +178,8 @@ class Nodes:
     async def end(self, names: Sequence[str], clean: bool, delete_data: bool) -> str:
         """Kill nodes, or ask them to end."""
         chosen = [one for name, one in self._processes.items() if name in names]
+        for one in () if clean else chosen:  # all at the same moment, so that none sees another one die
+            one.send(signal.SIGSTOP)
         await asyncio.gather(*(one.end(signal.SIGTERM if clean else signal.SIGKILL) for one in chosen))
         for one in chosen:
             if delete_data:
@@ -214,7 +227,7 @@ class Nodes:
     async def close(self) -> None:
         """End everything that the nodes have started, and delete their data."""
         await asyncio.gather(*(one.end(signal.SIGKILL) for one in self._processes.values()))
-        kill_children()  # those that left their session
+        kill_children()  # daemons that no node could be found for
         shutil.rmtree(self._folder / DATA, ignore_errors=True)
         with contextlib.suppress(OSError):  # an output is in it
             self._folder.rmdir()

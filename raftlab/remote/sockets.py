@@ -10,6 +10,8 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
+from raftlab.remote.process_tree import running, with_descendants
+
 TABLES = (Path("/proc/net/tcp"), Path("/proc/net/tcp6"))
 LOCAL, REMOTE, STATE, INODE = 1, 2, 3, 9  # columns of these tables
 ESTABLISHED, LISTENS = "01", "0A"
@@ -46,6 +48,23 @@ def is_possible() -> bool:
 
 def find_inode(local: Address, remote: Address) -> int:
     """The inode of the socket with this local and this remote address; 0 if no process has it."""
+    try:
+        return _ask_for_inode(local, remote)
+    except OSError:  # sandboxes lack netlink. The tables are slower, because they list all sockets.
+        ends = [_plain(*address) for address in (local, remote)]
+        return next((int(row[INODE]) for row in _rows() if [_address(row[LOCAL]), _address(row[REMOTE])] == ends), 0)
+
+
+def _plain(host: str, port: int) -> str:
+    host = host.removeprefix("::ffff:")
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+
+
+def _rows() -> list[list[str]]:
+    return [line.split() for table in TABLES if table.exists() for line in table.read_text("ascii").splitlines()[1:]]
+
+
+def _ask_for_inode(local: Address, remote: Address) -> int:
     family = socket.AF_INET6 if ":" in local[0] else socket.AF_INET
     addresses = (socket.inet_pton(family, address).ljust(16, b"\0") for address, _ in (local, remote))
     ends = ENDS.pack(local[1], remote[1], *addresses) + ANY_INTERFACE + NO_COOKIE
@@ -98,13 +117,12 @@ def _sent_by(answer: bytes) -> int:
 
 
 def processes_of(sessions: Collection[int]) -> Iterator[tuple[int, int]]:
-    """The processes of these sessions, each after its session. Their first processes come first."""
+    """The processes of these sessions and their descendants, each after its session. The session leaders come first."""
     yield from zip(sessions, sessions, strict=True)
-    for name in os.listdir("/proc"):  # noqa: PTH208  # called often
-        if name.isdigit() and (pid := int(name)) not in sessions:
-            with suppress(OSError):  # it has ended
-                if (session := os.getsid(pid)) in sessions:
-                    yield session, pid
+    entries = running()
+    for session in sessions:
+        found = with_descendants((entry for entry in entries if entry.session == session), entries)
+        yield from ((session, entry.pid) for entry in found if entry.pid != session)
 
 
 def sockets_of(pid: int) -> set[int]:
@@ -123,7 +141,7 @@ def connections_of(sessions: Mapping[str, int]) -> dict[str, list[Connection]]:
     """The connections of all processes in each of these sessions."""
     names = {session: name for name, session in sessions.items()}
     owners = {inode: names[session] for session, pid in processes_of(names) for inode in sockets_of(pid)}
-    rows = [line.split() for table in TABLES if table.exists() for line in table.read_text("ascii").splitlines()[1:]]
+    rows = _rows()
     listening = {row[LOCAL].rpartition(":")[2] for row in rows if row[STATE] == LISTENS and int(row[INODE]) in owners}
     found: dict[str, list[Connection]] = {name: [] for name in sessions}
     for row in rows:
@@ -138,4 +156,4 @@ def _address(text: str) -> str:
     words, _, port = text.removeprefix(IPV4_IN_IPV6).partition(":")
     packed = b"".join(struct.pack("=I", int(words[start : start + 8], 16)) for start in range(0, len(words), 8))
     address = socket.inet_ntop(socket.AF_INET if len(packed) == 4 else socket.AF_INET6, packed)
-    return f"[{address}]:{int(port, 16)}" if ":" in address else f"{address}:{int(port, 16)}"
+    return _plain(address, int(port, 16))

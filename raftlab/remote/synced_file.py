@@ -1,25 +1,31 @@
 """What a power failure leaves of a file: the data that was synced."""
 
+import errno
 import os
-from operator import ne
+import stat
+from collections.abc import Iterator
 from pathlib import Path
 
-BLOCK = 4096
-# At the end of the data. What was written before it counts as synced, because a copy takes time.
-COPIED_BYTES = 1 << 20
+CHUNK_BYTES = 128 << 10
+ZEROS = bytes(CHUNK_BYTES)
+DATA_BYTES_MAX = 256 << 20  # of one file, without holes: each sync compares all of it with the copy
 
 
 class SyncedFile:
     """A file of a server, with a copy of what its last sync wrote to the disk.
 
-    After its data, a file can have space that was only allocated. It is not copied: it contains zeros.
+    A server can change any part of a file, for example of a preallocated log, so the copy covers all of it. It omits
+    chunks of zeros.
     """
 
     def __init__(self, path: Path) -> None:
         self._descriptor = os.open(path, os.O_RDONLY)  # as long as it is open, no other file gets this inode
+        # Preallocated space is a hole only until it is in the page cache, so it must not be read ahead.
+        os.posix_fadvise(self._descriptor, 0, 0, os.POSIX_FADV_RANDOM)
         self._had_name = self._names > 0  # a file can also get its name later (O_TMPFILE)
-        self._start = self._end = self._size = 0  # of the copy, and of the file with the allocated space
-        self._copy = b""
+        self._name = path.resolve().name
+        self._chunks: dict[int, bytes] = {}  # by offset, without the zeros at their ends
+        self._size = 0
         self.syncs_itself = False  # each write is also a sync
 
     @property
@@ -39,46 +45,67 @@ class SyncedFile:
         os.close(self._descriptor)
 
     def sync(self) -> None:
-        """Count the present data as synced."""
-        self._end, self._size = self._extent()
-        self._start = max(0, self._end - COPIED_BYTES) // BLOCK * BLOCK
-        self._copy = self._read(self._end)
+        """Count the present data as synced. Raises OSError, also if the file is too large."""
+        self._size = os.fstat(self._descriptor).st_size
+        self._chunks = dict(self._read())
 
     def lose_unsynced(self, path: Path) -> int:
-        """Give the file the data of its last sync. Returns the number of bytes that were different."""
-        end, size = self._extent()
-        if self.syncs_itself or end < self._start or not os.access(path, os.W_OK):
+        """Restore the data of the last sync, and return the number of bytes that were different. Raises OSError."""
+        if self.syncs_itself:
             return 0
-        lost = abs(end - self._end) + _differences(self._read(min(end, self._end)), self._copy)
-        if lost:
-            with path.open("r+b", buffering=0) as file:
-                file.truncate(self._end)
-                os.pwrite(file.fileno(), self._copy, self._start)
-                # Allocated space is as durable as a name.
-                file.truncate(max(size, self._end) if size > end else self._size)
-        return lost
+        size, present = os.fstat(self._descriptor).st_size, dict(self._read())
+        is_preallocated = max((end for _, end in self._extents()), default=0) < size
+        restored_size = max(size, self._size) if is_preallocated else self._size  # such space is as durable as a name
+        changed = [at for at in present.keys() | self._chunks.keys() if present.get(at) != self._chunks.get(at)]
+        if changed or size != restored_size:
+            self._restore(path, {at: len(present.get(at, b"")) for at in changed}, restored_size)
+        different = sum(_differences(present.get(at, b""), self._chunks.get(at, b"")) for at in changed)
+        return max(different, abs(size - restored_size))
 
-    def _read(self, end: int) -> bytes:
-        """The data from the start of the copy."""
-        return os.pread(self._descriptor, end - self._start, self._start)
-
-    def _extent(self) -> tuple[int, int]:
-        """Where the data ends, and the allocated space after it."""
-        size = os.fstat(self._descriptor).st_size
-        end = min(self._end, size)
+    def _restore(self, path: Path, lengths: dict[int, int], size: int) -> None:
+        """Overwrite at least so many bytes at each offset with the copy."""
+        mode = stat.S_IMODE(path.stat().st_mode)
+        path.chmod(mode | stat.S_IWUSR)  # servers make finished files read-only
         try:
-            while True:
-                end = os.lseek(self._descriptor, os.lseek(self._descriptor, end, os.SEEK_DATA), os.SEEK_HOLE)
-        except OSError:  # there is no more data
-            pass
-        if end < size:  # the system knows it only by blocks
-            start = max(0, end - BLOCK)
-            end = start + len(os.pread(self._descriptor, end - start, start).rstrip(b"\0"))
-        return end, size
+            with path.open("r+b") as file:
+                for at, length in lengths.items():
+                    file.seek(at)
+                    file.write(self._chunks.get(at, b"").ljust(length, b"\0"))
+                file.truncate(size)
+        finally:
+            path.chmod(mode)
+
+    def _read(self) -> Iterator[tuple[int, bytes]]:
+        """The chunks that are not all zeros. An unchanged one is shared with the copy."""
+        ends = {}  # of the data in each chunk
+        for begin, end in self._extents():
+            for at in range(begin - begin % CHUNK_BYTES, end, CHUNK_BYTES):
+                ends[at] = min(end, at + CHUNK_BYTES)
+                if len(ends) * CHUNK_BYTES > DATA_BYTES_MAX:
+                    raise OSError(errno.EFBIG, f"`{self._name}` has more than {DATA_BYTES_MAX >> 20} MiB of data")
+        for at, end in ends.items():
+            data, old = os.pread(self._descriptor, end - at, at), self._chunks.get(at, b"")
+            if not (data.startswith(old) and ZEROS.startswith(memoryview(data)[len(old) :])):
+                old = data.rstrip(b"\0")
+            if old:
+                yield at, old
+
+    def _extents(self) -> Iterator[tuple[int, int]]:
+        """The parts of the file that are not holes."""
+        end = 0
+        while True:
+            try:
+                begin = os.lseek(self._descriptor, end, os.SEEK_DATA)
+                end = os.lseek(self._descriptor, begin, os.SEEK_HOLE)
+            except OSError as error:
+                if error.errno == errno.ENXIO:  # no more data
+                    return
+                raise
+            yield begin, end
 
 
 def _differences(first: bytes, second: bytes) -> int:
-    """The number of bytes that differ, as far as both have them. Only different blocks are compared byte by byte."""
-    blocks = range(0, min(len(first), len(second)), BLOCK)
-    pairs = ((first[at : at + BLOCK], second[at : at + BLOCK]) for at in blocks)
-    return sum(sum(map(ne, one, other)) for one, other in pairs if one != other)
+    """The number of bytes that differ. The shorter one continues with zeros."""
+    length = max(len(first), len(second))
+    different_bits = int.from_bytes(first, "little") ^ int.from_bytes(second, "little")
+    return length - different_bits.to_bytes(length, "little").count(0)

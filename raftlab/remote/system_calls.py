@@ -12,7 +12,9 @@ import sys
 from collections.abc import Callable, Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from errno import EBUSY
 from fcntl import ioctl
+from functools import cache
 from select import POLLHUP, POLLIN, poll
 from threading import Thread
 from typing import NamedTuple, TypeVar
@@ -100,6 +102,16 @@ NEXT, REPLY = 0xC0502100, 0xC0182101  # ioctl
 QUESTION, RESPONSE = struct.Struct("=QIIiIQ6Q"), struct.Struct("=QqiI")
 EXECUTE = 1  # flag of a response
 
+NEEDS_LINUX = "disk faults need Linux on x86-64 or ARM64. Run the lab in a Linux container or virtual machine"
+FORBIDDEN = (
+    "this system does not allow a seccomp filter ({}). Disk faults need Linux 5.5 or later, and in a container, a "
+    "profile that allows the system call `seccomp`"
+)
+HAS_LISTENER = (
+    "another program already intercepts system calls with seccomp, and Linux allows only one. WSL 2 does so with "
+    "mirrored networking: set networkingMode=nat in .wslconfig, and run `wsl --shutdown`"
+)
+
 
 class _Filter(ctypes.Structure):
     _fields_ = (("length", ctypes.c_ushort), ("instructions", ctypes.c_char_p))
@@ -110,8 +122,18 @@ class NotAllowedError(Exception):
 
 
 def is_possible() -> bool:
-    """Whether this system can have such filters. In a container, they can still be forbidden."""
-    return sys.platform == "linux" and platform.machine() in PROCESSORS
+    """Whether the lab can watch the system calls of programs here."""
+    return not problem()
+
+
+@cache
+def problem() -> str:
+    """Why the lab cannot watch system calls here, and the remedy; "" if it can. It tries a filter to find out."""
+    try:
+        watch(lambda: None, {}, (), lambda _: None)
+    except NotAllowedError as error:
+        return str(error)
+    return ""
 
 
 def watch(
@@ -122,8 +144,8 @@ def watch(
     The `missing` ones do not exist for them. The returned thread answers until all of them have ended. Raises
     NotAllowedError, and what `start` raises.
     """
-    if not is_possible():
-        raise NotAllowedError("this needs Linux on x86-64 or ARM64")
+    if sys.platform != "linux" or platform.machine() not in PROCESSORS:
+        raise NotAllowedError(NEEDS_LINUX)
     processor = PROCESSORS[platform.machine()]
     program = _filter(processor, asked, missing)
 
@@ -174,7 +196,8 @@ def _set_filter(processor: Processor, program: bytes) -> int:
         listener: int = system.syscall(processor.seccomp, SET_FILTER, flags, described)
         if listener >= 0:
             return listener
-    raise NotAllowedError(f"this system does not allow a seccomp filter ({os.strerror(ctypes.get_errno())})")
+    code = ctypes.get_errno()
+    raise NotAllowedError(HAS_LISTENER if code == EBUSY else FORBIDDEN.format(os.strerror(code)))
 
 
 def _answer_all(listener: int, processor: int, names: Mapping[int, str], answer: Answer) -> None:

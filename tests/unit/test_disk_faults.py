@@ -1,5 +1,7 @@
 """The disk of a program that the lab has started: what a power failure leaves, and slow and failing syncs."""
 
+import errno
+import platform
 import struct
 import subprocess
 import sys
@@ -7,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote import system_calls
-from raftlab.remote.disk import Disk
+from raftlab.remote import synced_file, system_calls
+from raftlab.remote.disk import Disk, Loss
 
 pytestmark = pytest.mark.skipif(not system_calls.is_possible(), reason="needs Linux on x86-64 or ARM64")
 
@@ -99,8 +101,70 @@ def test_power_failure_keeps_exactly_what_was_synced(tmp_path):
     left = {path.stem: path.read_bytes().rstrip(b"\0") for path in tmp_path.iterdir()}
     assert left == {**dict.fromkeys(SYNCED, b"synced"), "never": b""}
     assert not loss.problem
+    assert loss.synced_s > 0
     assert loss.files["never"] == loss.files["fsync"] == loss.files["allocated_before"] == len(" later")
     assert (tmp_path / "allocated_before").stat().st_size == 1 << 20
+
+
+@pytest.mark.parametrize("prepare", ["os.write(file, bytes(SIZE))", "os.write(file, b'old' * (SIZE // 3))", ""])
+@pytest.mark.parametrize("mode", [0o644, 0o444])
+def test_unsynced_bytes_are_rolled_back_anywhere_in_a_file(tmp_path, prepare, mode):
+    """PostgreSQL fills its log with zeros or recycles it, and ZooKeeper leaves a hole."""
+    program = f"""
+import os, shutil
+SIZE = 6 << 20
+file = os.open("log", os.O_RDWR | os.O_CREAT)
+{prepare}
+os.pwrite(file, b"\\0", SIZE)
+os.pwrite(file, b"synced", 0)
+os.fsync(file)
+shutil.copy("log", "../synced")
+for at in (3, (1 << 20) - 2, 5 << 20):
+    os.pwrite(file, b"LATER", at)
+os.fchmod(file, {mode})
+"""
+    (data := tmp_path / "data").mkdir()
+    disk = Disk(data)
+    with start(disk, data, program):
+        pass
+    assert disk.lose_unsynced().files == {"log": 15}
+    assert (data / "log").read_bytes() == (tmp_path / "synced").read_bytes()
+    assert (data / "log").stat().st_mode & 0o777 == mode
+
+
+@pytest.mark.parametrize("sync", ["os.fsync(file)", ""])
+def test_file_that_is_too_large_to_copy_is_reported(tmp_path, monkeypatch, sync):
+    monkeypatch.setattr(synced_file, "DATA_BYTES_MAX", 1 << 20)
+    disk = Disk(tmp_path)
+    with start(disk, tmp_path, f"import os; file = open('log', 'wb'); file.write(b'x' * (2 << 20)); {sync}"):
+        pass
+    assert "`log` has more than 1 MiB of data" in disk.lose_unsynced().problem
+
+
+def system_call(name):
+    number = system_calls.PROCESSORS[platform.machine()].calls[name]
+    return f"import ctypes; ctypes.CDLL(None, use_errno=True).syscall({number}, 1, ctypes.byref(ctypes.c_ulong()))"
+
+
+def test_server_that_uses_libaio_runs_and_the_remedy_is_named(tmp_path):
+    disk = Disk(tmp_path)
+    with start(disk, tmp_path, system_call("io_setup")):
+        pass
+    assert "(libaio)" in disk.problem
+    assert "Turn off asynchronous I/O" in disk.lose_unsynced().problem
+
+
+def test_io_uring_is_refused_and_remembered(tmp_path):
+    disk = Disk(tmp_path)
+    with start(disk, tmp_path, f"{system_call('io_uring_setup')}; exit(ctypes.get_errno())") as program:
+        pass
+    assert (program.returncode, disk.refused_io_uring, disk.problem) == (errno.ENOSYS, True, "")
+
+
+def test_lab_below_another_listener_names_the_remedy_before_a_run(tmp_path):
+    """As on WSL 2 with mirrored networking."""
+    with start(Disk(tmp_path), tmp_path, "from raftlab.remote.system_calls import problem; print(problem())") as lab:
+        assert "networkingMode=nat" in lab.communicate()[0]
 
 
 def test_file_that_syncs_itself_is_no_later_sync(tmp_path):
@@ -122,7 +186,7 @@ def test_everything_can_be_counted_as_synced(tmp_path):
         program.stdout.readline()
         disk.sync()
         program.kill()
-    assert not disk.lose_unsynced().files
+    assert disk.lose_unsynced() == Loss(synced_s=0.0), "the sync of the lab is not one of the server"
     assert (tmp_path / "never").read_bytes() == b" later"
 
 
@@ -152,7 +216,7 @@ def test_program_that_stores_nothing_is_only_killed(tmp_path):
     disk = Disk(tmp_path)
     with start(disk, tmp_path, ""):
         pass
-    assert disk.lose_unsynced().problem == "it has no file in its folder for data"
+    assert disk.lose_unsynced().problem == "it has no file in its data directory"
 
 
 def test_reason_is_named_if_syncs_cannot_be_seen(tmp_path, monkeypatch):

@@ -8,6 +8,7 @@ import pytest
 
 from raftlab.foreign import senders
 from raftlab.foreign.senders import Senders
+from raftlab.remote import sockets
 from raftlab.remote.sockets import Connection, connections_of, is_possible
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="only Linux tells who owns a connection")
@@ -29,7 +30,9 @@ def ends(request):
             yield connection, accepted
 
 
-def test_owner_of_a_connection_is_found_while_it_is_open(ends):
+@pytest.mark.parametrize("netlink", [sockets.NETLINK, 255], ids=["netlink", "no netlink"])
+def test_owner_of_a_connection_is_found_while_it_is_open(ends, monkeypatch, netlink):
+    monkeypatch.setattr(sockets, "NETLINK", netlink)
     known = Senders()
     connection, accepted = ends
     addresses = accepted.getpeername()[:2], accepted.getsockname()[:2]
@@ -40,6 +43,13 @@ def test_owner_of_a_connection_is_found_while_it_is_open(ends):
     with suppress(OSError):
         accepted.recv(1)
     assert known.find(*addresses) is None
+
+
+def test_sender_is_unknown_without_netlink_and_proc(ends, monkeypatch, tmp_path):
+    """As on macOS. The proxy must still forward the connection."""
+    monkeypatch.setattr(sockets, "NETLINK", 255)
+    monkeypatch.setattr(sockets, "TABLES", (tmp_path / "missing",))
+    assert Senders().find(ends[1].getpeername()[:2], ends[1].getsockname()[:2]) is None
 
 
 def test_other_processes_do_not_delay_the_search(ends, monkeypatch):
