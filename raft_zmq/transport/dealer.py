@@ -129,8 +129,7 @@ class ClientConnection(Connection):
         # A proxy without a node behind it accepts and closes connections at once. Without this option, libzmq would
         # reconnect about 50 times per second.
         options = {zmq.RECONNECT_STOP: int(zmq.RECONNECT_STOP_HANDSHAKE_FAILED)}
-        # libzmq 4.3.5 aborts a node that finds a heartbeat behind the waiting requests of a closed connection.
-        super().__init__(context, address, keys, {**options, **sockets.WATCHED_BY_KERNEL}, clock)
+        super().__init__(context, address, keys, options, clock)
 
     def send(self, requests: Sequence[Request]) -> bool:
         """Send up to CLIENT_BATCH_MAX requests as one message, without blocking; returns False if the queue is full."""

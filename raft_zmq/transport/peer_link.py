@@ -1,5 +1,6 @@
 """The connection to the port for nodes of one other node, and the check that this node answers there."""
 
+import math
 import time
 from collections.abc import Callable, Iterator, Sequence
 
@@ -14,6 +15,8 @@ from raft_zmq.transport.monitor import Change
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import PeerHeader
 
+GREETING_INTERVAL_S = 5.0  # a proxy in between can keep a connection open although the node behind it is gone
+SILENCE_S = 25.0  # timeout for an answer, which waits behind other messages; enough for the largest frame at 1 MiB/s
 _ANSWERS_PER_CALL = 100
 
 
@@ -32,6 +35,8 @@ class PeerLink(Connection):
         self.header = b""  # encoded, for all messages
         self.is_reported = False  # whether the caller has reported this connection
         self.reach = Reach(self._clock())
+        self._answered_s = math.inf  # infinity until the first answer, because older versions never answer
+        self._unanswered_s = math.inf  # time of the oldest greeting since then
 
     @property
     def reaches_node(self) -> bool:
@@ -42,11 +47,24 @@ class PeerLink(Connection):
         changes = super().changes()
         if changes:
             self.reach.changed(self._clock(), connected=self.connected)
+            self._answered_s = self._unanswered_s = math.inf
         return changes
 
     def send_frames(self, frames: Sequence[bytes]) -> bool:
         """Send one message without blocking, but not to a wrong node; returns False if it was dropped."""
         return self.reach.stage is not Stage.MISLED and super().send_frames(frames)
+
+    def greet(self, greeting: bytes) -> None:
+        self.send_frames([greeting])
+        if self._answered_s < math.inf:
+            self._unanswered_s = min(self._unanswered_s, self._clock())
+
+    def answered(self, *, by_right_node: bool) -> None:
+        self._answered_s, self._unanswered_s = self._clock(), math.inf
+        self.reach.answered(self._answered_s, by_right_node=by_right_node)
+
+    def is_due_for_greeting(self, now_s: float) -> bool:
+        return self._unanswered_s == math.inf and now_s >= self._answered_s + GREETING_INTERVAL_S
 
     def answers(self) -> Iterator[PeerHeader]:
         """Yield the answers to greetings, without blocking."""
@@ -61,4 +79,6 @@ class PeerLink(Connection):
 
     def has_failed(self, now_s: float, try_s: float) -> bool:
         """Whether to connect again, because this connection does not lead to the node. A handshake may take long."""
+        if now_s >= self._unanswered_s + SILENCE_S:
+            return True
         return self.reach.has_failed(now_s, try_s) and not (self.monitor.accepted and not self.connected)

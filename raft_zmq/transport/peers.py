@@ -29,6 +29,9 @@ from raft_zmq.wire.node_messages import NodeMessage
 
 Delivery = tuple[PeerHeader, NodeMessage]
 
+# Messages that wait on one connection: about two hours of Raft's heartbeats, whose flow control limits the bytes. Older
+# nodes send heartbeats of ZeroMQ, which can abort libzmq if this queue is full (see sockets.py).
+_QUEUED_MAX = 100_000
 _LINKS_MAX = 100  # above this number, do not connect to senders that are not members
 _BROKEN_HANDSHAKES = 3  # in a row, and again and again: some can also break when a node stops
 _BROKEN_S_MAX = 5.0  # between two of them; a node tries to connect many times in a second
@@ -80,7 +83,7 @@ class PeerTransport:
         self._predecessors: tuple[str, ...] = ()
         self.successor = ""  # id of a cluster that was recovered from this one
         self.socket: Socket = sockets.new_socket(context, zmq.ROUTER)
-        sockets.watch_by_kernel(self.socket)
+        self.socket.set(zmq.RCVHWM, _QUEUED_MAX)
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, PEERS)
         sockets.bind(self.socket, settings.bind_host, settings.peer_port, "peer_port")
@@ -171,6 +174,8 @@ class PeerTransport:
             elif link.reaches_node and not link.is_reported:
                 link.is_reported = True
                 self._on_connection(node_id, True)
+            elif link.is_due_for_greeting(now_s):
+                self._greet(node_id)
         if self.addresses.changed:
             self._follow_addresses()
 
@@ -198,7 +203,7 @@ class PeerTransport:
     def _handle_answer(self, node_id: str, link: PeerLink, answer: PeerHeader) -> None:
         """Check which node is at the other end, and learn the addresses that it knows."""
         is_right = (answer.sender, answer.cluster_id) == (node_id, self._settings.cluster_id)
-        link.reach.answered(self._clock(), by_right_node=is_right)
+        link.answered(by_right_node=is_right)
         if is_right:
             self._learn(answer)
         else:
@@ -253,7 +258,7 @@ class PeerTransport:
         """Send the known addresses, and ask which node is at the other end."""
         link = self._links[node_id]
         greeting = msgspec.structs.replace(self._full_header(), receiver=node_id, receiver_address=link.address)
-        link.send_frames([codec.encode(greeting)])
+        link.greet(codec.encode(greeting))
 
     def _connect(self, node_id: str) -> None:
         """Connect to the current address, or to the next one if it is invalid."""

@@ -35,21 +35,20 @@ _OPEN_FILES_MACOS = 10_240  # macOS allows no more, whatever the hard limit says
 _RESERVED_FILES_MAX = 200  # for the log, snapshots, peers and the HTTP port
 _lookup_threads: dict[str, int] = {}  # by address, in the order of the first connections
 
-# libzmq notices a frame only when it is complete, and a heartbeat must wait for the frame before it. The largest frame
-# arrives in this time at 1 MiB per second. The limit is 65 s, because libzmq 4.3.5 computes a TTL with 16 bits.
-_SILENCE_MS = 25_000
+# Never set HEARTBEAT_IVL. libzmq 4.3.5 aborts the process (`Assertion failed: !_io_error`) if it sends a PING or a PONG
+# on a connection that broke while its receive queue was full. TCP keepalive detects a dead connection instead.
+WATCHED_BY_KERNEL: Mapping[int, int] = {
+    zmq.TCP_KEEPALIVE: 1,
+    zmq.TCP_KEEPALIVE_IDLE: 2,  # s
+    zmq.TCP_KEEPALIVE_INTVL: 1,  # s
+    zmq.TCP_MAXRT: 5_000,  # ms; then the kernel closes the connection, and the next one resolves the address again
+}
 _OPTIONS: Mapping[int, int] = {
     zmq.LINGER: 0,  # closing never waits for a peer
     zmq.SNDHWM: QUEUED_MESSAGES_MAX,
     zmq.RCVHWM: QUEUED_MESSAGES_MAX,
     zmq.HANDSHAKE_IVL: 10_000,  # ms; then a connection without a handshake is closed. Many clients may connect at once
     zmq.CONNECT_TIMEOUT: 2_000,  # ms
-    # These timeouts close a silent connection: the kernel after a network or power failure, and libzmq when the other
-    # process hangs. Elections have their own, shorter timeouts. A new connection resolves the address again.
-    zmq.TCP_MAXRT: 5_000,  # ms
-    zmq.HEARTBEAT_IVL: 1_000,  # ms
-    zmq.HEARTBEAT_TIMEOUT: _SILENCE_MS,
-    zmq.HEARTBEAT_TTL: _SILENCE_MS,  # the same timeout for the other side
     # The interval doubles up to the maximum, plus a random part of the first: at most 100 ms. Every attempt resolves
     # the host name again, because a restarted pod may have another address.
     zmq.RECONNECT_IVL: 20,  # ms
@@ -57,13 +56,6 @@ _OPTIONS: Mapping[int, int] = {
     zmq.MAXMSGSIZE: FRAME_BYTES_MAX,
     zmq.BACKLOG: 1024,  # connections that the kernel queues until they are accepted
     zmq.IPV6: 1,  # IPv4 as well
-}
-# A paused process keeps such a connection, because its kernel still responds.
-WATCHED_BY_KERNEL: Mapping[int, int] = {
-    zmq.HEARTBEAT_IVL: 0,
-    zmq.TCP_KEEPALIVE: 1,
-    zmq.TCP_KEEPALIVE_IDLE: 2,  # s
-    zmq.TCP_KEEPALIVE_INTVL: 1,  # s
 }
 
 
@@ -124,11 +116,12 @@ def new_socket(context: Context, kind: int, io_thread: int = 0) -> Socket:
     for option, value in _OPTIONS.items():
         socket.set(option, value)
     socket.set(zmq.AFFINITY, 1 << io_thread)
+    watch_by_kernel(socket)
     return socket
 
 
 def watch_by_kernel(socket: Socket) -> None:
-    """Detect silent connections by TCP keepalive instead of heartbeats of libzmq. Call this before `bind`."""
+    """Let the kernel close a dead connection. A paused process keeps its connections, as its kernel still responds."""
     for option, value in WATCHED_BY_KERNEL.items():
         socket.set(option, value)
 

@@ -31,10 +31,9 @@ from raft_zmq.wire.client_messages import (
     Transfer,
     Write,
 )
-from raft_zmq.wire.frames import CLIENT_BATCH_MAX, FRAME_BYTES_MAX, ClientHeader
+from raft_zmq.wire.frames import CLIENT_BATCH_MAX, ClientHeader
 from tests.ports import free_port
-from tests.unit import zmtp
-from tests.unit.transport_world import Node, client_of, shorten_heartbeats, slow_link, until
+from tests.unit.transport_world import Node, client_of, until
 
 CLIENTS = {"root": Role.ADMIN, "app": Role.READ_WRITE, "viewer": Role.READ_ONLY}
 
@@ -144,18 +143,16 @@ def test_client_that_does_not_read_never_blocks_nodes(plain: Node) -> None:
         assert plain.counters.responses_sent > 10
 
 
-def test_client_disconnects_while_its_messages_wait(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With heartbeats at the client port, libzmq 4.3.5 would abort this process."""
-    shorten_heartbeats(monkeypatch)
-    node = Node("n1", None)
-    with client_of(node, None) as connection:
-        for _ in range(300):  # far more than the node queues
-            connection.send([Read(1, bytes(100_000))])
-        node.port.socket.poll()
-        time.sleep(0.2)  # until the node's I/O thread has stopped reading
-    time.sleep(0.2)  # until a heartbeat would be due
-    until(lambda: node.batches, node)
-    node.close()
+def test_large_request_shortens_the_queue(plain: Node) -> None:
+    """ZeroMQ limits the number of waiting messages, not their size."""
+    with client_of(plain, None) as connection:
+        connection.send([Status(1)])
+        until(lambda: plain.batches, plain)
+        assert plain.port.socket.get(zmq.RCVHWM) > 1000
+        for _ in range(100):
+            connection.send([Read(2, bytes(100_000))])
+        until(lambda: len(plain.batches) == 101, plain)
+        assert plain.port.socket.get(zmq.RCVHWM) == 16
 
 
 def test_node_reserves_open_files_for_itself(secure: Node, keys_dir: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -166,34 +163,6 @@ def test_node_reserves_open_files_for_itself(secure: Node, keys_dir: Path, monke
             until(lambda: secure.counters.keys_rejected["too_many_connections"], secure)
     with client_of(secure, keys) as connection:
         until(lambda: Change.CONNECTED in connection.changes(), secure)
-
-
-def test_idle_client_stays_connected_without_heartbeats(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Clients in other languages need not know ZMTP's heartbeats."""
-    shorten_heartbeats(monkeypatch)
-    node = Node("n1", None)
-    with zmtp.connect(node.member.client_address) as connection:
-        connection.settimeout(1.0)  # 20 intervals
-        with pytest.raises(TimeoutError):
-            connection.recv(1)
-    node.close()
-
-
-def test_slow_message_does_not_end_the_connection(monkeypatch: pytest.MonkeyPatch) -> None:
-    """libzmq counts a frame as a sign of life only when all of it has arrived"""
-    monkeypatch.setitem(sockets._OPTIONS, zmq.HEARTBEAT_IVL, 50)  # ms; the message takes 350 ms
-    monkeypatch.setattr(sockets, "WATCHED_BY_KERNEL", {})  # as between nodes, and in older clients
-    node = Node("n1", None)
-    large = bytes(700_000)
-    with slow_link(node.settings.client_port) as link, client_of(node, None, address=link.address) as connection:
-        connection.send([Write(1, large)])
-        until(lambda: node.batches, node)
-        node.port.send(node.batches[0][0], [Done(1, large)])
-        assert responses_of(node, connection, 1) == [Done(1, large)]
-        for option in (zmq.HEARTBEAT_TIMEOUT, zmq.HEARTBEAT_TTL):
-            assert connection.socket.get(option) / 1000 > FRAME_BYTES_MAX / (1 << 20), "the largest one at 1 MiB/s"
-    node.close()
-    assert link.connections == 1
 
 
 # Roles

@@ -166,7 +166,8 @@ def test_absent_peer_never_blocks_send(new_node: NewNode) -> None:
     assert n1.counters.peer_messages_sent == 0
 
 
-def test_peer_that_does_not_read_never_blocks_send(new_node: NewNode) -> None:
+def test_peer_that_does_not_read_never_blocks_send(new_node: NewNode, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raft_zmq.transport.peers._QUEUED_MAX", sockets.QUEUED_MESSAGES_MAX)
     n1, n2 = new_node("n1", None), new_node("n2", None)
     connect_all(n1, n2)
     large = append(1, entries=[Entry(1, 1, EntryKind.COMMAND, bytes(50_000))])

@@ -7,7 +7,6 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
-import pytest
 import zmq
 
 from raft_zmq.addresses.book import AddressBook
@@ -206,13 +205,6 @@ class ClosingPort:
             while True:
                 self._server.accept()[0].close()
                 self.connections += 1
-
-
-def shorten_heartbeats(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Divide the heartbeat interval and timeouts of all new sockets by 20, as if frames were 20 times as large."""
-    waits = (zmq.HEARTBEAT_IVL, zmq.HEARTBEAT_TIMEOUT, zmq.HEARTBEAT_TTL)
-    shorter = {option: value // 20 if option in waits else value for option, value in sockets._OPTIONS.items()}
-    monkeypatch.setattr(sockets, "_OPTIONS", shorter)
 
 
 @contextlib.contextmanager
