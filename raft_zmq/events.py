@@ -345,6 +345,14 @@ class FaultCleared(NodeEvent, frozen=True, kw_only=True):
     messages: int = -1  # that the faults of the network lost, delayed or sent twice; -1 in older versions
 
 
+class LogLinesDropped(NodeEvent, frozen=True, kw_only=True):
+    """Lines are missing here, because the node's standard output was not read. Written at every log level."""
+
+    level = "warning"
+    words = "dropped {lines} log lines, because its output was not read"
+    lines: int  # number of missing lines
+
+
 class Message(NodeEvent, frozen=True, kw_only=True):
     """Any other message. The level differs."""
 

@@ -19,6 +19,7 @@ class Counters(msgspec.Struct):
     busy: int = 0  # requests that were rejected as busy
     elections: int = 0  # terms started as a candidate
     snapshots: int = 0  # snapshots that this node wrote
+    log_lines_dropped: int = 0  # because standard output was not read
 
 
 class Histogram:

@@ -86,6 +86,7 @@ class Node:
         self._unfinished = False  # the core has more ready, but the turn took long enough
         self._stuck = False  # the node waits until its next record fits on the disk
         self._closers = contextlib.ExitStack()
+        self._closers.callback(self._log.flush)
         try:
             self._open_data(KeyValueStore() if machine is None else machine, disk, make_raft)
             self._open_ports()
@@ -312,6 +313,7 @@ class Node:
         self._maintained_s = now_s
         self._network.check_connections(now_s)
         self._addresses.save()
+        self._measures.counters.log_lines_dropped = self._log.dropped_lines
         self._check_successor()
         self._backups.check(now_s)
         self._disk.check(now_s)

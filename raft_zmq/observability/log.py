@@ -8,25 +8,25 @@ from typing import IO, Any, Final
 
 import msgspec
 
-from raft_zmq.events import Applied, Event, Level, Message, name_of
+from raft_zmq.events import Applied, Event, Level, LogLinesDropped, Message, name_of
+from raft_zmq.observability.line_writer import LineWriter
 from raft_zmq.sentences import sentence
 from raft_zmq.wire.node_messages import LoggedEvent
 
 LEVELS: Final[tuple[Level, ...]] = ("debug", "info", "warning", "error")
 RECENT_EVENTS: Final = 50  # that the cluster page shows of each node
+FLUSH_S: Final = 1.0  # how long a stopping node waits for the reader of its log
 _encode: Final = msgspec.json.Encoder().encode
 
 
 class EventLog:
-    """Writes each event as one line, from any thread.
-
-    Write errors are ignored: a closed stdout or a full disk there must not stop the node.
-    """
+    """Writes each event as one line, from any thread. If the stream is not read, it drops lines instead of blocking."""
 
     def __init__(self, node_id: str, level: Level = "info", stream: IO[bytes] | io.RawIOBase | None = None) -> None:
         self._node_id = node_id
         self._least = LEVELS.index(level)
-        self._stream = stream or io.FileIO(1, "w", closefd=False)  # no buffer, so that a killed process loses no line
+        stream = stream or io.FileIO(1, "w", closefd=False)  # no buffer, so that a killed process loses no line
+        self._writer = LineWriter(stream, self._gap_line)
         self._lock = threading.Lock()
         self._term = 0
         self._recent: deque[dict[str, Any]] = deque(maxlen=RECENT_EVENTS)
@@ -49,28 +49,36 @@ class EventLog:
             lines = tuple(self._recent)
         return tuple(LoggedEvent(line["ts"], line["level"], sentence(line)) for line in lines)
 
+    @property
+    def dropped_lines(self) -> int:
+        return self._writer.dropped
+
+    def flush(self) -> None:
+        """Give a slow reader a moment to take the queued lines, before the process exits."""
+        self._writer.flush(FLUSH_S)
+
     def _write(self, event: Event, level: Level, term: int | None) -> None:
-        fields = msgspec.structs.asdict(event)
-        term = fields.pop("term", term)
+        term = getattr(event, "term", term)
         with self._lock:
             self._term = max(self._term, term or 0)
             if LEVELS.index(level) < self._least:
                 return
-            line = {
-                "ts": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ"),
-                "level": level,
-                "event": name_of(type(event)),
-                "node": self._node_id,
-                "term": self._term if term is None else term,
-                **fields,
-            }
+            line = self._line(event, level, self._term if term is None else term)
             if not isinstance(event, Applied):  # the page shows the position in the log already
                 self._recent.append(line)
-            self._write_all(_encode(line) + b"\n")
+            self._writer.write(_encode(line) + b"\n")
 
-    def _write_all(self, data: bytes) -> None:
-        try:
-            while data:  # repeats only if a signal or a full pipe interrupted the write
-                data = data[self._stream.write(data) or len(data) :]
-        except (OSError, ValueError):  # ValueError: the stream object itself was closed
-            return
+    def _gap_line(self, lines: int) -> bytes:
+        """Written at every log level: a reader must know that the log is incomplete."""
+        event = LogLinesDropped(lines=lines)
+        return _encode(self._line(event, event.level, self._term)) + b"\n"
+
+    def _line(self, event: Event, level: Level, term: int) -> dict[str, Any]:
+        return {
+            "ts": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ"),
+            "level": level,
+            "event": name_of(type(event)),
+            "node": self._node_id,
+            "term": term,
+            **msgspec.structs.asdict(event),
+        }

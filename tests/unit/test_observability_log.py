@@ -118,6 +118,22 @@ def test_lines_of_several_threads_do_not_mix():
     assert found == ["x" * 5000] * 80
 
 
+def test_unread_output_drops_lines_and_reports_the_gap():
+    reading, writing = os.pipe()
+    with os.fdopen(reading, "rb") as reader, os.fdopen(writing, "wb", buffering=0) as writer:
+        log = EventLog("n1", "error", writer)
+        for number in range(300):  # 1.5 MB; a blocking write would never return
+            log.message("error", f"{number:5000}")
+        kept = 300 - log.dropped_lines
+        assert 200 < kept < 300
+        assert [int(json.loads(reader.readline())["text"]) for _ in range(kept)] == list(range(kept))
+        gap = json.loads(reader.readline())
+        assert (gap["event"], gap["lines"]) == ("log_lines_dropped", 300 - kept)
+        log.message("error", "later")
+        assert json.loads(reader.readline())["text"] == "later"
+        log.flush()
+
+
 def test_reference_page_is_up_to_date():
     page = ROOT / "docs" / "log-events.md"
     assert page.read_text() == log_events.reference(), "run: python -m tools.log_events > docs/log-events.md"
