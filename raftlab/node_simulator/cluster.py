@@ -1,0 +1,298 @@
+"""A cluster of real nodes and clients in simulated time, for tests and for `raftlab simulate`.
+
+    with SimulatedCluster(seed=7, snapshot_log_bytes=1 << 20) as cluster:
+        cluster.client().put(b"key", b"value")
+        cluster.start_workload(Writes())
+        cluster["n3"].wipe()
+        cluster.start("n3")
+        cluster.wait_for_voters(within_s=60)
+        cluster.check()
+
+Time passes only while the caller waits: in a method of the cluster, or in a request of one of its clients.
+"""
+
+import contextlib
+import itertools
+import math
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from random import Random
+from typing import Any, Self, TypeVar
+
+from raft_zmq.client.bootstrap import bootstrap
+from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
+from raft_zmq.client.config import ClientConfig, Endpoint
+from raft_zmq.errors import InvariantError
+from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.wire.client_messages import NodeStatus
+from raftlab.node_simulator.host import SimulatedHost
+from raftlab.node_simulator.invariants import Invariants
+from raftlab.node_simulator.network import Machine, Network
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.processes import Scheduler
+from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
+from raftlab.simulator.simulation import TooSlowError
+
+WAIT_S = 10.0  # default limit of all waits: 20 maximum election timeouts
+CHECK_S = 0.01  # between two checks of a condition
+RETRY_S = 0.05  # before the next step of a client after an error
+CLIENTS = "clients"  # name of their machine
+
+_T = TypeVar("_T")
+_W = TypeVar("_W", bound=Workload)
+
+
+class SimulatedCluster:
+    """Nodes n1, n2, … with these `settings` and otherwise the defaults. Equal calls with an equal seed replay exactly.
+
+    Unless `start` is False, the nodes run and have formed a cluster. `disk_bytes` and `memory_limit_bytes` apply to
+    each node. Every wait raises InvariantError as soon as a node breaks a safety rule or exceeds its memory limit, and
+    passes on any other exception of a node.
+    """
+
+    def __init__(
+        self,
+        seed: int = 1,
+        nodes: int = 3,
+        *,
+        start: bool = True,
+        network_bytes_per_s: float = 100 << 20,
+        disk_bytes_per_s: float = 200 << 20,
+        disk_bytes: float = math.inf,
+        memory_limit_bytes: int = 0,
+        machine: Callable[[], StateMachine] = KeyValueStore,
+        **settings: Any,
+    ) -> None:
+        self.seed = seed
+        self.scheduler = Scheduler()
+        self.network = Network(self.scheduler, self.random("network"), network_bytes_per_s)
+        self.nodes: dict[str, SimulatedNode] = {}
+        self._invariants = Invariants()
+        self._hardware = disk_bytes, disk_bytes_per_s, memory_limit_bytes
+        self._machine = machine
+        self._settings = settings
+        self._ips = (f"192.0.2.{number}" for number in itertools.count(1))  # reserved for documentation (RFC 5737)
+        self._client_machine = Machine(CLIENTS)
+        self._client_hosts: list[SimulatedHost] = []
+        self._workloads: list[Workload] = []
+        self._working: list[SimulatedHost] = []
+        self._stopping = False
+        initial = [self.add_node(f"n{number}") for number in range(1, nodes + 1)]
+        self._settings = {"members": ",".join(node.member for node in initial), **settings}
+        for node in initial:
+            node.settings |= self._settings
+        if start:
+            self.form()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __getitem__(self, name: str) -> SimulatedNode:
+        return self.nodes[name]
+
+    def __iter__(self) -> Iterator[SimulatedNode]:
+        return iter(self.nodes.values())
+
+    def close(self) -> None:
+        """End all threads, which frees their memory."""
+        for host in [*self._client_hosts, *(node.host for node in self if node.host is not None)]:
+            host.kill()
+
+    def random(self, purpose: str) -> Random:
+        """Random numbers that depend only on the seed and the purpose."""
+        return Random(f"{self.seed}/{purpose}")
+
+    # -- time ----------------------------------------------------------------------------------------------------------
+
+    @property
+    def now_s(self) -> float:
+        return self.scheduler.now_s
+
+    def run_for(self, seconds: float) -> None:
+        self.scheduler.run_for(seconds)
+
+    def run_until(
+        self, condition: Callable[[], _T | None], what: str = "the condition", within_s: float = WAIT_S
+    ) -> _T:
+        """Return the first true value of `condition`. Raises TooSlowError after `within_s` simulated seconds."""
+        until_s = self.now_s + within_s
+        while not (value := condition()):
+            if self.now_s >= until_s:
+                raise TooSlowError(f"expected {what} within {within_s:g} simulated seconds\n{self.describe()}")
+            self.run_for(CHECK_S)
+        return value
+
+    # -- nodes ---------------------------------------------------------------------------------------------------------
+
+    def add_node(self, name: str) -> SimulatedNode:
+        """Add a machine with the settings of the others. Its node does not run yet, and is not a member."""
+        node = SimulatedNode(name, next(self._ips), self.network, self.random(name), self._settings, self._machine)
+        node.disk.capacity_bytes, node.disk.bytes_per_s, node.memory_limit_bytes = self._hardware
+        node.observers.append(self._invariants.observe)
+        self.nodes[name] = node
+        return node
+
+    def form(self) -> None:
+        """Start all nodes, do what `raftctl init` does, and wait until each node has a vote."""
+        self.start(*self.nodes)
+        with self.client() as client:
+            bootstrap(client, WAIT_S)
+        self.wait_for_voters()
+
+    def start(self, *names: str) -> None:
+        """Start these nodes, and wait until each has read its data or has failed."""
+        nodes = [self[name] for name in names]
+        for node in nodes:
+            node.start()
+        self.run_until(lambda: all(node.node or node.error for node in nodes), f"the start of {', '.join(names)}")
+
+    def kill(self, *names: str) -> None:
+        for name in names:
+            self[name].kill()
+
+    def move(self, name: str) -> None:
+        """Give the node's machine a new IP address. No settings change."""
+        node = self[name]
+        self.network.reset_connections(name)
+        self.network.routes[new := next(self._ips)] = self.network.routes.pop(node.ip)
+        node.ip = new
+
+    def partition(self, *groups: Iterable[str]) -> None:
+        """Block all traffic between machines of different groups. The machine of all clients is CLIENTS."""
+        for group, other in itertools.permutations([list(group) for group in groups], 2):
+            self.network.blocked.update(itertools.product(group, other))
+
+    def heal(self) -> None:
+        """End all partitions."""
+        self.network.blocked.clear()
+
+    # -- clients -------------------------------------------------------------------------------------------------------
+
+    def client_host(self) -> SimulatedHost:
+        """A new process for a client. `host.start_thread` runs code in it, and `host.kill` ends it."""
+        host = SimulatedHost(self.network, self._client_machine, self.random(f"client {len(self._client_hosts)}"))
+        self._client_hosts.append(host)
+        return host
+
+    def client_config(self, *names: str) -> ClientConfig:
+        """The configuration with the addresses of these nodes, by default of all."""
+        endpoints = tuple(Endpoint(name, self[name].address) for name in names or self.nodes)
+        return ClientConfig(cluster_id=self._settings.get("cluster_id", "raft"), endpoints=endpoints, keys=None)
+
+    def client(self, *names: str, timeout_s: float = DEFAULT_TIMEOUT_S) -> RaftClient:
+        """A real client in a process of its own, which knows these nodes, by default all."""
+        return RaftClient(self.client_config(*names), timeout_s=timeout_s, host=self.client_host())
+
+    def start_workload(self, workload: _W) -> _W:
+        """Run its clients in the background until `stop_workloads` or `check`."""
+        self._workloads.append(workload)
+        for number in range(1, workload.clients + 1):
+            host = self.client_host()
+            self._working.append(host)
+            host.start_thread("client", partial(self._work, workload, f"w{len(self._workloads)}c{number}", host))
+        return workload
+
+    def wait_for_steps(self, workload: Workload, count: int = 20, within_s: float = WAIT_S) -> None:
+        """Wait until this many more steps of the workload have succeeded."""
+        wanted = workload.steps + count
+        self.run_until(lambda: workload.steps >= wanted, f"{count} more steps of {type(workload).__name__}", within_s)
+
+    def stop_workloads(self) -> None:
+        """Let each client finish its step."""
+        self._stopping = True
+        self.run_until(lambda: not any(host.process.threads for host in self._working), "idle clients", 6 * WAIT_S)
+        self._stopping = False
+
+    def _work(self, workload: Workload, name: str, host: SimulatedHost) -> None:
+        client = RaftClient(self.client_config(), timeout_s=workload.timeout_s, host=host)
+        while not self._stopping:
+            pause_s = RETRY_S
+            with contextlib.suppress(*CLIENT_ERRORS):
+                workload.step(client, name, host.rng)
+                workload.steps += 1
+                pause_s = 0.0
+            host.sleep(pause_s + host.uniform(0, 2 * workload.pause_s))
+        client.close()
+
+    # -- the state of the cluster --------------------------------------------------------------------------------------
+
+    def statuses(self) -> dict[str, NodeStatus]:
+        """The status of each node that is up."""
+        return {node.name: node.status for node in self if node.is_up}
+
+    def current_leader(self) -> str:
+        """The node that is up and leads in the highest term; "" if there is none."""
+        leaders = [(status.term, name) for name, status in self.statuses().items() if status.role == "leader"]
+        return max(leaders, default=(0, ""))[1]
+
+    def leader(self, within_s: float = WAIT_S) -> str:
+        """Wait for a leader, and return its name."""
+        return self.run_until(self.current_leader, "a leader", within_s)
+
+    def followers(self) -> list[str]:
+        leader = self.leader()
+        return [name for name in self.nodes if name != leader]
+
+    def wait_for_voters(self, *names: str, within_s: float = WAIT_S) -> None:
+        """Wait until exactly these nodes (default: all) are ready, and are voters with their current disks."""
+        wanted = tuple(sorted(names or self.nodes))
+
+        def are_voters() -> bool:
+            statuses = self.statuses()
+            leader = statuses.get(self.current_leader())
+            if leader is None or leader.node_id not in wanted or not statuses.keys() >= set(wanted):
+                return False
+            return all(self._is_voter(statuses[name], wanted, leader) for name in wanted)
+
+        self.run_until(are_voters, f"the voters {', '.join(wanted)}", within_s)
+
+    def _is_voter(self, status: NodeStatus, voters: tuple[str, ...], leader: NodeStatus) -> bool:
+        core = self[leader.node_id].core
+        assert core is not None
+        committed = core.membership_at(leader.last_applied)
+        member = committed.member(status.node_id)
+        agreed = not (status.outgoing or committed.outgoing) and status.voters == voters and status.term == leader.term
+        return agreed and status.ready and member in committed.voters and member.incarnation == status.incarnation
+
+    def wait_until_equal(self, *names: str, within_s: float = WAIT_S) -> None:
+        """Wait until these nodes (default: all) have applied the whole log of the leader."""
+        names = names or tuple(self.nodes)
+
+        def are_equal() -> bool:
+            statuses = self.statuses()
+            leader = statuses.get(self.current_leader())
+            applied = {statuses[name].last_applied if name in statuses else -1 for name in names}
+            return leader is not None and applied == {leader.last_log_index}
+
+        self.run_until(are_equal, f"equal states of {', '.join(names)}", within_s)
+
+    def check(self, *names: str) -> None:
+        """Stop the workloads and check their results. These nodes (default: all) must reach the same state."""
+        self.stop_workloads()
+        self.wait_until_equal(*names)
+        nodes = [self[name] for name in names or self.nodes]
+        for node in nodes:
+            self._invariants.applied(node, node.status.last_applied, node.status.digest)
+        if len({b"".join(node.state_machine.snapshot()) for node in nodes}) > 1:
+            raise InvariantError("the nodes have applied the same entries, but their states differ")
+        with self.client() as client:
+            for workload in self._workloads:
+                workload.check(client)
+
+    def describe(self) -> str:
+        """One line about each node."""
+        return "\n".join(f"{node.name}: {_describe(node)}" for node in self)
+
+
+def _describe(node: SimulatedNode) -> str:
+    if not node.is_up:
+        return f"down: {node.error}" if node.error else "paused" if node.node else "down"
+    status = node.status
+    return (
+        f"{status.role} in term {status.term}, applied {status.last_applied} of {status.last_log_index}, "
+        f"voters {' '.join(status.voters)}, disk {status.disk}, memory {status.memory}"
+    )

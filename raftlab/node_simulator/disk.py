@@ -1,0 +1,241 @@
+"""A disk with a page cache, limited space and speed, and torn writes after a power failure.
+
+It promises no more than POSIX does. A write is durable after the sync of its file, and a name after the sync of its
+directory. Of the rest, a power failure keeps any sectors, and the changes of names up to some point.
+"""
+
+import copy
+import errno
+import itertools
+import math
+import os
+from collections.abc import Callable
+from pathlib import Path
+from random import Random
+
+from raft_zmq.storage.disk import Bytes, Disk
+from raft_zmq.storage.record import SECTOR_BYTES
+from raftlab.node_simulator.processes import Process
+
+# Shorter reads and syncs of the directory take no time: storage/snapshots.py holds a real lock meanwhile.
+TIMED_READ_BYTES = 16 << 10
+_FIRST_DESCRIPTOR = 1 << 20  # no real file has it
+
+
+def os_error(number: int) -> OSError:
+    return OSError(number, os.strerror(number))
+
+
+class File:
+    """The content of a file in the page cache and on the disk. Zeros at the end are not stored."""
+
+    def __init__(self) -> None:
+        self.cached = bytearray()
+        self.durable = bytearray()
+        self.size_bytes = 0
+        self.durable_size_bytes = 0
+        self.dirty: list[tuple[int, int]] = []  # start and end of each write since the last sync
+
+    def read(self, length: int, offset: int) -> bytes:
+        length = max(0, min(length, self.size_bytes - offset))
+        return bytes(self.cached[offset : offset + length]).ljust(length, b"\0")
+
+    def write(self, data: Bytes, offset: int) -> None:
+        _write_at(self.cached, data, offset)
+        self.size_bytes = max(self.size_bytes, offset + len(data))
+        self.dirty.append((offset - offset % SECTOR_BYTES, offset + len(data)))
+
+    def sync(self) -> None:
+        for start, end in self.dirty:
+            _write_at(self.durable, self.cached[start:end], start)
+        self.dirty.clear()
+        self.durable_size_bytes = self.size_bytes
+
+    def lose_power(self, rng: Random) -> None:
+        """Keep none, some or all of the sectors that were not synced."""
+        share = rng.choice((0.0, 0.5, 0.5, 1.0))
+        for start, end in self.dirty:
+            for sector in range(start, end, SECTOR_BYTES):
+                if rng.random() < share:
+                    _write_at(self.durable, self.cached[sector : sector + SECTOR_BYTES], sector)
+        self.size_bytes = self.size_bytes if rng.random() < share else self.durable_size_bytes
+        self.durable_size_bytes = self.size_bytes
+        del self.durable[self.size_bytes :]
+        self.cached = self.durable.copy()
+        self.dirty.clear()
+
+
+def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
+    content.extend(bytes(max(0, offset - len(content))))
+    content[offset : offset + len(data)] = data
+
+
+class SimulatedDisk:
+    """The disk of one machine, with one directory.
+
+    `before_call` receives the name and the path of each call that changes the disk. It may raise OSError, or kill the
+    process.
+    """
+
+    def __init__(self, rng: Random, capacity_bytes: float = math.inf, bytes_per_s: float = 200 << 20) -> None:
+        self.rng = rng
+        self.capacity_bytes = capacity_bytes
+        self.bytes_per_s = bytes_per_s
+        self.sync_s = (0.0005, 0.002)  # minimum and maximum duration of a sync, without the time for its data
+        self.before_call: Callable[[str, Path], None] = lambda _call, _path: None
+        self.has_directory = False
+        self.files: dict[Path, File] = {}
+        self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
+        self.written_bytes = 0
+        self.read_bytes = 0
+        self.busy_until_s = 0.0
+        self.journal = [self.files.copy()]  # the names at the last sync of the directory, and after each later change
+
+    @property
+    def used_bytes(self) -> int:
+        return sum(file.size_bytes for file in {*self.files.values(), *(file for file, _ in self.opened.values())})
+
+    def fill(self) -> None:
+        """Let another program take all free space."""
+        self.capacity_bytes = self.used_bytes
+
+    def lose_power(self) -> None:
+        self.replace_files(self.rng.choice(self.journal))
+        for file in self.files.values():
+            file.lose_power(self.rng)
+
+    def delete_directory(self) -> None:
+        """Delete all files. A running node can still use those that it has opened."""
+        self.replace_files({})
+        self.has_directory = False
+
+    def copy_files(self) -> dict[Path, File]:
+        return copy.deepcopy(self.files)
+
+    def replace_files(self, files: dict[Path, File]) -> None:
+        self.files = files
+        self.journal = [files.copy()]
+
+
+class Mount(Disk):
+    """The disk as one process uses it. After the process is killed, every call ends the calling thread."""
+
+    def __init__(self, disk: SimulatedDisk, process: Process, on_read: Callable[[], object]) -> None:
+        self._disk = disk
+        self._process = process
+        self._on_read = on_read
+        self._descriptors = itertools.count(_FIRST_DESCRIPTOR)
+
+    def open_file(self, path: Path, flags: int) -> int:
+        disk = self._alive()
+        if flags & os.O_TRUNC or (flags & os.O_CREAT and path not in disk.files):
+            self._begin("create", path)
+            if not disk.has_directory:
+                raise os_error(errno.ENOENT)
+            disk.files[path] = File()
+            disk.journal.append(disk.files.copy())
+        descriptor = next(self._descriptors)
+        disk.opened[descriptor] = self._file_at(path), path
+        return descriptor
+
+    def close_file(self, descriptor: int) -> None:
+        del self._alive().opened[descriptor]
+
+    def lock(self, descriptor: int, *, shared: bool) -> None:
+        """Only one process uses the disk at a time."""
+
+    def size_bytes(self, descriptor: int) -> int:
+        return self._alive().opened[descriptor][0].size_bytes
+
+    def is_at(self, descriptor: int, path: Path) -> bool:
+        return self._file_at(path) is self._disk.opened[descriptor][0]
+
+    def pread(self, descriptor: int, length: int, offset: int) -> bytes:
+        data = self._alive().opened[descriptor][0].read(length, offset)
+        self._disk.read_bytes += len(data)
+        if len(data) >= TIMED_READ_BYTES:
+            self._on_read()
+            self._transfer(len(data), 0.0)
+        return data
+
+    def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
+        file = self._begin_on("pwrite", descriptor)
+        self._reserve(file, offset + len(data))
+        file.write(data, offset)
+        self._disk.written_bytes += len(data)
+        return len(data)
+
+    def allocate(self, descriptor: int, size_bytes: int) -> None:
+        file = self._begin_on("allocate", descriptor)
+        self._reserve(file, size_bytes)
+        file.size_bytes = max(file.size_bytes, size_bytes)
+
+    def fdatasync(self, descriptor: int) -> None:
+        """After a failed sync, the data stays in the page cache, but no later sync writes it (rule 25)."""
+        file, _ = self._alive().opened[descriptor]
+        try:
+            self._begin_on("fdatasync", descriptor)
+        except OSError:
+            file.dirty.clear()
+            raise
+        self._transfer(sum(end - start for start, end in file.dirty), self._disk.rng.uniform(*self._disk.sync_s))
+        file.sync()
+
+    def lose_unsynced(self) -> int:
+        raise NotImplementedError("use SimulatedNode.cut_power")
+
+    def make_directory(self, directory: Path) -> None:  # noqa: ARG002
+        self._alive().has_directory = True
+
+    def files(self, directory: Path) -> list[Path]:  # noqa: ARG002
+        if not self._alive().has_directory:
+            raise os_error(errno.ENOENT)
+        return list(self._disk.files)
+
+    def exists(self, path: Path) -> bool:
+        return path in self._alive().files
+
+    def unlink(self, path: Path) -> None:
+        disk = self._begin("unlink", path)
+        if disk.files.pop(path, None):
+            disk.journal.append(disk.files.copy())
+
+    def rename(self, source: Path, target: Path) -> None:
+        disk = self._begin("rename", target)
+        file = disk.files[target] = self._file_at(source)
+        del disk.files[source]
+        disk.opened.update({number: (file, target) for number, (found, _) in disk.opened.items() if found is file})
+        disk.journal.append(disk.files.copy())
+
+    def sync_directory(self, directory: Path) -> None:
+        disk = self._begin("sync_directory", directory)
+        disk.replace_files(disk.files)
+
+    def _alive(self) -> SimulatedDisk:
+        self._process.check_alive()
+        return self._disk
+
+    def _begin(self, call: str, path: Path) -> SimulatedDisk:
+        self._alive().before_call(call, path)
+        return self._alive()
+
+    def _begin_on(self, call: str, descriptor: int) -> File:
+        file, path = self._alive().opened[descriptor]
+        self._begin(call, path)
+        return file
+
+    def _file_at(self, path: Path) -> File:
+        if not self.exists(path):
+            raise os_error(errno.ENOENT)
+        return self._disk.files[path]
+
+    def _reserve(self, file: File, size_bytes: int) -> None:
+        growth_bytes = size_bytes - file.size_bytes
+        if growth_bytes > 0 and self._disk.used_bytes + growth_bytes > self._disk.capacity_bytes:
+            raise os_error(errno.ENOSPC)
+
+    def _transfer(self, size_bytes: int, latency_s: float) -> None:
+        """Wait for the disk, whose bandwidth all threads share."""
+        disk, now_s = self._disk, self._process.scheduler.now_s
+        disk.busy_until_s = max(now_s, disk.busy_until_s) + size_bytes / disk.bytes_per_s
+        self._process.sleep(disk.busy_until_s - now_s + latency_s)

@@ -1,0 +1,104 @@
+"""The host of a simulated process, for nodes and clients."""
+
+import socket
+from collections.abc import Callable
+from random import Random
+from typing import Any, cast
+
+import zmq
+
+from raft_zmq.errors import SettingsError
+from raft_zmq.events import Event, Level, Message
+from raft_zmq.node.host import NodeHost
+from raft_zmq.node.memory_gauge import MemoryGauge
+from raft_zmq.observability.log import EventLog
+from raft_zmq.settings import Settings
+from raft_zmq.transport import sockets
+from raft_zmq.wire.client_messages import InjectFault
+from raftlab.node_simulator import zeromq
+from raftlab.node_simulator.network import Machine, Network
+from raftlab.node_simulator.processes import Process
+from raftlab.simulator.trace import BEGIN_S
+
+
+class SimulatedHost(NodeHost):
+    """One process on a machine. Its clock starts at `clock_offset_s`, and runs `clock_rate` times as fast as it should.
+
+    The owner of a node sets `memory` and `on_event`.
+    """
+
+    memory: MemoryGauge
+    on_event: Callable[[Event], None]
+
+    def __init__(
+        self, network: Network, machine: Machine, rng: Random, clock_offset_s: float = 0.0, clock_rate: float = 1.0
+    ) -> None:
+        self.process = Process(network.scheduler)
+        self.sockets = zeromq.Context(network, machine, self.process)
+        self.rng = rng
+        self._scheduler = network.scheduler
+        self._clock_offset_s = clock_offset_s
+        self._clock_rate = clock_rate
+
+    def kill(self) -> None:
+        """End the process. The kernel closes its connections."""
+        self.sockets.term()
+        self.process.kill()
+
+    def now_s(self) -> float:
+        return self._clock_offset_s + self._clock_rate * self._scheduler.now_s
+
+    def unix_time_s(self) -> float:
+        return BEGIN_S + self._scheduler.now_s
+
+    def sleep(self, seconds: float) -> None:
+        self.process.sleep(seconds)
+
+    def uniform(self, low: float, high: float) -> float:
+        return self.rng.uniform(low, high)
+
+    def random_bytes(self, count: int) -> bytes:
+        return self.rng.randbytes(count)
+
+    def context(self) -> sockets.Context:
+        return cast(sockets.Context, self.sockets)
+
+    def new_poller(self) -> zmq.Poller:
+        return cast(zmq.Poller, zeromq.Poller(self.process))
+
+    def socket_pair(self) -> tuple[socket.socket, socket.socket]:
+        both_ends = cast(socket.socket, zeromq.SocketPair())
+        return both_ends, both_ends
+
+    def start_thread(self, name: str, work: Callable[[], object]) -> None:  # noqa: ARG002
+        self.process.start_thread(work)
+
+    def yield_cpu(self) -> None:
+        """Simulated sockets need no thread."""
+
+    def memory_gauge(self) -> MemoryGauge:
+        return self.memory
+
+    def event_log(self, settings: Settings) -> EventLog:
+        return _EventList(settings, self.on_event)
+
+    def serve_pages(self, *_: Any, **__: Any) -> Callable[[], None]:
+        """A simulated node has no HTTP port."""
+        return lambda: None
+
+    def inject_process_fault(self, fault: InjectFault, *_: Any, **__: Any) -> None:
+        raise SettingsError(f"fault: a simulated node cannot inject {fault.kind}. Use the methods of SimulatedNode.")
+
+
+class _EventList(EventLog):
+    """Passes the events on as objects, and writes no lines."""
+
+    def __init__(self, settings: Settings, on_event: Callable[[Event], None]) -> None:
+        super().__init__(settings.node_id)
+        self._on_event = on_event
+
+    def emit(self, event: Event, term: int | None = None) -> None:  # noqa: ARG002
+        self._on_event(event)
+
+    def message(self, level: Level, text: str) -> None:  # noqa: ARG002
+        self._on_event(Message(text=text))

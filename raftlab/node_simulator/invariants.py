@@ -1,0 +1,44 @@
+"""The safety rules that a simulated cluster checks at each log event of a node."""
+
+from raft_zmq import events
+from raft_zmq.errors import InvariantError
+from raftlab.node_simulator.node import SimulatedNode
+
+
+class Invariants:
+    """Raises InvariantError. A recovered cluster has a new bootstrap ID, and so its own terms and entries."""
+
+    def __init__(self) -> None:
+        self._leaders: dict[tuple[str, int], str] = {}  # by bootstrap ID and term
+        self._digests: dict[tuple[str, int], tuple[str, str]] = {}  # with the node, by bootstrap ID and index
+        self._votes: dict[tuple[str, int], str] = {}  # by incarnation and term
+        self._incarnations: dict[str, str] = {}  # by node
+
+    def observe(self, node: SimulatedNode, event: events.Event) -> None:
+        match event:
+            case events.NodeStarted():
+                self._incarnations[node.name] = event.incarnation
+            case events.BecameLeader():
+                other = self._leaders.setdefault((_cluster_of(node), event.term), node.name)
+                if other != node.name:
+                    raise InvariantError(f"Election Safety: {other} and {node.name} both lead in term {event.term}")
+            case events.BecameCandidate():
+                self._voted(node, event.term, node.name)
+            case events.VoteGranted():
+                self._voted(node, event.term, event.candidate_id)
+            case events.Checkpoint():
+                self.applied(node, event.index, event.digest)
+
+    def applied(self, node: SimulatedNode, index: int, digest: str) -> None:
+        first, other = self._digests.setdefault((_cluster_of(node), index), (digest, node.name))
+        if first != digest:
+            raise InvariantError(f"State Machine Safety: {other} and {node.name} applied other entries up to {index}")
+
+    def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
+        first = self._votes.setdefault((self._incarnations[node.name], term), candidate)
+        if first != candidate:
+            raise InvariantError(f"{node.name} voted for {first} and for {candidate} in term {term}")
+
+
+def _cluster_of(node: SimulatedNode) -> str:
+    return node.status.bootstrap_id

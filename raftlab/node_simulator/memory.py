@@ -1,0 +1,87 @@
+"""The memory of a simulated node: the data that its objects really hold, without the interpreter."""
+
+import gc
+from collections import deque
+from collections.abc import Callable, Iterable
+from functools import cache, partial
+from types import GeneratorType
+
+import msgspec
+
+from raft_zmq.errors import InvariantError
+from raft_zmq.node.memory_gauge import MemoryGauge
+
+OBJECT_BYTES = 48  # of a string of bytes, in addition to its content
+MEASURE_S = 1.0  # a measurement is slow, so it is repeated only after this time …
+MEASURE_SHARE = 0.02  # … or after the node has received or read this share of its limit
+
+_CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial)
+
+
+class SimulatedMemory(MemoryGauge):
+    """The memory of one process. `roots` returns its objects, and `input_bytes` all that it has received and read."""
+
+    def __init__(
+        self,
+        name: str,
+        limit_bytes: Callable[[], int],
+        roots: Callable[[], Iterable[object]],
+        input_bytes: Callable[[], int],
+        clock: Callable[[], float],
+    ) -> None:
+        self.peak_bytes = 0
+        self._name = name
+        self._limit_bytes = limit_bytes
+        self._roots = roots
+        self._input_bytes = input_bytes
+        self._clock = clock
+        self._used_bytes = 0
+        self._measure_at_s = 0.0
+        self._measure_at_bytes = 0.0
+
+    def limit_bytes(self) -> int:
+        return self._limit_bytes()
+
+    def used_bytes(self) -> int:
+        """Raises InvariantError above the limit, where the kernel would kill the node."""
+        limit_bytes = self.limit_bytes()
+        if limit_bytes and (self._clock() >= self._measure_at_s or self._input_bytes() >= self._measure_at_bytes):
+            self._measure_at_s = self._clock() + MEASURE_S
+            self._measure_at_bytes = self._input_bytes() + MEASURE_SHARE * limit_bytes
+            self._used_bytes = held_bytes(self._roots())
+            self.peak_bytes = max(self.peak_bytes, self._used_bytes)
+            if self._used_bytes > limit_bytes:
+                raise InvariantError(
+                    f"{self._name} is out of memory: it uses {self._used_bytes} of {limit_bytes} bytes"
+                )
+        return self._used_bytes
+
+    def allocated_blocks(self) -> int:
+        return self.used_bytes() // OBJECT_BYTES
+
+    def return_freed(self) -> None:
+        self._measure_at_s = 0.0
+
+
+def held_bytes(roots: Iterable[object]) -> int:
+    """The size of all strings of bytes that these objects refer to, through containers and objects of the engine."""
+    seen: dict[int, object] = {}
+    total_bytes = 0
+    found = list(roots)
+    while found:
+        new = {id(item): item for item in found if id(item) not in seen}
+        seen |= new
+        found = []
+        for item in new.values():
+            if isinstance(item, bytes | bytearray):
+                total_bytes += len(item) + OBJECT_BYTES
+            elif _is_followed(type(item)):  # type: ignore[arg-type]  # a class is hashable
+                # The garbage collector does not see the fields of every struct.
+                found += msgspec.structs.astuple(item) if isinstance(item, msgspec.Struct) else gc.get_referents(item)
+    return total_bytes
+
+
+@cache
+def _is_followed(kind: type) -> bool:
+    is_iterator = kind.__module__ in ("builtins", "itertools") and hasattr(kind, "__next__")
+    return issubclass(kind, _CONTAINERS) or is_iterator or kind.__module__.startswith("raft_zmq.")

@@ -1,0 +1,187 @@
+"""A machine that runs a real node, and the faults of that machine."""
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+from random import Random
+from typing import Any, TypeVar
+
+from raft_zmq import events
+from raft_zmq.cli.data_directory import recover, use_backup
+from raft_zmq.core.interface import RaftCore
+from raft_zmq.core.raft import Raft
+from raft_zmq.errors import SettingsError, StorageError
+from raft_zmq.node import Node
+from raft_zmq.settings import load
+from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.storage.errors import RestartError
+from raft_zmq.wire.client_messages import NodeStatus
+from raftlab.node_simulator.disk import Mount, SimulatedDisk
+from raftlab.node_simulator.host import SimulatedHost
+from raftlab.node_simulator.memory import SimulatedMemory
+from raftlab.node_simulator.network import Machine, Network
+
+CLIENT_PORT, PEER_PORT = 6000, 6001
+RESTART_S = 0.3  # that a node needs to start its program again
+
+_E = TypeVar("_E", bound=events.Event)
+
+
+class SimulatedNode:
+    """A machine with a disk, on which a node can be started again and again.
+
+    `settings` apply from the next start on, and `memory_limit_bytes` (0: none) within a second. `error` is the reason
+    why the last process has ended by itself. `observers` receive each log event.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        ip: str,
+        network: Network,
+        rng: Random,
+        settings: dict[str, Any],
+        new_machine: Callable[[], StateMachine],
+    ) -> None:
+        self.name = name
+        self.ip = ip
+        self.settings = {"node_id": name, "data_dir": f"/simulated/{name}", "auth": "none", **settings}
+        self.machine = network.routes[ip] = Machine(name)
+        self.disk = SimulatedDisk(rng)
+        self.memory_limit_bytes = 0
+        self.clock_rate = 1.0
+        self.error: Exception | None = None
+        self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
+        self.host: SimulatedHost | None = None  # of the running process
+        self.node: Node | None = None  # after the process has read its data
+        self.core: RaftCore | None = None
+        self.state_machine = new_machine()
+        self._events: list[events.Event] = []
+        self._network = network
+        self._rng = rng
+        self._new_machine = new_machine
+
+    # -- what it shows -------------------------------------------------------------------------------------------------
+
+    @property
+    def address(self) -> str:
+        """The address for clients."""
+        return f"{self.ip}:{CLIENT_PORT}"
+
+    @property
+    def member(self) -> str:
+        """The node as the setting `members` and `raftctl members add` name it."""
+        return f"{self.name}={self.ip}:{PEER_PORT}:{CLIENT_PORT}"
+
+    @property
+    def is_up(self) -> bool:
+        """Whether the node has read its data, and is not paused."""
+        return self.node is not None and self.host is not None and not self.host.process.paused
+
+    @property
+    def status(self) -> NodeStatus:
+        assert self.node is not None, f"{self.name} does not run: {self.error}"
+        return self.node.status()
+
+    def logged(self, kind: type[_E]) -> list[_E]:
+        """The log events of this kind, of all processes so far."""
+        return [event for event in self._events if isinstance(event, kind)]
+
+    # -- its process ---------------------------------------------------------------------------------------------------
+
+    def start(self, *, recovers: bool = False, after_s: float = 0.0) -> None:
+        """Start `raft-node`, unless it runs. With `recovers`, run `raft-node --recover` first."""
+        if self.host is not None:
+            return
+        self.error = None
+        self.machine.powered = True
+        self.host = host = SimulatedHost(
+            self._network, self.machine, self._rng, self._rng.uniform(1, 1000), self.clock_rate
+        )
+        host.on_event = self._log
+        host.memory = SimulatedMemory(
+            self.name,
+            lambda: self.memory_limit_bytes,
+            partial(self._objects, host),
+            lambda: host.sockets.received_bytes + self.disk.read_bytes,
+            host.now_s,
+        )
+        host.process.start_thread(partial(self._run, host, recovers, after_s))
+
+    def stop(self) -> None:
+        """Send SIGTERM: a leader transfers its leadership first."""
+        if self.node is None:
+            self.kill()
+        else:
+            self.node.stop("SIGTERM")
+
+    def kill(self) -> None:
+        """Send SIGKILL. The page cache keeps what was not synced."""
+        self._end("is killed")
+
+    def cut_power(self) -> None:
+        """Lose any part of what was not synced. Peers notice nothing until their timeouts."""
+        self.machine.powered = False
+        self._end("loses power")
+        self.disk.lose_power()
+
+    def wipe(self) -> None:
+        """Kill the node, and replace its disk with an empty one."""
+        self._end("loses its disk")
+        self.disk.delete_directory()
+
+    def pause(self) -> None:
+        if self.host is not None:
+            self._note("is paused")
+            self.host.process.paused = True
+
+    def resume(self) -> None:
+        if self.host is not None and self.host.process.paused:
+            self._note("continues")
+            self.host.process.resume()
+
+    def _run(self, host: SimulatedHost, recovers: bool, after_s: float) -> None:
+        """Do what `raft_zmq.cli.node.run` does."""
+        host.sleep(after_s)
+        disk = Mount(self.disk, host.process, host.memory.used_bytes)
+        try:
+            settings = load(self.settings, {})
+            if recovers:
+                recover(Path(settings.data_dir), disk, host)
+            use_backup(settings, disk, host)
+            self.state_machine = self._new_machine()
+            self.node = Node(settings, self.state_machine, disk, self._new_core, host)
+            self.node.run()
+        except RestartError as error:
+            self._end("restarts itself")
+            self.start(recovers=error.recover, after_s=RESTART_S)
+        except (SettingsError, StorageError) as error:
+            self.error = error
+            self._end(f"exits: {error}")
+        else:
+            self._end("exits")
+
+    def _new_core(self, *arguments: Any) -> RaftCore:
+        self.core = Raft(*arguments)
+        return self.core
+
+    def _end(self, how: str) -> None:
+        self._note(how)
+        host, self.host, self.node, self.core = self.host, None, None, None
+        if host is not None:
+            host.kill()
+        self.disk.opened.clear()
+
+    def _objects(self, host: SimulatedHost) -> Iterator[object]:
+        """Everything that takes memory in the process."""
+        yield from (self.node, self.core, self.state_machine, *host.process.threads.values())
+        yield from (socket.inbox for socket in host.sockets.sockets)
+
+    def _log(self, event: events.Event) -> None:
+        self._events.append(event)
+        self._note(events.name_of(type(event)), event)
+        for observe in self.observers:
+            observe(self, event)
+
+    def _note(self, what: str, *details: object) -> None:
+        self._network.scheduler.note(self.name, what, *details)

@@ -1,0 +1,118 @@
+"""What simulated clients do, and how their results are checked.
+
+For a new workload, write a subclass of `Workload`, and add it to `WORKLOADS`: every seed then runs and checks it.
+"""
+
+import itertools
+from collections.abc import Callable
+from random import Random
+
+import msgspec
+
+from raft_zmq.client.client import RaftClient
+from raft_zmq.errors import InvariantError, NotDoneError, OperationError, OutcomeUnknownError, RejectedError
+from raft_zmq.wire.commands import Get
+from raft_zmq.wire.invocations import Invocation, to_wire
+from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.history import Operation, begin
+from raftlab.workload.clients import Keys
+from raftlab.workload.history import result_of, to_history
+
+CLIENT_ERRORS = (NotDoneError, OutcomeUnknownError, RejectedError, OperationError)
+
+
+class Workload:
+    """`clients` clients repeat `step`, each with a real RaftClient in a thread of its own.
+
+    Write ordinary blocking code. `client.host.now_s()` and `client.host.sleep()` use simulated time, which is the same
+    for all clients. Take random numbers only from `rng`.
+    """
+
+    clients = 3
+    pause_s = 0.1  # average time between two steps of a client
+    timeout_s = 5.0
+    steps = 0  # that have succeeded, of all clients
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:
+        """Do one operation. It may raise the errors of the client, or InvariantError for a wrong result."""
+        raise NotImplementedError
+
+    def check(self, client: RaftClient) -> None:
+        """Raise InvariantError for a wrong result. The cluster is healthy, and the clients have stopped."""
+        raise NotImplementedError
+
+
+class RandomOperations(Workload):
+    """All operations on a few keys. Their history must be linearizable."""
+
+    def __init__(self, keys: int = 4, tag: str = "random") -> None:
+        self.history: list[Operation] = []
+        self._keys = Keys(keys, tag)
+        self._numbers = itertools.count(1)
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:
+        number = next(self._numbers)
+        self._execute(client, name, number, self._keys.random_invocation(rng, f"{name}.{number}"))
+
+    def check(self, client: RaftClient) -> None:
+        for key in self._keys.all():  # so that the history shows lost writes
+            self._execute(client, "reader", next(self._numbers), Invocation("get", key))
+        for verdict in check_history(self.history):
+            if verdict.outcome is not Outcome.LINEARIZABLE:
+                raise InvariantError(f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}")
+
+    def _execute(self, client: RaftClient, name: str, number: int, invocation: Invocation) -> None:
+        position, request = len(self.history), to_wire(invocation)
+        self.history.append(begin(name, number, invocation, _now_ns(client)))
+
+        def end(**fields: object) -> None:
+            self.history[position] = msgspec.structs.replace(self.history[position], return_=_now_ns(client), **fields)
+
+        try:
+            output = to_history(client.query(request) if isinstance(request, Get) else client.write(request))
+        except CLIENT_ERRORS as error:
+            if result_of(invocation, error) == "fail":
+                end(result="fail")
+            raise
+        end(result="ok", output=output)
+        self._keys.update(invocation, output)
+
+
+class Writes(Workload):
+    """Clients that write as fast as they can, each to its own keys. No acknowledged write may be lost."""
+
+    def __init__(self, clients: int = 4, value_bytes: int = 16 << 10, keys: int = 64, pause_s: float = 0.0) -> None:
+        self.clients = clients
+        self.pause_s = pause_s
+        self._value_bytes = value_bytes
+        self._keys_per_client = max(1, keys // clients)
+        self._numbers: dict[str, int] = {}  # of the last write, by client
+        self._acknowledged: dict[bytes, int] = {}  # the number of the last such write, by key
+        self._unknown: dict[bytes, list[int]] = {}  # writes that may still take effect
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        number = self._numbers[name] = self._numbers.get(name, 0) + 1
+        key = f"{name}/{number % self._keys_per_client}".encode()
+        unknown = self._unknown.setdefault(key, [])
+        unknown.append(number)
+        try:
+            client.put(key, self._value(number))
+        except (NotDoneError, RejectedError):
+            unknown.pop()
+            raise
+        self._acknowledged[key] = unknown.pop()
+
+    def check(self, client: RaftClient) -> None:
+        for key, number in self._acknowledged.items():
+            if client.get(key) not in map(self._value, [number, *self._unknown[key]]):
+                raise InvariantError(f"an acknowledged write is lost: number {number} of {key.decode()}")
+
+    def _value(self, number: int) -> bytes:
+        return (b"%d," % number).ljust(self._value_bytes, b".")
+
+
+def _now_ns(client: RaftClient) -> int:
+    return round(client.host.now_s() * 1e9)
+
+
+WORKLOADS: tuple[Callable[[], Workload], ...] = (RandomOperations,)

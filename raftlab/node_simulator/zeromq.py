@@ -1,0 +1,277 @@
+"""The part of pyzmq that raft_zmq/transport uses, on the simulated network. There is no encryption."""
+
+import itertools
+import math
+import struct
+from collections import deque
+from functools import partial
+from typing import Any, NamedTuple
+
+import zmq
+
+from raftlab.node_simulator.network import Machine, Message, Network, Stream
+from raftlab.node_simulator.processes import Process, Wakeup
+
+POLL_S = 20e-6  # minimum duration of a poll, so that time passes for a loop that always has work
+RECONNECT_S = (0.02, 0.1)  # between two attempts to connect
+
+_EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
+_MONITOR_EVENT = struct.Struct("=Hi")
+
+
+class Context:
+    """The sockets of one process."""
+
+    def __init__(self, network: Network, machine: Machine, process: Process) -> None:
+        self.network = network
+        self.machine = machine
+        self.process = process
+        self.sockets: dict[Socket, None] = {}  # the open ones, in order
+        self.monitored: dict[str, Dealer] = {}  # by the address of the monitor, until a socket connects to it
+        self.received_bytes = 0
+
+    def socket(self, kind: int) -> "Socket":
+        socket = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}[zmq.SocketType(kind)](self)
+        self.sockets[socket] = None
+        return socket
+
+    def get(self, option: int) -> int:
+        assert option == zmq.IO_THREADS
+        return 1
+
+    def term(self) -> None:
+        for socket in list(self.sockets):
+            socket.close()
+
+
+class Frame(NamedTuple):
+    """A received frame."""
+
+    buffer: bytes
+    more: bool
+
+    @property
+    def bytes(self) -> bytes:
+        return self.buffer
+
+
+class Pollable:
+    """Something with frames to read."""
+
+    def __init__(self) -> None:
+        self.inbox: deque[Frame] = deque()
+        self.poller: Poller | None = None
+
+    def deliver(self, message: Message) -> None:
+        last = len(message) - 1
+        self.inbox.extend([Frame(data, number < last) for number, data in enumerate(message)])
+        if self.poller is not None:
+            self.poller.wake()
+
+
+class Poller:
+    """Blocks a thread until one of its sockets has a message."""
+
+    def __init__(self, process: Process) -> None:
+        self._process = process
+        self._polled: dict[Pollable, object] = {}  # with what `poll` returns for each
+        self._wakeup: Wakeup | None = None
+
+    def register(self, polled: Pollable, _events: int = _POLLIN) -> None:
+        self._polled[polled] = polled.fileno() if isinstance(polled, SocketPair) else polled
+        polled.poller = self
+
+    def unregister(self, polled: Pollable) -> None:
+        del self._polled[polled]
+
+    def poll(self, timeout_ms: float | None = None) -> list[tuple[object, int]]:
+        if timeout_ms == 0 or any(polled.inbox for polled in self._polled):
+            self._process.sleep(POLL_S)
+        else:
+            self._wakeup = Wakeup()
+            self._process.wait(self._wakeup, math.inf if timeout_ms is None else timeout_ms / 1000)
+            self._wakeup = None
+        return [(result, _POLLIN) for polled, result in self._polled.items() if polled.inbox]
+
+    def wake(self) -> None:
+        if self._wakeup is not None:
+            self._process.wake(self._wakeup, POLL_S)
+            self._wakeup = None
+
+
+class SocketPair(Pollable):
+    """Both ends of `socket.socketpair`."""
+
+    def send(self, data: bytes) -> None:
+        self.deliver([data])
+
+    def recv(self, _length: int) -> bytes:
+        if not self.inbox:
+            raise BlockingIOError
+        return self.inbox.popleft().buffer
+
+    def fileno(self) -> int:
+        return -1
+
+    def setblocking(self, _blocks: bool) -> None:
+        pass
+
+    def close(self) -> None:
+        self.inbox.clear()
+
+
+class Socket(Pollable):
+    """A socket that never blocks."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__()
+        self.context = context
+        self.options: dict[int, Any] = {}
+        self._unfinished: Message = []
+
+    def set(self, option: int, value: Any) -> None:
+        self.options[option] = value
+
+    def get(self, option: int) -> Any:
+        if option == _EVENTS:
+            return _POLLIN if self.inbox else 0
+        return self.options.get(option, 0)
+
+    def recv(self, _flags: int = 0, copy: bool = True) -> Frame | bytes:
+        if not self.inbox:
+            raise zmq.Again
+        frame = self.inbox.popleft()
+        return frame.buffer if copy else frame
+
+    def recv_multipart(self, _flags: int = 0) -> Message:
+        if not self.inbox:
+            raise zmq.Again
+        frames = [self.inbox.popleft()]
+        while frames[-1].more:
+            frames.append(self.inbox.popleft())
+        return [frame.buffer for frame in frames]
+
+    def send(self, data: bytes, flags: int = 0) -> None:
+        self._unfinished.append(data)
+        if not flags & _SNDMORE:
+            message, self._unfinished = self._unfinished, []
+            self.send_multipart(message)
+
+    def send_multipart(self, message: Message, _flags: int = 0) -> None:
+        raise NotImplementedError
+
+    def close(self, linger: int = 0) -> None:
+        assert linger == 0
+        self.context.sockets.pop(self, None)
+
+    def _receive(self, prefix: Message, message: Message) -> None:
+        self.context.received_bytes += sum(map(len, message))
+        self.deliver(prefix + message)
+
+
+class Router(Socket):
+    """Accepts connections, and puts the ID of the connection in front of each message."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self._port = 0
+        self._streams: dict[bytes, Stream] = {}
+        self._numbers = itertools.count(1)
+
+    def bind(self, endpoint: str) -> None:
+        self._port = int(endpoint.rpartition(":")[2])
+        self.context.machine.listeners[self._port] = self._accept
+
+    def send_multipart(self, message: Message, _flags: int = 0) -> None:
+        stream = self._streams.get(message[0])
+        if stream is not None and not stream.is_full(self.options[_SNDHWM]):
+            stream.send(message[1:])
+        elif self.get(zmq.ROUTER_MANDATORY):
+            raise zmq.ZMQError(zmq.EHOSTUNREACH if stream is None else zmq.EAGAIN)
+
+    def close(self, linger: int = 0) -> None:
+        if self in self.context.sockets:
+            self.context.machine.listeners.pop(self._port, None)
+        super().close(linger)
+        while self._streams:
+            self._streams.popitem()[1].close()
+
+    def _accept(self, stream: Stream) -> bool:
+        if self.context.process.paused:  # it does not complete the handshake
+            return False
+        routing_id = next(self._numbers).to_bytes(5, "big")
+        self._streams[routing_id] = stream
+        stream.on_receive = partial(self._receive, [routing_id])
+        stream.on_close = partial(self._streams.__delitem__, routing_id)
+        return True
+
+
+class Dealer(Socket):
+    """Connects to one address, and again after each loss. Without IMMEDIATE, messages wait for the connection."""
+
+    def __init__(self, context: Context) -> None:
+        super().__init__(context)
+        self.events: Monitor | None = None
+        self._stream: Stream | None = None
+        self._waiting: list[Message] = []
+        self._address = ""
+
+    def monitor(self, address: str, _events: int) -> None:
+        self.context.monitored[address] = self
+
+    def disable_monitor(self) -> None:
+        self.events = None
+
+    def connect(self, endpoint: str) -> None:
+        self._address = endpoint.removeprefix("tcp://")
+        self._connect_after(self.context.network.latency_s)
+
+    def send_multipart(self, message: Message, _flags: int = 0) -> None:
+        if self._stream is not None and not self._stream.is_full(self.options[_SNDHWM]):
+            self._stream.send(message)
+        elif self._stream is None and not self.get(zmq.IMMEDIATE) and len(self._waiting) < self.options[_SNDHWM]:
+            self._waiting.append(message)
+        else:
+            raise zmq.Again
+
+    def close(self, linger: int = 0) -> None:
+        super().close(linger)
+        if self._stream is not None:
+            self._stream.close()
+            self._stream = None
+
+    def _connect_after(self, delay_s: tuple[float, float]) -> None:
+        network = self.context.network
+        network.scheduler.at(network.rng.uniform(*delay_s), self._try_to_connect)
+
+    def _try_to_connect(self) -> None:
+        context = self.context
+        if self not in context.sockets:
+            return
+        self._stream = stream = (
+            None if context.process.paused else context.network.connect(context.machine, self._address)
+        )
+        if stream is None:
+            self._connect_after(RECONNECT_S)
+            return
+        stream.on_receive, stream.on_close = partial(self._receive, []), self._lost
+        self._report(zmq.EVENT_CONNECTED)
+        self._report(zmq.EVENT_HANDSHAKE_SUCCEEDED)
+        while self._waiting:
+            stream.send(self._waiting.pop(0))
+
+    def _lost(self) -> None:
+        self._stream = None
+        self._report(zmq.EVENT_DISCONNECTED)
+        self._connect_after(RECONNECT_S)
+
+    def _report(self, event: int) -> None:
+        if self.events is not None:
+            self.events.deliver([_MONITOR_EVENT.pack(event, 0), b""])
+
+
+class Monitor(Socket):
+    """Receives the events of a Dealer."""
+
+    def connect(self, endpoint: str) -> None:
+        self.context.monitored.pop(endpoint).events = self

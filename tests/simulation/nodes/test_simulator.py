@@ -1,0 +1,67 @@
+"""The simulated machines themselves: they replace everything, have limits, and lose what a real one can lose."""
+
+import os
+from pathlib import Path
+from random import Random
+
+import pytest
+
+from raft_zmq.errors import InvariantError
+from raft_zmq.node.host import NodeHost
+from raft_zmq.node.memory_gauge import MemoryGauge
+from raft_zmq.storage.disk import Disk, read_file
+from raftlab.node_simulator.disk import Mount, SimulatedDisk
+from raftlab.node_simulator.host import SimulatedHost
+from raftlab.node_simulator.memory import SimulatedMemory
+from raftlab.node_simulator.processes import Process, Scheduler
+from raftlab.node_simulator.workloads import Writes
+
+DIRECTORY = Path("/simulated")
+FILE = DIRECTORY / "file"
+MIB = 1 << 20
+
+
+@pytest.mark.parametrize(
+    ("real", "simulated"), [(Disk, Mount), (NodeHost, SimulatedHost), (MemoryGauge, SimulatedMemory)]
+)
+def test_no_call_reaches_the_real_machine(real, simulated):
+    assert [name for name in dir(real) if not name.startswith("_") and name not in vars(simulated)] == []
+
+
+def after_power_failure(seed: int, *, sync_file: bool, sync_directory: bool) -> bytes | None:
+    disk = SimulatedDisk(Random(seed))
+    mount = Mount(disk, Process(Scheduler()), lambda: None)
+    mount.make_directory(DIRECTORY)
+    descriptor = mount.open_file(FILE, os.O_CREAT)
+    mount.pwrite(descriptor, b"a" * 512 + b"b" * 512, 0)
+    if sync_file:
+        mount.fdatasync(descriptor)
+    if sync_directory:
+        mount.sync_directory(DIRECTORY)
+    disk.lose_power()
+    return read_file(mount, FILE)[::512] if mount.exists(FILE) else None
+
+
+@pytest.mark.parametrize(
+    ("sync_file", "sync_directory", "possible"),
+    [(True, True, {b"ab"}), (True, False, {b"ab", None}), (False, True, {b"ab", b"a\0", b"\0b", b"\0\0", b""})],
+)
+def test_power_failure_keeps_any_part_of_what_was_not_synced(sync_file, sync_directory, possible):
+    found = {after_power_failure(seed, sync_file=sync_file, sync_directory=sync_directory) for seed in range(100)}
+    assert found == possible
+
+
+@pytest.mark.parametrize("limit", ["network_bytes_per_s", "disk_bytes_per_s"])
+def test_bandwidth_limits_the_writes(simulate, limit):
+    cluster = simulate(**{limit: 4 * MIB})
+    writes = cluster.start_workload(Writes(value_bytes=MIB // 16))
+    cluster.run_for(1.0)
+    assert 32 <= writes.steps <= 64
+
+
+def test_node_above_its_memory_limit_fails_the_run(simulate):
+    cluster = simulate(1, memory_limit_bytes=100 * MIB)
+    cluster.client().put(b"key", bytes(MIB))
+    cluster["n1"].memory_limit_bytes = MIB
+    with pytest.raises(InvariantError, match="n1 is out of memory"):
+        cluster.run_for(2.0)
