@@ -32,6 +32,7 @@ from raftlab.experiments.targets import Effect, Fault, Link
 from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.playground import own_raft
 from raftlab.playground.happened import done
+from raftlab.playground.harm import FirstViolation, Harm, HarmError
 from raftlab.playground.plan import Action, Plan, find_bug
 from raftlab.playground.story import Story, tell
 from raftlab.simulator.checker import ViolationError
@@ -92,6 +93,7 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     commit_index: int = 0
     first_index: int = 1  # of `log`
     log: tuple[Entry, ...] = ()
+    followers: tuple[tuple[str, int, int], ...] = ()  # of a leader: name, next index, match index
 
 
 class Records(msgspec.Struct):
@@ -103,7 +105,8 @@ class Records(msgspec.Struct):
     events: list[tuple[float, str, str, Text]] = []  # time, server, name, sentence after the name of the server
     stories: list[tuple[float, Story]] = []
     cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
-    violation: Violation | None = None
+    violation: Violation | None = None  # that has ended the run
+    cause: tuple[float, Violation] | None = None  # the first rule that an injected bug broke; the run continues
     verdict: tuple[float, list[Result]] | None = None  # at the end of an experiment
 
 
@@ -128,6 +131,8 @@ class Playground:
             self._stack.enter_context(find_bug(plan.bug).planted())
         self.world = World(plan.seed, _options(plan), make_raft)
         self._faults = SimulatedFaults(self.world)
+        self._harm, self._first = Harm(self.world), FirstViolation()
+        self.cause: Violation | None = None
         self.violation: Violation | None = None
         self.raised: BaseException | None = None  # by the visitor's class
         self._records = Records()
@@ -139,12 +144,16 @@ class Playground:
         self._acted: Action | None = None  # in progress
         self._texts: dict[bytes, str] = {}  # by command: what the page shows of it
         self.world.network.on_send = self._sent
+        if plan.bug:
+            self.world.checker = self._first
         self._guard(self.world.start)
         if self.violation is not None and make_raft is not Raft:
             raise SettingsError(self.violation.what) from self.raised  # the class cannot even start
         if plan.experiment is not None:
             self.world.play(self._run(plan.experiment))
         self.world.watchers.append(self._server_changed)
+        if plan.bug:
+            self.world.watchers += [self._note_cause, self._harm.check]
         self.world.on_crash = self._server_changed
         self._changed()
         for action in plan.actions:
@@ -152,7 +161,7 @@ class Playground:
             self.act(action.name, *action.servers)
 
     def close(self) -> None:
-        """Remove the planted bug."""
+        """Remove the injected bug."""
         self._stack.close()
 
     # -- time ----------------------------------------------------------------------------------------------------------
@@ -162,7 +171,7 @@ class Playground:
         return self.world.now_s
 
     def advance(self, until_s: float) -> None:
-        """Run until then, or until a rule is broken."""
+        """Run until then, or until a rule is broken; with an injected bug, until its harm is visible."""
         if self.violation is None and until_s > self.now_s:
             self._guard(lambda: self.world.run(until_s=until_s))
 
@@ -177,10 +186,10 @@ class Playground:
             run()
         except ViolationError as error:
             self.violation = explain(error.violation, self.world)
-        except InvariantError as error:
+        except (InvariantError, HarmError) as error:
             self.violation = Violation(what=said(error))
         except (Exception, EndlessLoopError, SystemExit) as error:
-            if self.make_raft is Raft:
+            if self.make_raft is Raft and self.cause is None:  # after a broken rule, the core may fail in any way
                 raise
             self.violation, self.raised = Violation(what=own_raft.describe(error)), error
 
@@ -270,13 +279,15 @@ class Playground:
         self.world.propose(command, to=server)
 
     def read(self, server: str) -> None:
-        self.world.client_asks(server, msgspec.msgpack.encode(Get(b"x")), True, partial(self._read_ended, server))
+        ended = partial(self._read_ended, server, self._harm.newest_write())
+        self.world.client_asks(server, msgspec.msgpack.encode(Get(b"x")), True, ended)
 
-    def _read_ended(self, server: str, response: Response) -> None:
+    def _read_ended(self, server: str, needed_index: int, response: Response) -> None:
         if isinstance(response, Done):
             self._note(server, "read_answered", Text("answered the read"))
+            self._harm.check_read(self.world.servers[server], needed_index)
         else:
-            self._note(server, "read_rejected", Text("rejected the read, because it does not lead"))
+            self._note(server, "read_rejected", Text("rejected the read, because it is not the leader"))
 
     def add(self) -> None:
         """Add an empty server to the cluster."""
@@ -355,6 +366,12 @@ class Playground:
             self._note_commits(server, before.commit_index, state.commit_index)
         self._tell()
 
+    def _note_cause(self, _server: Server) -> None:
+        if self._first.violation is not None and self.cause is None:
+            self.cause = explain(self._first.violation, self.world)
+            self._records.cause = self.now_s, self.cause
+            self._note("", "rule_broken", Text("A rule of Raft is broken: {what}", what=self.cause.what))
+
     def _tell(self) -> None:
         story = tell(self.world, self._faults.links())
         if story != self._story:
@@ -366,6 +383,7 @@ class Playground:
         for entry in leader.core.log.entries(max(before + 1, leader.core.log.first_index), last):
             if text := self._texts.get(entry.data):
                 self._note(leader.node_id, "committed", Text("committed {0}: a majority has it", text))
+                self._harm.acknowledged(text, entry.index, leader)
 
     def _take_events(self) -> None:
         for at_s, place, what, details in self.world.trace[self._traced :]:
@@ -379,7 +397,7 @@ class Playground:
         first = max(log.first_index, min(committed, log.last_index - ENTRIES_SHOWN) + 1)
         if not server.up:
             # A server that is down shows what its disk holds.
-            status = msgspec.structs.replace(status, role=Role.FOLLOWER, commit_index=0)
+            status = msgspec.structs.replace(status, role=Role.FOLLOWER, commit_index=0, followers=())
         return ServerState(
             up=server.up,
             role=status.role.value,
@@ -391,6 +409,7 @@ class Playground:
             commit_index=status.commit_index,
             first_index=first,
             log=tuple(Entry(entry.term, self.text(entry)) for entry in log.entries(first, log.last_index)),
+            followers=tuple((peer.node_id, peer.next_index, peer.match_index) for peer in status.followers),
         )
 
     def text(self, entry: LogEntry) -> str:

@@ -17,9 +17,9 @@ QUESTIONS = {  # by attribute of the class: the question, and the rule behind it
         "A server stores its vote, and votes once in each term (§5.2).",
     ),
     "commit_index": (
-        "Which line of your file raised the commit index of {server} last?",
-        "The leader raises it when a majority has stored an entry of its own term (§5.4.2). Each follower learns of it "
-        "with the next message.",
+        "Which line of your file last advanced the commit index of {server}?",
+        "The leader advances it when a majority has stored an entry from its own term (§5.4.2). Each follower learns "
+        "of it with the next message.",
     ),
 }
 

@@ -8,27 +8,27 @@ from collections.abc import Sequence
 from raftlab.texts import Text
 
 DONE = {
-    "cut": Text("was cut off from the others"),
-    "heal": Text("was connected again"),
+    "cut": Text("was isolated from the others"),
+    "heal": Text("was reconnected"),
     "kill": Text("was killed"),
-    "start": Text("was started again"),
+    "start": Text("was restarted"),
     "pause": Text("was paused"),
-    "resume": Text("continued after its pause"),
+    "resume": Text("was resumed"),
     "slow_disk": Text("got a slow disk"),
     "fast_disk": Text("got a fast disk again"),
-    "lose_disk": Text("lost its disk, with its log and its vote, so it joined as a new server"),
-    "time_out": Text("reached the end of its timer"),
-    "write": Text("got a command from a client"),
-    "read": Text("got a read from a client"),
+    "lose_disk": Text("lost its disk, including its log and vote, and rejoined as a new server"),
+    "time_out": Text("timed out"),
+    "write": Text("received a write from a client"),
+    "read": Text("received a read from a client"),
 }
 TO_A_LINK = {
     "cut": Text("could no longer reach each other"),
-    "heal": Text("reached each other again"),
+    "heal": Text("could reach each other again"),
 }
 TO_ALL = {
-    "heal": Text("All servers were connected again."),
-    "lose_messages": Text("The network began to lose messages."),
-    "lose_no_messages": Text("The network lost no messages any more."),
+    "heal": Text("All servers were reconnected."),
+    "lose_messages": Text("The network started dropping messages."),
+    "lose_no_messages": Text("The network stopped dropping messages."),
     "add": Text("A new server was added."),
 }
 

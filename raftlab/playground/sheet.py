@@ -11,9 +11,9 @@ from raftlab.texts import Text, translate
 
 COLUMNS = Text("server | state | term | voted for | committed up to | log")
 INTRODUCTION = Text(
-    "Five servers ran your Raft. Each table shows them at one moment. In a log, `2:w3` is the command w3 of term 2, "
-    "and `2:-` is an entry without a command. All servers that run can reach each other, unless the question says "
-    "something else. Answer each question, and give a reason."
+    "Five servers ran your Raft, and each table shows them at one moment. In a log, `2:w3` is the command w3 from term "
+    "2, and `2:-` is a no-op entry. All running servers can reach each other unless the question says otherwise. "
+    "Answer each question and give a reason."
 )
 
 Say = Callable[[str], str]  # in the language of the reader

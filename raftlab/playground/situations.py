@@ -61,14 +61,15 @@ class FirstLeader(Situation):
     """Nobody has voted yet."""
 
     know = (
-        "One copy of the data is lost with its server. Two copies can differ, and then nobody knows which one counts. "
-        "So Raft keeps the same log on several servers, and a majority decides. One server, the leader, receives the "
-        "commands and copies them to the others. A server that hears no leader until its timer ends asks for votes."
+        "A single copy of the data is lost with its server, and two copies can disagree with no way to tell which is "
+        "right. So Raft keeps the same log on several servers and lets a majority decide. One server, the leader, "
+        "receives commands and replicates them to the others. A server that hears from no leader before its election "
+        "timer expires requests votes."
     )
-    ask = "Five servers have just started. The blue rings are their timers. Which server becomes the leader?"
+    ask = "Five servers have just started. The blue rings are their election timers. Which server becomes the leader?"
     why = (
-        "The first server whose timer ends asks for votes, and the others have not voted yet. Random times make it "
-        "rare that two servers begin at once (§5.2)."
+        "The first server to time out requests votes, and the others have not voted yet. Randomized timeouts make it "
+        "rare for two servers to start at once (§5.2)."
     )
 
     def prepare(self) -> None:
@@ -82,12 +83,12 @@ class Votes(Situation):
     """The leader fails."""
 
     know = (
-        "Each election begins a new term: a number that only grows. In one term, each server votes for one candidate "
-        "at most."
+        "Each election starts a new term, a number that only increases. Each server votes for at most one candidate "
+        "per term."
     )
-    ask = "The leader has failed. How many votes does the next leader need, with its own?"
+    ask = "The leader has failed. How many votes does the next leader need, including its own?"
     why = (
-        "More than half of all five servers, not of the four that run. Two majorities always share a server, so one "
+        "More than half of all five servers, not of the four that are running. Any two majorities share a server, so a "
         "term never has two leaders (§5.2)."
     )
 
@@ -105,14 +106,16 @@ class Votes(Situation):
 class FourthServer(Votes):
     """The leader fails in a cluster that has grown."""
 
-    know = "Members can change while the cluster works. A new server receives the log before it counts."
+    know = (
+        "The membership can change while the cluster is running. A new server receives the log before it gets a vote."
+    )
     ask = (
         "A fourth server has joined a cluster of three. Then the leader fails. How many votes does the next leader "
         "need?"
     )
     why = (
-        "More than half of four is three. So four servers tolerate one failure, like three. That is why clusters have "
-        "an odd number of servers (§6)."
+        "More than half of four is three, so four servers tolerate only one failure, just like three. That is why "
+        "clusters have an odd number of servers (§6)."
     )
     servers = 3
 
@@ -151,13 +154,14 @@ class WhoCanWin(ShorterLogs):
     """Only those with the committed entries."""
 
     know = (
-        "A server votes for no candidate with an older log than its own. The log whose last entry has the higher term "
-        "is newer. With equal terms, the longer one is newer."
+        "A server rejects a candidate whose log is less up-to-date than its own. The log whose last entry has the "
+        "higher term is more up-to-date; if the terms are equal, the longer one is."
     )
     ask = "{failed} has failed and does not return. Look at the logs: which servers can win the next election?"
     why = (
-        "A majority has each committed entry, and a candidate needs the votes of a majority. So at least one voter has "
-        "the entry, and rejects candidates without it. Every new leader has all committed entries (§5.4.1)."
+        "Every committed entry is on a majority, and a candidate needs votes from a majority. So at least one voter "
+        "has the entry and rejects candidates that lack it. Every new leader therefore has all committed entries "
+        "(§5.4.1)."
     )
     many = True
 
@@ -168,10 +172,7 @@ class WhoCanWin(ShorterLogs):
 class WhoVotes(ShorterLogs):
     """The same, for one candidate."""
 
-    ask = (
-        "{failed} has failed. Now the election timer of {candidate} ends, before all others. Which servers vote for it "
-        "in this election?"
-    )
+    ask = "{failed} has failed, and {candidate} is the first to time out. Which servers vote for it in this election?"
     why = (
         "A server votes for a candidate if it has not voted for another one in this term, and if the candidate's log "
         "is at least as up-to-date as its own (§5.2, §5.4.1). A candidate votes for itself."
@@ -197,7 +198,7 @@ class IsCommitted(Situation):
     """A leader reaches only some servers, and gets a command."""
 
     ask = "{leader} has just added {command} to its log. Does {leader} commit it, if the links stay as they are?"
-    why = "An entry is committed when a majority of all servers, with the leader, has stored it (§5.3)."
+    why = "An entry is committed when a majority of all servers, including the leader, has stored it (§5.3)."
 
     def prepare(self) -> None:
         leader = self.run.elect()
@@ -223,13 +224,13 @@ class TwoDown(IsCommitted):
     """A minority has failed."""
 
     know = (
-        "The leader adds each command to its log as an entry, and copies it. An entry is committed when a majority of "
-        "all servers has it. Only then does the client get its response."
+        "The leader appends each command to its log as an entry and replicates it. An entry is committed when a "
+        "majority of all servers has it. Only then does the client get its response."
     )
     ask = "Two of five servers are down. The leader has just received the command {command}. Will it be committed?"
     why = (
-        "The leader and two followers have it: three of five. Two servers may be slow or down, and clients do not "
-        "notice it (§5.3)."
+        "The leader and two followers have it: three of five. Two servers can be slow or down without clients noticing "
+        "(§5.3)."
     )
 
     def separate(self, leader: str) -> None:
@@ -239,15 +240,15 @@ class TwoDown(IsCommitted):
 class LeaderAlone(IsCommitted):
     """The leader is cut off."""
 
-    know = "A server cannot know whether the others have failed or whether only the network is cut."
+    know = "A server cannot tell whether the others have failed or the network is partitioned."
     ask = (
-        "The leader is cut off from all others, but a client still reaches it and writes {command}. Will {command} be "
-        "committed?"
+        "The leader is isolated from all other servers, but a client can still reach it and writes {command}. Will "
+        "{command} be committed?"
     )
     why = (
-        "One copy of five is no majority. And that is good: the other four can elect a new leader, which has never "
-        "seen {command}. A leader that committed {command} alone would promise the client something that the cluster "
-        "forgets (§5.3)."
+        "One of five is not a majority, and for good reason: the other four can elect a new leader that has never seen "
+        "{command}. A leader that committed {command} alone would acknowledge a write that the cluster then loses "
+        "(§5.3)."
     )
 
     def separate(self, leader: str) -> None:
@@ -262,8 +263,8 @@ class MayBeLost(Situation):
         "wins the next election?"
     )
     why = (
-        "A command is safe if every server that can win has it. That is so for each committed entry (§5.4), and for "
-        "those that a majority stores."
+        "A command is safe if every server that can win has it. This holds for every committed entry (§5.4), and for "
+        "entries stored on a majority."
     )
 
     def prepare(self) -> None:
@@ -292,8 +293,8 @@ class TwoLeaders(Situation):
 
     know = "A leader learns of a newer term only from a message."
     ask = (
-        "The leader and one follower are cut off from the other three. How many servers believe that they lead, two "
-        "seconds later?"
+        "The leader and one follower are partitioned from the other three. Two seconds later, how many servers believe "
+        "they are the leader?"
     )
     why = (
         "The three elect a new leader, and the old one does not hear of it. Only the new one can commit entries: the "
@@ -317,11 +318,11 @@ class TwoLeaders(Situation):
 class ThreeDown(TwoLeaders):
     """A majority has failed."""
 
-    know = "A server that fails keeps its log on its disk. It still counts as a member."
+    know = "A server that fails keeps its log on disk and still counts as a member."
     ask = "Three of five servers are down. How many leaders are there two seconds later?"
     why = (
-        "Two servers cannot give three votes. The cluster waits, and loses nothing. As soon as a third server starts, "
-        "it continues: watch (§5.2)."
+        "Two servers cannot cast three votes. The cluster waits, but loses nothing. Watch it continue as soon as a "
+        "third server restarts (§5.2)."
     )
 
     def prepare(self) -> None:
@@ -339,10 +340,10 @@ class TwoLogs(Situation):
     """An old leader has commands that nobody else has, and the new one has others."""
 
     know = (
-        "{old} led term 1, was cut off, and received {lost}. The others elected a new leader, which received {kept}. "
-        "The two logs differ from entry 2 on."
+        "{old} was the leader of term 1, was isolated, and received {lost}. The others elected a new leader, which "
+        "received {kept}. The two logs differ from entry 2 on."
     )
-    ask = "{old} is still cut off. Which commands does its log have after all servers are connected again?"
+    ask = "{old} is still isolated. Which commands are in its log after the partition heals?"
     why = (
         "{lost} was never committed, so nobody relies on it. {old} learns of the newer term, becomes a follower, and "
         "replaces what conflicts with the log of the new leader (§5.3)."
@@ -376,11 +377,11 @@ class TwoLogs(Situation):
 class OldRead(TwoLogs):
     """A client reads from the old leader."""
 
-    know = "{old} is cut off. The others have a new leader, and clients write there."
-    ask = "{old} still believes that it leads. A client asks it for the value of x. What does it answer?"
+    know = "{old} is isolated. The others have elected a new leader, and clients write to it."
+    ask = "{old} still believes it is the leader. A client asks it for the value of x. What does it return?"
     why = (
-        "Somebody else may lead and may have changed x. Before a leader answers a read, a majority must confirm that "
-        "it still leads (§8)."
+        "Another server may be the leader and may have changed x. To avoid a stale read, a leader first has a majority "
+        "confirm that it is still the leader (§8)."
     )
 
     def choices(self) -> Sequence[str]:
@@ -406,15 +407,15 @@ class Figure8(Situation):
     """Figure 8 (c): n1 leads term 3, and copies entry 2 of term 1 to a majority."""
 
     know = (
-        "n1 and n5 have led by turns. n1 wrote entry 2 in term 1, and only n2 got it before n1 failed. n5 wrote "
-        "another entry 2 in term 2, and failed too. Now n1 leads again, in term 3, and has copied its old entry 2 to a "
-        "majority. Its new entry 3 is only on n2."
+        "n1 and n5 have taken turns as leader. n1 wrote entry 2 in term 1, and only n2 received it before n1 failed. "
+        "n5 wrote a different entry 2 in term 2 and failed too. Now n1 is the leader again, in term 3, and has "
+        "replicated its old entry 2 to a majority. Its new entry 3 has reached only n2."
     )
     ask = "Then n1 fails, and n5 is the first to ask for votes. What happens to the entry 2 that a majority has?"
     why = (
-        "The last entry of n5 is from term 2, and those of n3 and n4 are from term 1. So both vote for n5: three votes "
-        "of five. It replaces entry 2 everywhere. If n1 had counted the copies and committed the entry, a committed "
-        "entry would be lost now (§5.4.2, Figure 8)."
+        "The last entry of n5 is from term 2, and those of n3 and n4 are from term 1, so both vote for n5: three votes "
+        "of five. It overwrites entry 2 everywhere. If n1 had counted the replicas and committed the entry, a "
+        "committed entry would now be lost (§5.4.2, Figure 8)."
     )
 
     def prepare(self) -> None:
@@ -466,14 +467,12 @@ class Figure8(Situation):
 class Figure8Safe(Figure8):
     """Figure 8 (e): a majority also has the entry with which n1 began term 3."""
 
-    know = (
-        "The same again, but n1 has more time: it also copies entry 3, which it wrote in its own term 3, to a majority."
-    )
+    know = "The same situation, but n1 has more time: it also replicates entry 3, from its own term 3, to a majority."
     ask = "Then n1 fails, and n5 is the first to ask for votes. Can it win?"
     why = (
-        "A majority has an entry of term 3 now, which is newer than the log of n5, and does not vote for it. So entry "
-        "3 cannot be lost, and neither can entry 2 before it. That is the rule: a leader counts only the copies of "
-        "entries of its own term. With them, it commits all earlier ones (§5.4.2)."
+        "A majority now has an entry from term 3, which is more up-to-date than the log of n5, and rejects it. So "
+        "entry 3 cannot be lost, and neither can entry 2 before it. That is the rule: a leader counts replicas only "
+        "for entries from its own term, and committing one of them commits all earlier entries (§5.4.2)."
     )
 
     def prepare(self) -> None:

@@ -1,31 +1,33 @@
-"""What a visitor can choose: the experiments of this project, and planted bugs with one that shows each of them."""
+"""What a visitor can choose: the experiments of this project, and bugs to inject."""
 
 import msgspec
 
 from raftlab.experiments import read
 from raftlab.experiments.experiment import Experiment
+from raftlab.playground.demonstrations import demonstration
+from raftlab.playground.plan import Plan
 from raftlab.simulator.known_bugs import BUGS
 
 FIRST = 5  # experiments that say most to somebody who learns Raft
 
 # All experiments, in the order of the page.
 TITLES = {
-    "leader-isolated": "The leader is cut off",
+    "leader-isolated": "The leader is isolated",
     "leader-killed": "The leader fails",
     "minority-partition": "The network splits in two",
-    "leaders-killed-in-a-row": "One leader fails after the other",
+    "leaders-killed-in-a-row": "Leaders fail one after another",
     "figure-8": "Figure 8: an old entry on a majority",
     "first-leader": "All servers start at once",
-    "split-votes": "Several servers want to lead",
+    "split-votes": "Split votes",
     "stale-leader-read": "An old leader gets a read",
-    "leader-paused": "The leader sleeps",
+    "leader-paused": "The leader is paused",
     "leader-cannot-speak": "The leader cannot send",
     "leader-cannot-hear": "The leader cannot receive",
-    "leadership-transfer": "The leader chooses its successor",
+    "leadership-transfer": "Leadership transfer",
     "follower-down": "A follower fails",
-    "follower-isolated": "A follower is cut off",
+    "follower-isolated": "A follower is isolated",
     "majority-down": "A majority fails",
-    "no-majority": "Nobody reaches a majority",
+    "no-majority": "No side has a quorum",
     "bridge-partition": "One server connects two halves",
     "ring-partition": "Each server reaches two others",
     "power-failure": "All servers lose power",
@@ -33,30 +35,27 @@ TITLES = {
     "leader-lost-disk": "The leader loses its disk",
     "slow-disk": "A slow disk",
     "full-disk": "A full disk",
-    "failing-disk": "A disk fails to save",
+    "failing-disk": "A disk sync fails",
     "lost-messages": "The network loses messages",
-    "duplicated-messages": "The network repeats messages",
+    "duplicated-messages": "The network duplicates messages",
     "slow-network": "A slow network",
     "clock-jump": "A clock jumps",
     "grow-to-five": "From three servers to five",
-    "member-added-during-partition": "A new server while one is cut off",
+    "member-added-during-partition": "A server joins during a partition",
     "leader-removed": "The leader leaves the cluster",
-    "rolling-restart": "One restart after the other",
+    "rolling-restart": "Rolling restart",
     "snapshot-under-load": "Snapshots while clients write",
     "three-writes": "Three writes",
-    "concurrent-writes": "Writes at the same time",
+    "concurrent-writes": "Concurrent writes",
 }
 
-# By bug: its title, and the experiment in which a server soon breaks a rule, with seed 1.
-SHOWN_BY = {
-    "votes_twice": ("A server votes twice", "leaders-killed-in-a-row"),
-    "commits_an_earlier_term_by_counting": ("A leader counts the copies of old entries", "figure-8"),
-    "replies_before_the_sync": ("A server replies before it has saved", "first-leader"),
-    "truncates_without_a_conflict": ("A late message deletes entries", "figure-8"),
-    "commits_beyond_what_was_verified": ("A follower commits too much", "figure-8"),
-    "reads_before_the_first_commit_of_the_term": ("A new leader reads too early", "figure-8"),
-    "pre_vote_changes_the_term": ("A mere question changes the term", "first-leader"),
-    "membership_counts_once_committed": ("New members count too late", "grow-to-five"),
+BUG_TITLES = {
+    "votes_twice": "A server votes twice",
+    "heartbeat_leaves_the_leader_in_office": "An old leader does not step down",
+    "commits_an_earlier_term_by_counting": "A leader counts replicas of old entries",
+    "replies_before_the_sync": "A server replies before it syncs",
+    "commits_beyond_what_was_verified": "A follower commits too much",
+    "reads_before_the_first_commit_of_the_term": "A new leader reads too early",
 }
 
 
@@ -67,13 +66,13 @@ class Choice(msgspec.Struct, frozen=True):
     experiment: Experiment
 
 
-class PlantedBug(msgspec.Struct, frozen=True):
-    """A bug of docs/known-bugs.md, and the experiment that shows it."""
+class InjectedBug(msgspec.Struct, frozen=True):
+    """A bug of docs/known-bugs.md, and a run in which it causes harm."""
 
     name: str
     title: str
     description: str
-    experiment: str
+    plan: Plan
 
 
 class Choices(msgspec.Struct, frozen=True):
@@ -81,11 +80,11 @@ class Choices(msgspec.Struct, frozen=True):
 
     first: int  # of the experiments, for a group of their own
     experiments: tuple[Choice, ...]
-    bugs: tuple[PlantedBug, ...]
+    bugs: tuple[InjectedBug, ...]
 
 
 def choices() -> Choices:
     experiments = tuple(Choice(title, read.read(read.find(name))) for name, title in TITLES.items())
     described = {bug.name: bug.description for bug in BUGS}
-    bugs = tuple(PlantedBug(name, title, described[name], experiment) for name, (title, experiment) in SHOWN_BY.items())
+    bugs = tuple(InjectedBug(name, title, described[name], demonstration(name)) for name, title in BUG_TITLES.items())
     return Choices(FIRST, experiments, bugs)

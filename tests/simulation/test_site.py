@@ -2,6 +2,7 @@
 
 import base64
 import re
+from contextlib import closing
 from pathlib import Path
 
 import msgspec
@@ -14,6 +15,7 @@ from raftlab.playground import own_raft, story
 from raftlab.playground.cluster import Playground
 from raftlab.playground.experiment_file import experiment_file
 from raftlab.playground.plan import Action, Plan
+from raftlab.playground.run import Run
 from raftlab.playground.situations import (
     COURSE,
     Figure8,
@@ -30,7 +32,7 @@ from raftlab.playground.situations import (
     WhoCanWin,
 )
 from raftlab.site.bridge import Bridge
-from raftlab.site.choices import PlantedBug, choices
+from raftlab.site.choices import choices
 from raftlab.site.grading import Grader
 from raftlab.texts import Text, from_json
 from tests.simulation.mistakes import SOLUTION
@@ -87,19 +89,47 @@ def test_an_earlier_action_replaces_what_followed():
     assert update["plan"]["actions"] == [[0.5, "cut", ["n5"]], [1.0, "heal", []]]
 
 
+HARMS = {
+    "votes_twice": "Split brain",
+    "heartbeat_leaves_the_leader_in_office": "Split brain",
+    "commits_an_earlier_term_by_counting": "Lost write",
+    "replies_before_the_sync": "Lost write",
+    "commits_beyond_what_was_verified": "The replicas diverge",
+    "reads_before_the_first_commit_of_the_term": "Stale read",
+}
+
+
 @pytest.mark.parametrize("bug", choices().bugs, ids=lambda bug: bug.name)
-def test_planted_bug_stops_its_experiment(bug: PlantedBug):
-    playground = Playground(Plan(bug=bug.name, experiment=read(find(bug.experiment))))
-    try:
-        playground.advance(15.0)
-        assert playground.violation is not None
-        assert playground.violation.section
-        stopped_s = playground.now_s
-        assert stopped_s < 15.0
+def test_injected_bug_runs_until_its_harm_is_visible(bug):
+    with closing(Playground(bug.plan)) as playground:
+        playground.advance(5.0)
+        records = playground.take_records()
         playground.advance(30.0)
-        assert playground.now_s == stopped_s
-    finally:
-        playground.close()
+    assert records.violation.what.startswith(HARMS[bug.name])
+    broken_s, cause = records.cause
+    assert cause.section
+    assert broken_s <= records.now_s == playground.now_s < 5.0
+
+
+@pytest.mark.parametrize("bug", choices().bugs, ids=lambda bug: bug.name)
+def test_same_actions_are_harmless_without_the_bug(bug):
+    """This other bug changes only pre-votes, which the page does not use. It turns the checks for harm on."""
+    with closing(Playground(msgspec.structs.replace(bug.plan, bug="pre_vote_changes_the_term"))) as playground:
+        playground.advance(5.0)
+    assert (playground.cause, playground.violation) == (None, None)
+
+
+def test_leader_shows_its_next_and_match_indexes():
+    run = Run(Playground(Plan(servers=3)))
+    leader = run.elect()
+    connected, isolated = run.others(leader)
+    run.cluster.act("cut", isolated)
+    run.write(leader)
+    run.wait(0.1)
+    states = {server: state for _, server, state in run.cluster.take_records().states}
+    assert {name: match for name, _, match in states[leader].followers} == {connected: 2, isolated: 1}
+    assert (connected, 3, 2) in states[leader].followers
+    assert (states[connected].followers, states[connected].voted_for) == ((), leader)
 
 
 def test_visitor_repairs_what_an_experiment_cuts():
@@ -224,13 +254,13 @@ def test_server_with_several_steps_keeps_its_name():
     assert "target: leader" in experiment_file(Plan(actions=actions[:1]), 3.0, ["n1"])
 
 
-def test_planted_bug_needs_the_built_in_raft(tmp_path, monkeypatch):
+def test_injected_bug_needs_the_built_in_raft(tmp_path, monkeypatch):
     monkeypatch.setattr(own_raft, "FILE", tmp_path / "my_raft.py")
     bridge = Bridge()
     assert msgspec.json.decode(bridge.use_raft(SOLUTION.read_text()))["own_raft"]
     assert msgspec.json.decode(bridge.start("{}", 1.0))["own_raft"]
     found = msgspec.json.decode(bridge.start('{"bug": "votes_twice"}', 0.0))
-    bridge.start("{}", 0.0)  # the bug is planted in the modules, and other tests use them
+    bridge.start("{}", 0.0)  # the bug is injected into the modules, and other tests use them
     assert not found["own_raft"]
 
 

@@ -82,7 +82,7 @@ class Page:
         self.evaluate(f"document.querySelector('{selector}').value = '{value}'")
         self.evaluate(f"document.querySelector('{selector}').dispatchEvent(new Event('change'))")
 
-    def plant(self, bug: str) -> None:
+    def inject(self, bug: str) -> None:
         """Start a run with this bug."""
         self.click(f"[data-bug={bug}][aria-pressed=false]")
 

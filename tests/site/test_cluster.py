@@ -85,8 +85,10 @@ def test_screen_reader_hears_of_a_commit(page: Page) -> None:
     assert page.evaluate("heard.at(-1).at - heard.at(-2).at") > 3000
 
 
-def test_planted_bug_is_explained(page: Page) -> None:
-    page.plant("votes_twice")
+def test_injected_bug_is_explained(page: Page) -> None:
+    page.inject("votes_twice")
+    page.shows("#story", "Split brain: n1 and n2 are both leaders of term 1.")
+    assert page.evaluate("document.querySelectorAll('.server.leader').length") == 2
     page.shows("#violation", "Each server votes for at most one candidate in a term.")
     page.use_language("es")
     page.shows("#violation", "En un mandato, cada servidor vota como mucho a un candidato.")
@@ -94,10 +96,19 @@ def test_planted_bug_is_explained(page: Page) -> None:
     page.remove_bug()
 
 
-def test_log_shows_the_entry_of_a_broken_rule(page: Page) -> None:
-    """The leader has many entries after it."""
-    page.plant("commits_an_earlier_term_by_counting")
-    page.shows("#violation", "A leader counts copies only of entries of its own term")
-    index = page.text("#story").partition("committed entry ")[2].split()[0]
-    assert index in page.evaluate("[...document.querySelectorAll('#logs thead th')].map((cell) => cell.textContent)")
-    page.remove_bug()
+def test_selected_leader_shows_its_vote_and_indexes(page: Page) -> None:
+    page.open(Plan(), 0.95)
+    page.click(".server.leader")
+    page.shows("#server", "n5 voted for n5 in term 1. Its commit index is 1.")
+    assert page.text("#server table") == "n1n2n3n4" + "nextIndex2222" + "matchIndex1111"
+    page.click(".server.follower")
+    page.shows("#server", "n1 voted for n5")
+    assert page.text("#server table") == ""
+
+
+def test_own_actions_stay_in_the_list_of_events(page: Page) -> None:
+    kills = (Action(1.0, "kill", (name,)) for name in ("n3", "n4", "n5"))
+    page.open(Plan(actions=tuple(kills)), 6.0)  # the other two start one election after another
+    names = page.evaluate("[...document.querySelectorAll('#events li')].map((line) => line.className)")
+    assert "did" not in names[:7]
+    assert names[7:] == ["did"] * 3

@@ -143,6 +143,6 @@ def test_loop_in_a_built_in_function_ends_in_the_cluster(page: Page) -> None:
     page.click("[data-action=time_out]")
     page.shows("#notice", "Is there a loop without end?")
     page.wait("document.querySelectorAll('.server.leader').length === 1")
-    page.plant("votes_twice")  # Python works again
+    page.inject("votes_twice")  # Python works again
     page.shows("#violation", "Each server votes for at most one candidate in a term.")
     page.remove_bug()

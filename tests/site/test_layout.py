@@ -37,7 +37,7 @@ def test_everything_is_in_one_view(reader: Page) -> None:
     reader.open(Plan(), 0.95)
     reader.click(".server.follower")  # it has the most buttons
     assert hidden(reader, LAPTOPS, *TOGETHER, "[data-bug]") == []
-    reader.plant("votes_twice")
+    reader.inject("votes_twice")
     reader.wait("!document.querySelector('#violation').hidden")
     reader.click(".server.follower")
     assert hidden(reader, LAPTOPS, *TOGETHER, "#violation h2") == []
@@ -53,3 +53,9 @@ def test_phone_shows_the_selected_log_below_the_drawing(reader: Page) -> None:
     reader.open(Plan(), 0.95)
     reader.click(".server.follower")
     assert hidden(reader, ((390, 844),), "#drawing", "#logs tr.selected th") == []
+
+
+@pytest.mark.parametrize("number", [7, 10], ids=["who can win", "Figure 8"])
+def test_phone_shows_the_question_with_the_logs(reader: Page, number: int) -> None:
+    reader.follow(f"task={number}")
+    assert hidden(reader, ((390, 844),), "#course h2", "#course .choices", "#logs tbody tr:last-child th") == []

@@ -6,7 +6,7 @@ import { Drawing } from "./drawing.js";
 import { proposal } from "./guide.js";
 import { loaded } from "./interpreter.js";
 import { Own } from "./own.js";
-import { changes, seconds, showEvents, showLogs, showVerdict, showViolation } from "./panels.js";
+import { changes, seconds, showEvents, showLogs, showServer, showVerdict, showViolation } from "./panels.js";
 import { Player } from "./player.js";
 import { EndedError } from "./python.js";
 import { Runs } from "./runs.js";
@@ -94,12 +94,12 @@ async function callNew(method, ...values) {
   return update;
 }
 
-/** Simulate a new run until a time, and play it from another one, or from shortly before it breaks a rule. */
+/** Simulate a new run until a time, and play it from another one, by default from shortly before it breaks a rule. */
 async function restart(plan, until = 0, from = 0) {
   notice = say("simulating");
   await call("start", JSON.stringify(plan), until);
   if (plan.experiment && !until) from = await firstFault();
-  player.time = recording.violation ? Math.max(0, player.end - BEFORE_VIOLATION_S) : from;
+  player.time = recording.violation && !from ? Math.max(0, player.end - BEFORE_VIOLATION_S) : from;
   if (!moves) player.time = player.end;
   selected = notice = waiting = "";
   player.isPlaying = moves;
@@ -132,7 +132,7 @@ async function act(name, ...servers) {
     await player.hold((now) => call("act", now, name, ...servers));
     notice = "";
   } catch {
-    // only an endless loop, which the page has explained
+    // only an infinite loop, which the page has explained
   }
 }
 
@@ -236,9 +236,11 @@ function show() {
   const broken = time >= player.end ? recording.violation : null;
   drawing.show(recording, time, selected);
   showLogs(find("logs"), states, selected);
+  showServer(find("server"), selected, states.get(selected));
   showEvents(find("events"), recording, time, (at) => player.goTo(at));
-  showViolation(find("violation"), broken);
-  const { verdict } = recording;
+  const { cause, verdict } = recording;
+  const isCaused = cause && time >= cause.at;
+  showViolation(find("violation"), isCaused ? cause.violation : broken);
   showVerdict(find("verdict"), verdict && time >= verdict.at ? verdict : null);
   const message = waiting || (asks() ? say("answer_first") : "");
   showActions(find("actions"), { selected, states, cut, actions, message }, broken ? null : act);
@@ -268,6 +270,7 @@ function showTime() {
 function story(broken) {
   if (waiting) return waiting;
   if (simulation.failure && broken) return say("class_failed", { what: translated(broken.what) });
+  if (broken && recording.cause) return translated(broken.what);
   if (broken) return say("violation", { what: translated(broken.what) });
   if (asks()) return say("predict");
   const now = recording.storyAt(player.time);
@@ -278,6 +281,7 @@ function story(broken) {
 function hint(states, cut, actions, broken) {
   if (!simulation.isLive) return say("loading");
   if (broken) return say("after_violation");
+  if (player.time >= recording.cause?.at) return say("after_cause");
   if (recording.verdict?.at === player.time) return say("after_verdict");
   if (player.isInPast && !player.isPlaying) return say("earlier");
   if (tabs.open === "course") return player.isPlaying || asks() ? "" : say("press_play");

@@ -1,4 +1,4 @@
-// The logs of the servers, aligned by index, and the list of events.
+// The logs of the servers, aligned by index, the state of the selected one, and the list of events.
 
 import { currentLanguage, say, translated } from "./texts.js";
 
@@ -76,14 +76,31 @@ function fillCell(cell, state, index) {
   cell.title = text;
 }
 
+/** Show the vote and commit index of the selected server, and what a leader knows of each follower (Figure 2). */
+export function showServer(element, name, state) {
+  element.hidden = !state;
+  if (!state || !changes(element, name, state)) return;
+  const parts = { server: name, term: state.term, candidate: state.voted_for, index: state.commit_index ?? 0 };
+  const summary = Object.assign(document.createElement("p"), { textContent: say(state.voted_for ? "state_voted" : "state_not_voted", parts) });
+  element.replaceChildren(summary);
+  if (!state.followers) return;
+  const table = element.appendChild(document.createElement("table"));
+  table.insertRow().append(heading("", "col"), ...state.followers.map(([follower]) => heading(follower, "col")));
+  ["nextIndex", "matchIndex"].forEach((variable, number) => {
+    const row = table.insertRow();
+    row.append(heading(variable, "row"));
+    for (const follower of state.followers) row.insertCell().textContent = follower[number + 1];
+  });
+}
+
 /** The newest events up to this time. A click goes to its moment. @param {import("./recording.js").Recording} recording */
 export function showEvents(element, recording, time, goTo) {
-  const events = recording.eventsAt(time, EVENTS_SHOWN);
+  const events = recording.historyAt(time, EVENTS_SHOWN);
   if (!changes(element, ...events)) return;
   refill(
     element,
     ...events.map(({ at, server, name: event, text }) => {
-      const line = Object.assign(document.createElement("li"), { className: event === "did" ? "did" : "" });
+      const line = Object.assign(document.createElement("li"), { className: event });
       const moment = document.createElement("button");
       const name = document.createElement("strong");
       moment.textContent = seconds(at);

@@ -43,7 +43,7 @@ export class Player {
     if (next > this.end && this.mayContinue() && !this.simulation.calls) {
       this.#asked = next + seconds;
       this.#ahead = 2 * seconds;
-      const done = () => (this.#asked = 0); // also after an endless loop, which the page has explained
+      const done = () => (this.#asked = 0); // also after an infinite loop, which the page has explained
       this.simulation.call("advance", this.#asked).then(done, done);
     }
     const stop = this.simulation.recording.verdict?.at; // the end of an experiment

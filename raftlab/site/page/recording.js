@@ -2,12 +2,15 @@
 
 /**
  * @typedef {{up: boolean, role: string, term: number, voted_for?: string, paused?: boolean, slow?: boolean,
- *   timer?: [number, number], commit_index?: number, first_index?: number, log?: [number, string][]}} ServerState
+ *   timer?: [number, number], commit_index?: number, first_index?: number, log?: [number, string][],
+ *   followers?: [string, number, number][]}} ServerState
  * @typedef {{sent: number, received: number | null, from: string, to: string, kind: string, entries: number}} Message
  * @typedef {{at: number, server: string, name: string, text: object}} Event `text` is a sentence after the name of the server
  */
 
 const FLIGHT_S = 0.05; // longest time on the way
+const KEPT = ["did", "rule_broken"];
+const KEPT_MAX = 30;
 
 export class Recording {
   constructor() {
@@ -25,6 +28,8 @@ export class Recording {
     this.stories = [];
     this.cuts = [];
     this.violation = null;
+    /** The first rule that an injected bug broke. @type {{at: number, violation: object} | null} */
+    this.cause = null;
     /** How an experiment ended. @type {{at: number, results: {expectation: string, status: string}[]} | null} */
     this.verdict = null;
   }
@@ -52,6 +57,7 @@ export class Recording {
     for (const [at, links] of records.cuts) this.cuts.push({ at, links });
     this.end = records.now_s;
     this.violation = records.violation;
+    if (records.cause) this.cause = { at: records.cause[0], violation: records.cause[1] };
     if (records.verdict) this.verdict = { at: records.verdict[0], results: records.verdict[1] };
   }
 
@@ -76,6 +82,13 @@ export class Recording {
   eventsAt(time, count) {
     const end = countUntil(this.events, time);
     return this.events.slice(Math.max(0, end - count), end).reverse();
+  }
+
+  /** The same, followed by the visitor's latest actions and a broken rule if newer events have displaced them. */
+  historyAt(time, count) {
+    const end = countUntil(this.events, time);
+    const earlier = this.events.slice(0, Math.max(0, end - count)).filter(({ name }) => KEPT.includes(name));
+    return [...this.eventsAt(time, count), ...earlier.slice(-KEPT_MAX).reverse()];
   }
 
   storyAt(time) {

@@ -1,10 +1,10 @@
-// "More to try": planted bugs, experiments and clients. Each choice starts a new run.
+// "More to try": injected bugs, experiments and clients. Each choice starts a new run.
 
 import { say } from "./texts.js";
 
 const CLIENTS = 2;
-const BEFORE_S = 0.3; // an experiment begins so long before its first fault
-const SEARCH_S = 15; // a planted bug breaks a rule within this time
+const HARM_S = 5; // the demonstration of a bug shows its harm within this time
+const BEFORE_S = 0.2; // shown before its first action
 
 export class Runs {
   /** `start(plan, until, from)` simulates a run until a time, and plays it from another one. */
@@ -12,7 +12,7 @@ export class Runs {
     this.elements = { bugs, experiment, clients, save };
     this.start = start;
     this.choices = { first: 0, experiments: [], bugs: [] };
-    this.bug = ""; // planted now
+    this.bug = ""; // injected now
     experiment.addEventListener("change", () => this.#startChosen(1));
     clients.addEventListener("change", () => this.#startChosen(1));
     restart.addEventListener("click", () => this.#startChosen(Math.floor(Math.random() * 1e6)));
@@ -40,15 +40,15 @@ export class Runs {
     bugs.replaceChildren(...this.choices.bugs.map((bug) => this.#button(bug)));
   }
 
-  #button({ name, title, experiment }) {
+  #button({ name, title, plan }) {
     const item = document.createElement("li");
     const button = Object.assign(document.createElement("button"), { textContent: say(title) });
     button.dataset.bug = name;
     button.setAttribute("aria-pressed", String(name === this.bug));
     button.addEventListener("click", () => {
       this.bug = this.bug === name ? "" : name;
-      this.elements.experiment.value = this.bug && experiment;
-      this.#startChosen(1);
+      if (this.bug) this.start(plan, HARM_S, Math.max(0, plan.actions[0][0] - BEFORE_S));
+      else this.#startChosen(1);
     });
     item.append(button);
     return item;
@@ -58,7 +58,7 @@ export class Runs {
     const { experiment: { value: name }, clients } = this.elements;
     const experiment = this.choices.experiments.find((each) => each.experiment.name === name)?.experiment;
     const plan = { seed, bug: this.bug, clients: clients.checked && !experiment ? CLIENTS : 0, experiment };
-    return this.start(plan, this.bug ? SEARCH_S : 0);
+    return this.start(plan, 0);
   }
 
   /** Show what a run consists of, also one from a link. */
@@ -75,8 +75,8 @@ export class Runs {
 
   /** What a run teaches; "" for one without an experiment and a bug. */
   describe({ experiment, bug }) {
-    const planted = this.choices.bugs.find((each) => each.name === bug);
-    if (planted) return say("planted", { bug: say(planted.description) });
+    const injected = this.choices.bugs.find((each) => each.name === bug);
+    if (injected) return say("injected", { bug: say(injected.description) });
     return experiment ? say(experiment.lesson) : "";
   }
 }

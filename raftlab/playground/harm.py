@@ -1,0 +1,82 @@
+"""What an injected bug does to clients: the run continues after the first broken rule until this harm is visible."""
+
+from collections.abc import Callable, Iterator
+from itertools import combinations
+
+from raft_zmq.core.interface import Role
+from raftlab.checker.verdict import Violation
+from raftlab.simulator.checker import Arguments, InvariantChecker, ViolationError
+from raftlab.simulator.server import Server
+from raftlab.simulator.world import World
+from raftlab.texts import Text
+
+
+class FirstViolation(InvariantChecker):
+    """Keeps the first violation instead of raising it. Later ones are only its consequences."""
+
+    violation: Violation | None = None
+
+    def _check(
+        self, invariant: Callable[Arguments, Iterator[str]], *arguments: Arguments.args, **named: Arguments.kwargs
+    ) -> None:
+        if self.violation is None:
+            try:
+                super()._check(invariant, *arguments, **named)
+            except ViolationError as error:
+                self.violation = error.violation
+
+
+class HarmError(Exception):
+    """Ends a run. Its argument says what a client or an operator can now observe."""
+
+
+class Harm:
+    """Watches a cluster for split brain, lost writes, diverging logs and stale reads."""
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+        self._acknowledged: dict[int, tuple[str, int, int]] = {}  # by index: command, its term, its leader's term
+
+    def acknowledged(self, command: str, index: int, leader: Server) -> None:
+        """Note that a client has learned that its write is committed."""
+        self._acknowledged[index] = command, leader.core.log.term_at(index) or 0, leader.core.status().term
+
+    def newest_write(self) -> int:
+        """The index that a read which begins now must include."""
+        return max(self._acknowledged, default=0)
+
+    def check_read(self, server: Server, needed_index: int) -> None:
+        """Raise HarmError if a server that has answered a read has still not applied that index."""
+        if server.replica.last_applied < needed_index:
+            problem = "Stale read: {0} answered without {1}, although that write was already committed."
+            raise HarmError(Text(problem, server.node_id, self._acknowledged[needed_index][0]))
+
+    def check(self, _changed: Server) -> None:
+        """Raise HarmError if the servers show any harm now."""
+        servers = [server for server in self._world.servers.values() if server.up]
+        leaders = [server for server in servers if server.core.status().role is Role.LEADER]
+        for problem in (*_split_brain(leaders), *self._lost_writes(leaders), *_diverged(servers)):
+            raise HarmError(problem)
+
+    def _lost_writes(self, leaders: list[Server]) -> Iterator[Text]:
+        for leader in leaders:
+            log, term = leader.core.log, leader.core.status().term
+            for index, (command, entry_term, committed_in) in self._acknowledged.items():
+                if term > committed_in and index >= log.first_index and log.term_at(index) != entry_term:
+                    problem = "Lost write: {0} was committed as entry {1}, but the new leader {2} does not have it."
+                    yield Text(problem, command, index, leader.node_id)
+
+
+def _split_brain(leaders: list[Server]) -> Iterator[Text]:
+    for first, second in combinations(leaders, 2):
+        if (term := first.core.status().term) == second.core.status().term:
+            yield Text("Split brain: {0} and {1} are both leaders of term {2}.", first.node_id, second.node_id, term)
+
+
+def _diverged(servers: list[Server]) -> Iterator[Text]:
+    for first, second in combinations(servers, 2):
+        index = min(server.core.status().commit_index for server in (first, second))
+        terms = {server.core.log.term_at(index) for server in (first, second)}
+        if len(terms - {None}) > 1:
+            problem = "The replicas diverge: {0} and {1} have committed different entries at index {2}."
+            yield Text(problem, first.node_id, second.node_id, index)
