@@ -7,12 +7,13 @@ from raft_zmq.client.command_line import CommandGroup
 from raftlab.texts import for_terminal, said
 
 COMMANDS = {  # title: {name: module}
-    "Break a cluster": {
+    "Inject faults": {
         "experiment": "raftlab.experiments.command",
         "server": "raftlab.foreign.command",
         "simulate": "raftlab.simulator.command",
         "kill": "raftlab.remote.release",
     },
+    "Deploy": {"chart": "raftlab.remote.chart"},
     "See what happened": {
         "verify": "raftlab.checker.command",
         "report": "raftlab.report.command",
@@ -31,9 +32,9 @@ COMMANDS = {  # title: {name: module}
 @click.group(cls=CommandGroup, sections=COMMANDS)
 @command_line.version_option("raftlab")
 def raftlab() -> None:
-    """Break Raft clusters and explain what happened, write a Raft of your own, and teach others to.
+    """Inject faults into Raft clusters, explain what happened, write your own Raft, and teach it.
 
-    Exit codes: 0 success, 1 a check or a simulated run failed, 2 invalid usage or files that cannot be read.
+    Exit codes: 0 success, 1 a check or a simulated run failed, 2 invalid usage or unreadable files.
     """
 
 

@@ -69,6 +69,7 @@ def test_readme_works_in_an_empty_folder(versions: str, wheel: Path, tmp_path: P
             f"trap 'raftctl local down --dir {cluster}' EXIT",
             *map(commands, SECTIONS),
             "raftlab experiment run mine.yaml --on local",
+            f'diff --recursive --exclude=__pycache__ "$(raftlab chart)" {ROOT}/chart',
         ]
     )
     script = script.replace("/tmp/raft", str(cluster)).replace("grade my_raft.py", "grade my_raft.py || test $? = 1")

@@ -1,0 +1,20 @@
+"""The command `raftlab chart`."""
+
+from pathlib import Path
+
+import click
+
+_INSTALLED = Path(__file__).with_name("charts") / "raft"
+FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "chart"  # in a checkout
+
+
+@click.command()
+def chart() -> None:
+    """Print the path of the Helm chart in this package.
+
+    \b
+    helm install raft "$(raftlab chart)" --set image.registry=REGISTRY
+
+    REGISTRY must hold the images of the same version, which `make publish` pushes from a checkout.
+    """
+    click.echo(FOLDER)
