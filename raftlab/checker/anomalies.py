@@ -5,9 +5,10 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from raftlab.checker import findings
+from raftlab.checker.aggregates import check_aggregates
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import Finding, WrongValue
-from raftlab.checker.linearizability import Explanation, Loss
+from raftlab.checker.linearizability import Explanation, Loss, check_history
 from raftlab.checker.linearizability.model import integer
 from raftlab.history import Operation
 
@@ -17,12 +18,13 @@ STORES_VALUE = ("put", "cas")
 class Anomalies:
     """The findings of one history."""
 
-    def __init__(self, histories: Histories) -> None:
-        self._histories = histories
+    def __init__(self, histories: Histories, allows_stale_reads: bool = False) -> None:
+        self._histories, self._allows_stale_reads = histories, allows_stale_reads
 
     def lost_writes(self) -> list[findings.LostWrite]:
-        """The acknowledged writes that the cluster no longer has, at most one per key."""
-        return [findings.LostWrite(loss.read, loss.writes) for loss in self._lost.values()]
+        """The acknowledged writes that the cluster no longer has; of a register, only the last one."""
+        additions = [finding for finding in self._of_aggregates if isinstance(finding, findings.LostWrite)]
+        return [*additions, *(findings.LostWrite(loss.read, loss.writes) for loss in self._lost.values())]
 
     def unconfirmed_losses(self) -> list[Loss]:
         """Reads that miss a write, if the history does not show whether the write is lost."""
@@ -34,8 +36,26 @@ class Anomalies:
         ]
 
     def of_keys(self) -> list[Finding]:
-        """Why each broken key is not linearizable."""
-        return [self._of_key(found) for found in self._histories.explanations]
+        """Why each broken key is not linearizable, or not even as consistent as the server promises."""
+        if self._histories.model != "register":
+            return [finding for finding in self._of_aggregates if not isinstance(finding, findings.LostWrite)]
+        explanations = self._histories.explanations
+        if self._allows_stale_reads:
+            return [*filter(None, (self._besides_staleness(found.key) for found in explanations))]
+        return [self._of_key(found) for found in explanations]
+
+    @cached_property
+    def _of_aggregates(self) -> list[Finding]:
+        is_register = self._histories.model == "register"
+        return [] if is_register else check_aggregates(self._histories, self._allows_stale_reads)
+
+    def _besides_staleness(self, key: str) -> Finding | None:
+        """A value that no order of the writes gives, or responses to the writes themselves that fit no order."""
+        first_reads = {read.output: read for read in reversed([*self._reads(key)])}
+        if wrong := next(filter(None, map(self._wrong_value, first_reads.values())), None):
+            return wrong
+        found = next((verdict.explanation for verdict in check_history(self._writes(key))), None)
+        return findings.NotLinearizable(found.stuck, found.involved, found.value) if found else None
 
     @cached_property
     def misrouted(self) -> findings.MisroutedResponse | None:

@@ -6,11 +6,11 @@ from functools import partial
 import msgspec
 
 from raftlab import rules
-from raftlab.checker import primaries
 from raftlab.checker.checks import clients, elections, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
 from raftlab.checker.fault_words import faults_before
+from raftlab.checker.promises import as_promised
 from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, of, to_check
 from raftlab.rules import Rule
 
@@ -49,8 +49,8 @@ def check_run(run: Run) -> Verdict:
             findings[rule.title] = rule, findings.pop(rules.SIMULATOR.title)[1]
         _, finding = findings[broken.rule]
         finding.violations = finding.violations or [broken]
+    findings = {name: (as_promised(rule, run), one) for name, (rule, one) in findings.items()}
     if run.primary:
-        findings = {name: (primaries.in_words(rule), one) for name, (rule, one) in findings.items()}
         not_checked = ()  # rules of Raft
     checks = tuple(to_check(*found) for found in findings.values())
     violations = [one for found in findings.values() for one in _violations(run, *found)]

@@ -7,23 +7,39 @@ import msgspec
 
 from raftlab.checker import table
 from raftlab.checker.check import check_run
-from raftlab.checker.facts import Run
+from raftlab.checker.facts import ANY_VALUE, Run
 from raftlab.checker.gather import gather
 from raftlab.checker.verdict import Verdict
 
 VERDICT_FILE = "verdict.json"
 
 
+initial_value_option = click.option(
+    "--initial-value",
+    metavar="VALUE",
+    help=f"Value of every key before the first operation, or `{ANY_VALUE}` (default: keys do not exist).",
+)
+stale_reads_option = click.option(
+    "--allow-stale-reads", is_flag=True, help="Accept stale reads, for a store that does not promise fresh ones."
+)
+
+
 @click.command("verify")
 @click.argument("folder", metavar="DIR", type=click.Path(exists=True, path_type=Path))
-def verify(folder: Path) -> None:
+@initial_value_option
+@stale_reads_option
+def verify(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> None:
     """Check the logs and histories of the run in DIR.
 
-    DIR contains <node>.log of every node, client.log and history*.jsonl. It can also be a history alone, or a folder
-    with one, such as the history.edn of Jepsen or Maelstrom. The result is also in verdict.json there. Exit codes: 0
-    every check passed, 1 a check failed or lacks evidence, 2 DIR cannot be read or written.
+    DIR contains <node>.log of every node, client.log and history*.jsonl. It can also be a single history, or the folder
+    of a Jepsen or Maelstrom run. The result is also written to verdict.json there. Exit codes: 0 every check passed, 1
+    a check failed or is inconclusive, 2 DIR cannot be read.
     """
-    _, verdict = check_folder(folder)
+    verdict = check_run(gather(folder, initial_value, allow_stale_reads))
+    try:
+        write_verdict(folder if folder.is_dir() else folder.parent, verdict)
+    except OSError as error:  # the folder of a test often belongs to the root user of a container
+        click.echo(f"Warning: cannot write {error.filename}: {error.strerror}.", err=True)
     table.show(verdict)
     raise SystemExit(0 if verdict.ok else 1)
 

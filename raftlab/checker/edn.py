@@ -32,7 +32,7 @@ def read_edn(text: str) -> Iterator[Any]:
     while place < len(text):
         token = _TOKEN.match(text, place)
         if token is None:
-            raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: a text has no end")
+            raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: unterminated string")
         place = token.end()
         kind, values = token.lastgroup, open_[-1][1]
         if kind == "open":
@@ -41,7 +41,7 @@ def read_edn(text: str) -> Iterator[Any]:
         if kind == "close":
             bracket, values = open_.pop()
             if {"[": "]", "(": ")", "": ""}.get(bracket, "}") != token[0]:
-                raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: {token[0]} closes nothing")
+                raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: unmatched {token[0]}")
             value: Any = _map(values) if bracket == "{" else values
             values = open_[-1][1]
         elif kind in ("space", "skip"):

@@ -1,16 +1,17 @@
 """The facts about a run as plain values: the input of all checks."""
 
+import math
 from collections import defaultdict
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import TypeVar
+from typing import Literal, TypeVar
 
 import msgspec
 
 from raft_zmq.events import Event
 from raftlab.checker.findings import Finding
-from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, durability
+from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, durability, initial_writes
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.verdict import Violation
 from raftlab.checker.weigh import Weighed, weigh
@@ -18,6 +19,9 @@ from raftlab.history import Operation
 
 E = TypeVar("E", bound=Event)
 
+Model = Literal["register", "counter", "set"]
+
+ANY_VALUE = "any"  # as the initial value
 NO_EFFECT = "no effect: "  # begins the effect of a fault that did not act as planned
 
 
@@ -34,20 +38,27 @@ class NodeLog(msgspec.Struct):
 class Histories(msgspec.Struct, dict=True):
     """All operations that the clients recorded; `error` says why they cannot be checked, if so.
 
-    `by_jepsen`: keys may have had values before, and nobody knows which nodes were asked. `limit` says what the check
-    of single keys does not cover. `has_primary`: only one node at a time executes reads, and it has all data.
+    `model` is what a key is, and `initial_value` what it holds at first; None: it does not exist. `limit` says what the
+    check of single keys does not cover. `has_primary`: only one node at a time executes reads, and it has all data.
     """
 
     operations: list[Operation] = []
     error: str = ""
+    model: Model = "register"
+    initial_value: str | None = None
     by_jepsen: bool = False
     limit: str = ""
     has_primary: bool = False
 
     @cached_property
     def weighed(self) -> Weighed:
-        """Whether each key is linearizable, and which answers of a foreign server are doubtful."""
-        return weigh(self.operations, any_start=self.by_jepsen)
+        """Whether each key is linearizable, and which responses of the server are ambiguous."""
+        if self.model != "register":
+            return Weighed([], self.operations)
+        if self.initial_value is None:
+            return weigh(self.operations)
+        value = None if self.initial_value == ANY_VALUE else self.initial_value
+        return weigh([*initial_writes(self.operations, value), *self.operations])
 
     @property
     def verdicts(self) -> list[KeyVerdict]:
@@ -60,6 +71,8 @@ class Histories(msgspec.Struct, dict=True):
 
     def durability(self, loss: Loss) -> Durability:
         """Whether the key has lost a write for good, or one node was only behind."""
+        if not loss.read.node and not self.by_jepsen:  # the client of this project reads what a quorum has
+            return Durability(None if loss.shown_by else loss)
         return durability(loss, self.by_key[loss.read.key], self._nodes, self._last_write)
 
     @cached_property
@@ -71,7 +84,9 @@ class Histories(msgspec.Struct, dict=True):
         return keys
 
     @cached_property
-    def _nodes(self) -> int:
+    def _nodes(self) -> float:
+        if self.by_jepsen:
+            return math.inf  # unknown, so no reads are those of a majority
         return 1 if self.has_primary else len({one.node for one in self.operations})
 
     @cached_property
@@ -136,6 +151,12 @@ class Primary(msgspec.Struct, frozen=True):
     asynchronous: bool = False
 
 
+class Promises(msgspec.Struct, frozen=True):
+    """The only line of promises.json: the server documents that its reads can be stale."""
+
+    stale_reads: bool = False
+
+
 class Run(msgspec.Struct):
     """All files of one run. `client` has the log lines of the client, `repeat` is the command that runs it again.
 
@@ -150,6 +171,7 @@ class Run(msgspec.Struct):
     client: list[str] | None = None
     simulated: Simulated | None = None
     primary: Primary | None = None
+    allows_stale_reads: bool = False
     histories: Histories = msgspec.field(default_factory=Histories)
 
     @property

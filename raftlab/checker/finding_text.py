@@ -58,7 +58,11 @@ KINDS: dict[type[f.Finding], Kind] = {
     ),
     f.UnwrittenValue: Kind(
         "A read returns a value that nobody wrote",
-        ("The key had a value before the run.", "The value is corrupted, or changes its type.", MIXED_UP),
+        (
+            "The key had a value before the run (see `raftlab verify --initial-value`).",
+            "The value is corrupted, or changes its type.",
+            MIXED_UP,
+        ),
     ),
     f.StaleRead: Kind(
         "A read returns a stale value",
@@ -119,7 +123,7 @@ def headline(finding: f.Finding) -> str:
     """What happened, in one sentence."""
     match finding:
         case f.LostWrite(read, writes):
-            write = "An acknowledged write" if writes[1:] else f"The acknowledged write {writes[0].name}"
+            write = f"The acknowledged write {writes[0].name}" if len(writes) == 1 else "An acknowledged write"
             return f"{write} of key {read.key} is lost."
         case f.StaleRead(read, writes):
             newer = "a newer write" if writes[1:] else f"the newer write {writes[0].name}"

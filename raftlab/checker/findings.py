@@ -17,7 +17,10 @@ class _Finding(msgspec.Struct, frozen=True, tag_field="id"):
 
 
 class LostWrite(_Finding, frozen=True, tag="lost-write"):
-    """From `read` on, the key lacks an acknowledged write: the only one of `writes`, or at least one of several."""
+    """From `read` on, the key lacks an acknowledged write: the only one of `writes`, or one of several.
+
+    Of a counter, `writes` is empty: its value does not show which increment is missing.
+    """
 
     read: Operation
     writes: tuple[Operation, ...]

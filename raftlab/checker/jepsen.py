@@ -1,36 +1,24 @@
-"""Read the histories of Jepsen and Maelstrom (https://github.com/jepsen-io/history), in EDN or in JSON.
+"""Translate the operations of Jepsen and Maelstrom into those of this project, whose values are strings."""
 
-An operation has two entries there: its begin and its end.
-"""
-
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Any, Literal, NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import read_text
-from raft_zmq.wire.invocations import Invocation, OperationName, Result
+from raft_zmq.wire.invocations import Invocation, Result
 from raftlab.checker.edn import read_edn
-from raftlab.checker.lines import json_object, read_objects
-from raftlab.history import Int64, Operation, Output, begin
+from raftlab.checker.facts import ANY_VALUE, Histories, Model
+from raftlab.checker.jepsen_file import Call, Entry, read_calls
+from raftlab.checker.words import shortened
+from raftlab.history import Operation, Output, begin
 
 RESULTS: dict[str, Result] = {"ok": "ok", "fail": "fail", "info": "unknown"}
-ONLY_KEY = "register"  # of a history without keys
-ENTRY_NS = 1_000_000  # from one entry to the next, if they have no times
-
-
-class Entry(msgspec.Struct):
-    """An entry of a history. The `process` of a client is a number, that of a fault a name."""
-
-    type: Literal["invoke", "ok", "fail", "info"]
-    process: Any
-    f: Any = None
-    value: Any = None
-    key: Any = None
-    time: Int64 = -1
+READS, WRITES = ("read", "r", "get"), ("write", "w", "put")  # the last names are those of Porcupine and MIT's labs
+ELLE = "elle-cli (https://github.com/ligurio/elle-cli)"
+TRANSACTIONS = f"Transactions were checked key by key only. To check their atomicity and isolation, use {ELLE}."
 
 
 class Part(NamedTuple):
@@ -41,119 +29,154 @@ class Part(NamedTuple):
     value: Any
 
 
-class Call(msgspec.Struct):
-    """The begin of an operation, with its position, and its end, if the history has it."""
+class Exchange(NamedTuple):
+    """A part as it was invoked, and as it was completed if its result is ok."""
 
-    number: int
-    begin: Entry
-    end: Entry | None = None
-
-
-def is_jepsen(path: Path) -> bool:
-    """Whether the file is such a history, and not one of this project."""
-    if path.suffix.lower() == ".edn":
-        return True
-    _, text = next(read_objects(path), ("", ""))
-    return "process" in (json_object(text) or {})
+    call: Call
+    id: str | int
+    request: Part
+    response: Part | None
 
 
-def read_jepsen(path: Path) -> tuple[list[Operation], bool]:
-    """Return the operations of the clients, and whether some are parts of transactions.
-
-    Raises SettingsError if it has others than those on single keys.
-    """
+def read_jepsen(path: Path, initial_value: str | None = None) -> Histories:
+    """Read the history. `initial_value` is in EDN. Raises SettingsError for operations that the lab cannot check."""
     try:
-        entries = msgspec.convert(_values(path), list[Entry], strict=False)  # 5.0 is a time, too
-        if any(entry.time < 0 for entry in entries):
-            for number, entry in enumerate(entries):
-                entry.time = number * ENTRY_NS
-        calls = _calls(entries)
-        has_keys = any(_has_key(call.begin) for call in calls)
-        found = [list(_operations(call, has_keys)) for call in calls]
+        calls = read_calls(path)
+        exchanges = list(_exchanges(calls))
+        translator = Translator(exchanges)
+        operations = sorted(map(translator.operation, exchanges), key=lambda operation: operation.call)
+        initial_value = translator.initial(initial_value)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise SettingsError(f"Cannot check {path.name}: {error}.") from None
-    operations = sorted((one for parts in found for one in parts), key=lambda operation: operation.call)
-    return operations, any(len(parts) > 1 for parts in found)
+    limit = TRANSACTIONS if any(isinstance(exchange.id, str) for exchange in exchanges) else ""
+    return Histories(operations, limit=limit, model=translator.model, initial_value=initial_value, by_jepsen=True)
 
 
-def _values(path: Path) -> Any:
-    text = read_text(path)
-    if path.suffix.lower() == ".edn":
-        values = list(read_edn(text))
-        return values[0] if len(values) == 1 and isinstance(values[0], list) else values
-    if text.lstrip().startswith("["):
-        return msgspec.json.decode(text)
-    return msgspec.json.Decoder().decode_lines(text)
+class Translator:
+    """Chooses strings for the values of one history, so that different values stay different: 4 is not "4"."""
 
+    def __init__(self, exchanges: Sequence[Exchange]) -> None:
+        requests = [exchange.request for exchange in exchanges]
+        read = [one.response.value for one in exchanges if one.response and one.request.f in READS]
+        written = [part.value for part in requests if part.f not in READS]
+        self._reads_lists = any(isinstance(value, list) for value in read)
+        self.model: Model = "register"
+        if any(part.f == "add" for part in requests):
+            self.model = "set" if self._reads_lists else "counter"
+        self._is_text = not self._reads_lists and _are_strings([*written, *read])
+        self._has_text_keys = _are_strings(part.key for part in requests)
+        self._writes_empty = "" in written
 
-def _calls(entries: Sequence[Entry]) -> list[Call]:
-    """Find the end of each operation: a client has only one at a time."""
-    calls: list[Call] = []
-    latest: dict[int, Call] = {}
-    for number, entry in enumerate(entries):
-        if not isinstance(entry.process, int):
-            continue
-        if entry.type == "invoke":
-            latest[entry.process] = Call(number, entry)
-            calls.append(latest[entry.process])
-        elif call := latest.pop(entry.process, None):
-            call.end = entry
-        elif entry.type != "info":
-            raise ValueError(f"entry {number} ends an operation that has not begun, so older entries are missing")
-    if not calls:
-        raise ValueError("it has no operations of clients, whose `process` is a number")
-    return calls
+    def initial(self, edn: str | None) -> str | None:
+        """The string for the initial value of the keys."""
+        if edn is None or edn == ANY_VALUE:
+            return edn
+        try:
+            (value,) = read_edn(edn)
+            return self._read(value)
+        except ValueError:
+            raise ValueError(f"the initial value `{edn}` does not fit a {self.model}") from None
 
-
-def _operations(call: Call, has_keys: bool) -> Iterator[Operation]:
-    """Yield the operation, or each part of a transaction, which then may take effect at any time of it."""
-    result = RESULTS[call.end.type] if call.end else "unknown"
-    parts = _parts(call.begin, has_keys)
-    ended = _parts(call.end, has_keys) if call.end and result == "ok" else parts
-    for number, (part, end) in enumerate(zip(parts, ended, strict=True)):
-        invocation = _invocation(part)
-        if not invocation or end.key != part.key or (invocation.op == "get" and not _is_readable(end.value)):
-            value = msgspec.json.encode(part.value).decode()
+    def operation(self, exchange: Exchange) -> Operation:
+        """Each part of a transaction may take effect at any moment of it. Raises ValueError."""
+        call, name, request, response = exchange
+        try:
+            begun = begin(call.begin.process, name, self._invocation(request), call.begin.time)
+            output = self._output(request, response) if response else UNSET
+        except ValueError:
+            shown = msgspec.json.encode((response or request).value).decode()
             raise ValueError(
-                f"entry {call.number} is `{part.f} {value}`, but raftlab checks only read, write, cas and append of "
-                "single values. Use the checker of the test that wrote it"
-            )
-        name = f"{call.number}.{number}" if len(parts) > 1 else call.number
-        begun = begin(call.begin.process, name, invocation, call.begin.time)
-        if call.end and result != "unknown":
-            outputs: dict[OperationName, Output] = {"get": _text(end.value), "cas": True}
-            output = outputs.get(invocation.op, UNSET)
-            begun = msgspec.structs.replace(begun, return_=call.end.time, result=result, output=output)
-        yield begun
+                f"entry {call.number} is `{request.f} {shortened(shown)}`, but raftlab checks only read, write, "
+                f"cas and append of single values, counters and sets. For other workloads, use {ELLE}"
+            ) from None
+        if not call.end or call.end.type == "info":
+            return begun
+        return msgspec.structs.replace(begun, return_=call.end.time, result=RESULTS[call.end.type], output=output)
+
+    def _invocation(self, part: Part) -> Invocation:
+        key = self.model if part.key is UNSET else _scalar(part.key, self._has_text_keys)
+        match self.model, part.f, part.value:
+            case (_, f, _) if f in READS:
+                return Invocation("get", key)
+            case ("counter", "add", amount):
+                return Invocation("incr", key, int(_scalar(amount)))
+            case ("set", "add", element):
+                return Invocation("append", key, _element(element))
+            case ("register", f, value) if f in WRITES:
+                return Invocation("put", key, _scalar(value, self._is_text))
+            case ("register", "append", value):
+                return Invocation("append", key, value if self._is_text and value else f" {_scalar(value)}")
+            case ("register", "cas", [expected, value]) if not isinstance(expected, list):
+                return Invocation("cas", key, _scalar(value, self._is_text), self._read(expected))
+        raise ValueError
+
+    def _output(self, request: Part, response: Part) -> Output:
+        if request.f not in READS:
+            return True if request.f == "cas" else UNSET
+        if response.key != request.key:
+            raise ValueError
+        is_missing = request.f == "get" and response.value == "" and not self._writes_empty
+        return self._read(None if is_missing else response.value)
+
+    def _read(self, value: Any) -> str | None:
+        """The value of a key. A set is a JSON array, and a list consists of what was appended."""
+        if self.model == "set":
+            if not isinstance(value, list | None):
+                raise ValueError
+            return f"[{','.join(map(_element, value or ()))}]"
+        if self.model == "counter":
+            return str(int(_scalar(value or 0)))
+        if isinstance(value, list):
+            return "".join(f" {_scalar(element)}" for element in value) or None
+        return None if value is None else _scalar(value, self._is_text)
 
 
-def _invocation(part: Part) -> Invocation | None:
-    """What the client asked for; None if it is no operation on a single value."""
-    match part:
-        case (_, key, _) if not isinstance(key, str | int):
-            return None
-        case ("read" | "r", key, _):
-            return Invocation("get", str(key))
-        case ("write" | "w", key, str() | int() | float() as value):
-            return Invocation("put", str(key), _word(value))
-        case ("append", key, str() | int() | float() as value):
-            return Invocation("append", str(key), _text([value]))
-        case ("cas", key, [None | str() | int() | float() as expected, str() | int() | float() as value]):
-            return Invocation("cas", str(key), _word(value), _text(expected))
-    return None
+def _are_strings(values: Iterable[Any]) -> bool:
+    parts = (part for value in values for part in (value if isinstance(value, list) else [value]))
+    return all(part is None or part is UNSET or isinstance(part, str) for part in parts)
 
 
-def _parts(entry: Entry, has_keys: bool) -> list[Part]:
+def _scalar(value: Any, is_text: bool = False) -> str:
+    """A single value. Strings get quotes, unless the history has only strings. Raises ValueError."""
+    if not isinstance(value, str | int | float):
+        raise ValueError
+    return str(value) if is_text else _element(value)
+
+
+def _element(value: Any) -> str:
+    """The value in JSON. Programs that convert a history can write 3 as 3.0, and not everywhere."""
+    is_whole = isinstance(value, float) and value.is_integer()
+    return msgspec.json.encode(int(value) if is_whole else value).decode()
+
+
+def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
+    # An element of a set can be a pair itself, so only its reads show whether there are keys.
+    has_adds = any(call.begin.f == "add" for call in calls)
+    reads = [call for call in calls if has_adds and call.begin.f in READS]
+    has_keys = any(_has_key(call.begin) for call in reads or calls)
+    for call in calls:
+        requests = _parts(call.begin, has_keys)
+        responses = _parts(call.end, has_keys) if call.end and call.end.type == "ok" else [None] * len(requests)
+        for number, (request, response) in enumerate(zip(requests, responses, strict=True)):
+            yield Exchange(call, f"{call.number}.{number}" if requests[1:] else call.number, request, response)
+
+
+def _parts(entry: Entry, has_keys: bool) -> Sequence[Part]:
     if _is_transaction(entry):
         return [Part(*part) for part in entry.value]
     if has_keys and _is_pair(entry.value):
         return [Part(entry.f, *entry.value)]
-    return [Part(entry.f, ONLY_KEY if entry.key is None else entry.key, entry.value)]
+    return [Part(entry.f, UNSET if entry.key is None else entry.key, entry.value)]
 
 
 def _is_transaction(entry: Entry) -> bool:
-    parts = entry.value if isinstance(entry.value, list) else [None]
-    return all(isinstance(part, list) and len(part) == len(Part._fields) and isinstance(part[0], str) for part in parts)
+    if not isinstance(entry.value, list) or (not entry.value and entry.f != "txn"):  # a read of an empty set
+        return False
+    return all(isinstance(part, list) and len(part) == len(Part._fields) and _is_name(part[0]) for part in entry.value)
+
+
+def _is_name(value: Any) -> bool:
+    return value in (*READS, *WRITES, "append", "cas")
 
 
 def _has_key(entry: Entry) -> bool:
@@ -165,20 +188,3 @@ def _has_key(entry: Entry) -> bool:
 
 def _is_pair(value: Any) -> bool:
     return isinstance(value, list) and len(value) == 2
-
-
-def _is_readable(value: Any) -> bool:
-    values = value if isinstance(value, list) else [value]
-    return all(isinstance(one, str | int | float | None) for one in values)
-
-
-def _text(value: Any) -> str | None:
-    """The value as text. A list consists of appended values."""
-    if isinstance(value, list):
-        return "".join(f" {_word(one)}" for one in value) or None
-    return None if value is None else _word(value)
-
-
-def _word(value: str | int | float | None) -> str:
-    """The value as text. Programs that convert a history can write 3 as 3.0, and not everywhere."""
-    return str(int(value)) if isinstance(value, float) and value.is_integer() else str(value)

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterable, Iterator
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +46,11 @@ def read_objects(path: Path) -> Iterator[TextLine]:
         raise SettingsError(f"Cannot check {path.name}: {error}.") from None
     for number, text in enumerate(objects, start=1):
         yield f"{path.name}: object {number}", bytes(text).decode()
+
+
+def matching(folder: Path, pattern: str) -> list[Path]:
+    """The files whose names match, even if an upload or an archive has changed their letter case."""
+    return sorted(path for path in folder.iterdir() if fnmatchcase(path.name.lower(), pattern))
 
 
 def write_lines(path: Path, values: Iterable[object]) -> None:

@@ -4,20 +4,10 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import pairwise
 
-import msgspec
-
 from raftlab.checker.facts import Run
 from raftlab.history import SERVICE, Operation
-from raftlab.rules import LINEARIZABILITY, Rule
 
 OLD_MIN_S = 0.05  # younger answers are a matter of clocks and of the way to the client
-
-
-def in_words(rule: Rule) -> Rule:
-    """The rule for somebody who runs a database, without sections of the paper about Raft."""
-    if rule is LINEARIZABILITY:
-        rule = msgspec.structs.replace(rule, title="No old read", claim="A read returns the newest acknowledged value.")
-    return msgspec.structs.replace(rule, section="")
 
 
 def summary(run: Run, lost: int, checked: int) -> str:

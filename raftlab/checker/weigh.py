@@ -40,9 +40,9 @@ class Weighed(NamedTuple):
     other_questions: Sequence[str] = ()
 
 
-def weigh(operations: Sequence[Operation], *, any_start: bool = False) -> Weighed:
+def weigh(operations: Sequence[Operation]) -> Weighed:
     """Check a history, and check broken keys again without doubtful answers."""
-    verdicts = check_history(operations, any_start=any_start)
+    verdicts = check_history(operations)
     if not any(one.answer for one in operations):
         return Weighed(verdicts, operations)
     doubts = Doubts(operations)

@@ -5,19 +5,22 @@ from pathlib import Path
 import click
 
 from raftlab.checker.check import check_run
+from raftlab.checker.command import initial_value_option, stale_reads_option
 from raftlab.checker.gather import REPORT_FILE, gather
 from raftlab.report.page import write_report
 
 
 @click.command("report")
 @click.argument("folder", metavar="DIR", type=click.Path(exists=True, path_type=Path))
-def report(folder: Path) -> None:
+@initial_value_option
+@stale_reads_option
+def report(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> None:
     """Write DIR/report.html: the verdict and a timeline of the run.
 
     The verdict is the one of `raftlab verify`. Exit codes: 0 the page was written, also if a check failed, 2 DIR cannot
     be read or written.
     """
-    run = gather(folder)
+    run = gather(folder, initial_value, allow_stale_reads)
     folder = folder if folder.is_dir() else folder.parent
     write_report(folder, run, check_run(run))
     click.echo(f"report: {folder / REPORT_FILE}")

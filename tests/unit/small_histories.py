@@ -33,10 +33,15 @@ def until(history: list[Operation], completed: list[Operation]) -> list[Operatio
     ]
 
 
+def _precedes(first: Operation, second: Operation) -> bool:
+    is_same_client = first.client == second.client and first.id < second.id and second.result == "ok"
+    return first.end < second.call or (first.end == second.call and is_same_client)
+
+
 def _explains(order: tuple[Operation, ...]) -> bool:
     state: State = None
     for place, one in enumerate(order):
-        if any(later.return_ is not None and later.return_ < one.call for later in order[place + 1 :]):
+        if any(_precedes(later, one) for later in order[place + 1 :]):
             return False
         state, output = effect(state, one)
         if one.result == "ok" and output != one.output:
@@ -70,7 +75,9 @@ def wrong_outputs(op: str) -> st.SearchStrategy[Any]:
 
 
 @st.composite
-def small_histories(draw: st.DrawFn, right: bool, ops: str = "put cas append incr get delete") -> list[Operation]:
+def small_histories(
+    draw: st.DrawFn, right: bool, ops: str = "put cas append incr get delete", clients: int = 6
+) -> list[Operation]:
     """Up to six operations, which took effect one after the other. Unless it is `right`, some responses are random."""
     history = []
     state: State = None
@@ -80,8 +87,8 @@ def small_histories(draw: st.DrawFn, right: bool, ops: str = "put cas append inc
         moment = 10 * number
         call = moment - draw(st.sampled_from([0, 5, 15, 25]))
         back = None if no_response else moment + draw(st.sampled_from([0, 5, 15, 25]))
-        output = draw(st.sampled_from([None, msgspec.UNSET]))  # other programs do not record the lengths of appends
-        asked = operation("c", number, op, call, back, output=output, **arguments(draw, op, state))
+        output = draw(st.sampled_from([None, msgspec.UNSET]))  # other programs do not record lengths and sums
+        asked = operation(f"c{number % clients}", number, op, call, back, output=output, **arguments(draw, op, state))
         state, output = effect(state, asked)
         if not right and draw(st.integers(0, 3)) == 0:
             output = draw(wrong_outputs(op))

@@ -111,6 +111,19 @@ def test_history_gives_its_findings(name):
     assert ids(operations) == expected
 
 
+def test_increments_need_no_output():
+    increments = [msgspec.structs.replace(incr("n1", at), output=msgspec.UNSET) for at in (1, 2)]
+    assert ids([*increments, *everywhere(4, "2")]) == set()
+    assert ids([*increments, *everywhere(4, "3")]) == {"counter-out-of-range"}
+
+
+@pytest.mark.parametrize(("final", "exit_code"), [("a", 0), (None, 1)])
+def test_server_that_allows_stale_reads_must_still_keep_its_writes(tmp_path, final, exit_code):
+    write_lines(tmp_path / "history.jsonl", [A, get("n3", "k", 2, None), *everywhere(4, final)])
+    write_lines(tmp_path / "promises.json", [{"stale_reads": True}])
+    assert CliRunner().invoke(verify, [str(tmp_path)]).exit_code == exit_code
+
+
 def test_value_that_several_keys_got_does_not_prove_a_misrouted_response():
     assert ids([put("n1", "x", 1, value="1"), put("n1", "y", 1, value="1"), get("n1", "k", 2, "1")]) == {
         "unwritten-value"

@@ -9,12 +9,14 @@ from click.testing import CliRunner
 from raft_zmq.errors import SettingsError
 from raftlab.checker.command import verify
 from raftlab.checker.edn import read_edn
+from raftlab.checker.gather import gather
+from raftlab.report.command import report
 
 
-def checked(path: Path, text: str) -> dict[str, str]:
+def checked(path: Path, text: str, *options: str) -> dict[str, str]:
     """Write the history, and return the status of each check."""
     path.write_text(text, encoding="utf-8")
-    result = CliRunner().invoke(verify, [str(path)])
+    result = CliRunner().invoke(verify, [str(path), *options])
     if result.exception and not isinstance(result.exception, SystemExit):
         raise result.exception
     return {
@@ -31,6 +33,7 @@ def entries(*operations: str) -> str:
 
 
 WRITE_3 = ("0 invoke write 3", "0 ok write 3")
+RED_DISH = ('0 invoke put "red"', '0 ok put "red"', '0 invoke append "dish"', '0 ok append "dish"')
 APPEND_5 = ("0 invoke txn [[:append 1 5]]", "0 ok txn [[:append 1 5]]")
 
 
@@ -42,10 +45,15 @@ APPEND_5 = ("0 invoke txn [[:append 1 5]]", "0 ok txn [[:append 1 5]]")
         ((*WRITE_3, "1 invoke cas [3 4]", "1 info cas [3 4]", "2 invoke read nil", "2 ok read 4"), "pass"),
         ((*WRITE_3, "1 invoke cas [3 4]", "1 fail cas [3 4]", "2 invoke read nil", "2 ok read 4"), "fail"),
         ((*WRITE_3, "1 invoke write 4", "2 invoke read nil", "2 ok read 4"), "pass"),  # the history ends early
-        # Another client may have written the first value before the test, but only one value.
-        (("0 invoke read nil", "0 ok read 0", *WRITE_3, "1 invoke read nil", "1 ok read 3"), "pass"),
-        (("0 invoke read nil", "0 ok read 0", *WRITE_3, "1 invoke read nil", "1 ok read 0"), "fail"),
-        (("0 invoke read nil", "0 ok read 0", "1 invoke read nil", "1 ok read 1"), "fail"),
+        (("0 invoke read nil", "0 ok read 0", *WRITE_3), "fail"),  # keys start empty
+        (("0 invoke cas [5 [2 4]]", "0 ok cas [5 [2 4]]"), "fail"),
+        ((*WRITE_3, "1 invoke read nil", '1 ok read "3"'), "fail"),
+        (('0 invoke write ["1" 3]', '0 ok write ["1" 3]', "1 invoke read [1 nil]", "1 ok read [1 3]"), "fail"),
+        (WRITE_3, "inconclusive"),
+        # strings, as in Porcupine and MIT's labs
+        (("0 invoke get nil", '0 ok get ""', *RED_DISH, "0 invoke get nil", '0 ok get "reddish"'), "pass"),
+        ((*RED_DISH, "0 invoke get nil", '0 ok get "dishred"'), "fail"),
+        ((*RED_DISH, "0 invoke get nil", '0 ok get ""'), "fail"),
         # with keys, as Maelstrom's lin-kv
         (("0 invoke write [1 3]", "0 ok write [1 3]", "1 invoke read [2 nil]", "1 ok read [2 nil]"), "pass"),
         (("0 invoke write [1 3]", "0 ok write [1 3]", "1 invoke read [1 nil]", "1 ok read [1 nil]"), "fail"),
@@ -65,7 +73,7 @@ def test_history_alone_gets_a_verdict(tmp_path, operations, status):
 @pytest.mark.parametrize(
     "operations",
     [
-        ("0 invoke add 3",),
+        ("0 invoke add 1.5",),
         ("0 invoke enqueue 3",),
         ("0 invoke write [0 [nil 3]]",),  # a value with its version
         ("0 invoke write [nil 3]",),
@@ -75,13 +83,13 @@ def test_history_alone_gets_a_verdict(tmp_path, operations, status):
     ],
 )
 def test_other_operations_are_rejected(tmp_path, operations):
-    with pytest.raises(SettingsError, match=r"^Cannot check history.edn: entry 0 is .* checks only read, write, cas"):
+    with pytest.raises(SettingsError, match=r"^Cannot check history.edn: entry 0 is .* checks only read, .* elle-cli"):
         checked(tmp_path / "history.edn", entries(*operations))
 
 
 @pytest.mark.parametrize("form", ["{}\n{}", "[{}, {}]"])
 def test_json_is_read_as_lines_and_as_a_list(tmp_path, form):
-    begin = {"process": 0, "type": "invoke", "f": "write", "key": "x", "value": 3, "time": 1}
+    begin = {"process": 0, "type": "invoke", "f": "cas", "key": "x", "value": [None, 3], "time": 1}
     text = form.format(json.dumps(begin), json.dumps({**begin, "type": "ok", "time": 2}))
     assert checked(tmp_path / "history.json", text)["linearizability"] == "pass"
 
@@ -104,7 +112,9 @@ def test_whole_numbers_with_a_point_are_the_same(tmp_path):
     assert checked(tmp_path / "history.json", text)["linearizability"] == "pass"
 
 
-def test_folder_of_a_jepsen_test_has_its_own_log(tmp_path):
+def test_other_files_of_a_jepsen_run_are_ignored(tmp_path):
+    (tmp_path / "history.txt").write_text("0\t:invoke\t:write\t3\n", encoding="utf-8")
+    (tmp_path / "n1-server.log").write_text("started\n", encoding="utf-8")
     (tmp_path / "history.edn").write_text(entries(*WRITE_3, "1 invoke read nil", "1 ok read 3"), encoding="utf-8")
     (tmp_path / "jepsen.log").write_text("INFO [main] jepsen.core Running test\n", encoding="utf-8")
     result = CliRunner().invoke(verify, [str(tmp_path)])
@@ -123,6 +133,117 @@ def test_incomplete_history_is_reported(tmp_path, operation, problem):
 def test_file_without_a_history_is_rejected(tmp_path):
     with pytest.raises(SettingsError, match=r"^results.json:1: not a valid operation"):
         checked(tmp_path / "results.json", '{"valid?": true}')
+
+
+def found(path: Path, text: str, *options: str) -> set[str]:
+    """The IDs of the findings."""
+    checked(path, text, *options)
+    verdict = json.loads((path.parent / "verdict.json").read_text())
+    assert verdict["violations"] or verdict["ok"], verdict
+    return {violation["finding"]["id"] for violation in verdict["violations"]}
+
+
+def done(f: str, value: object, process: int = 0) -> tuple[str, str]:
+    return f"{process} invoke {f} {'nil' if f == 'read' else value}", f"{process} ok {f} {value}"
+
+
+@pytest.mark.parametrize(
+    ("reads", "option", "expected"),
+    [
+        ((0, 3), "0", set()),
+        ((0, 3), "any", set()),
+        (("nil", 3), "any", set()),
+        (("nil", 3), "0", {"stale-read"}),
+        ((0, 3), '"0"', {"unwritten-value"}),
+        ((0, 0), "any", {"stale-read"}),
+    ],
+)
+def test_keys_can_have_an_initial_value(tmp_path, reads, option, expected):
+    history = entries(*done("read", reads[0]), *WRITE_3, *done("read", reads[1]))
+    assert found(tmp_path / "history.edn", history, "--initial-value", option) == expected
+
+
+@pytest.mark.parametrize(("reader", "status"), [("c", "fail"), ("other", "pass")])
+def test_equal_times_order_only_the_operations_of_one_client(tmp_path, reader, status):
+    base = {"client": "c", "op": "put", "key": "x", "result": "ok"}
+    history = [
+        base | {"id": 1, "value": "a", "call": 10, "return": 11},
+        base | {"id": 2, "value": "b", "call": 12, "return": 13},
+        base | {"client": reader, "id": 3, "op": "get", "output": "a", "call": 13, "return": 14},
+    ]
+    assert checked(tmp_path / "history.json", json.dumps(history))["linearizability"] == status
+
+
+def test_entries_with_equal_times_happened_in_their_order(tmp_path):
+    history = entries(*WRITE_3, *done("read", "nil", 1)).replace("}", ", :time 7}")
+    assert found(tmp_path / "history.edn", history) == {"stale-read"}
+
+
+ADDS = (*done("add", 1), *done("add", 2), "1 invoke add 4", "1 info add 4", "2 invoke add 8", "2 fail add 8")
+
+
+@pytest.mark.parametrize(
+    ("reads", "expected", "with_stale_reads"),
+    [
+        ([3, 7], set(), set()),
+        ([11], {"counter-out-of-range"}, {"counter-out-of-range"}),
+        ([2, 3], {"counter-out-of-range"}, set()),
+        ([3, 2], {"counter-out-of-range", "lost-write"}, {"counter-out-of-range", "lost-write"}),
+        (["#{1 2}", "[4 2 1]"], set(), set()),
+        (["#{}", "#{1 2}"], {"stale-read"}, set()),
+        (["#{1 2}", "#{2}"], {"stale-read", "lost-write"}, {"stale-read", "lost-write"}),
+        (["#{1 2 8}"], {"aborted-read"}, {"aborted-read"}),
+        (['#{1 2 "4"}'], {"unwritten-value"}, {"unwritten-value"}),
+        (["[1 2 2]"], {"duplicate-write"}, {"duplicate-write"}),
+    ],
+)
+def test_counters_and_sets(tmp_path, reads, expected, with_stale_reads):
+    history = entries(*ADDS, *(entry for value in reads for entry in done("read", value)))
+    assert found(tmp_path / "history.edn", history) == expected
+    assert found(tmp_path / "history.edn", history, "--allow-stale-reads") == with_stale_reads
+    assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
+
+
+@pytest.mark.parametrize(("value", "status"), [(-2, "fail"), (-1, "pass"), (5, "pass"), (6, "fail")])
+def test_counter_with_keys_can_decrease(tmp_path, value, status):
+    history = entries(
+        *done("add", "[:k 5]"), "1 invoke add [:k -6]", "0 invoke read [:k nil]", f"0 ok read [:k {value}]"
+    )
+    assert checked(tmp_path / "history.edn", history)["counter_bounds"] == status
+
+
+@pytest.mark.parametrize(
+    ("then", "expected"),
+    [((), set()), (done("read", 9), {"unwritten-value"}), (done("cas", "[9 1]"), {"not-linearizable"})],
+)
+def test_allowing_stale_reads_hides_nothing_else(tmp_path, then, expected):
+    history = entries(*WRITE_3, *done("read", "nil"), *done("read", 3), *then)
+    assert found(tmp_path / "history.edn", history, "--allow-stale-reads") == expected
+
+
+def test_history_txt_is_read(tmp_path):
+    lines = ["0\t:invoke\t:write\t[1 3]", ":nemesis\t:info\t:kill\t{", '0\t:info\t:write\t[1 3]\tsaid "no', "  at a.b"]
+    text = "\n".join([*lines, "12  :invoke :read  [1 nil]", "12  :ok     :read  [1 4]"])
+    assert found(tmp_path / "history.txt", text) == {"unwritten-value"}
+    assert "unwritten-value" in CliRunner().invoke(verify, [str(tmp_path)]).output
+
+
+@pytest.mark.parametrize(
+    ("file", "advice"),
+    [("etcd/20300101/history.edn", "such as .*etcd/20300101$"), ("history.edn.gz", "Unpack it first: gunzip ")],
+)
+def test_history_that_is_elsewhere_is_named(tmp_path, file, advice):
+    (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / file).touch()
+    with pytest.raises(SettingsError, match=advice):
+        gather(tmp_path)
+
+
+def test_verdict_is_printed_if_it_cannot_be_written(tmp_path):
+    (tmp_path / "history.edn").write_text(entries(*WRITE_3, *done("read", 3)), encoding="utf-8")
+    (tmp_path / "verdict.json").mkdir()  # permissions would not stop root
+    result = CliRunner().invoke(verify, [str(tmp_path)])
+    assert (result.exit_code, "VERDICT: passed" in result.stdout, "cannot write" in result.stderr) == (0, True, True)
 
 
 def test_edn():

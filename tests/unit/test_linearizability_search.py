@@ -133,14 +133,14 @@ def test_stale_read_is_found(seed: int) -> None:
 
 
 @settings(max_examples=500)
-@given(small_histories(right=True))
+@given(small_histories(right=True, clients=2))
 def test_histories_with_a_valid_order_pass(history: list[Operation]) -> None:
     [verdict] = check_history(history)
     assert verdict.outcome is Outcome.LINEARIZABLE
 
 
 @settings(max_examples=700)
-@given(small_histories(right=False))
+@given(small_histories(right=False, clients=2))
 def test_search_agrees_with_a_brute_force_search(history: list[Operation]) -> None:
     [verdict] = check_history(history)
     assert (verdict.outcome is Outcome.LINEARIZABLE) == brute_force(history)

@@ -2,6 +2,7 @@
 
 import re
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftlab.checker import coverage, primaries, times
@@ -44,12 +45,14 @@ def acknowledged_writes(run: Run) -> Checked:
         return Checked(0, "no complete client history", missing=[histories.error])
     checked = histories.count_checked_writes()
     to_utc = times.to_utc(run)
-    anomalies = Anomalies(histories)
+    anomalies = Anomalies(histories, run.allows_stale_reads)
     lost = [_with_election(run, finding, to_utc) for finding in anomalies.lost_writes()]
     unclear = [_unclear(loss) for loss in anomalies.unconfirmed_losses()]
     if anomalies.misrouted:
         unclear = [f"Responses are misrouted, so no read proves a loss. {headline(anomalies.misrouted)}"]
     missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
+    if not checked and not missing:
+        missing = ["No acknowledged write is followed by a read of its key. Read all keys at the end."]
     detail = f"{counted(checked, 'acknowledged write')} with a later read of the key"
     if run.primary:
         detail = primaries.summary(run, len(lost), checked)
@@ -64,7 +67,7 @@ def _unclear(loss: Loss) -> str:
 def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
     """The violation, with the last election before the read ended: the new leader may lack the write."""
     violation = render(lost, to_utc)
-    acknowledged = to_utc(min(write.return_ or write.call for write in lost.writes))
+    acknowledged = to_utc(min((write.return_ or write.call for write in lost.writes), default=0))
     read_end = to_utc(lost.read.return_ or lost.read.call)
     elections = [line for line in coverage.elections(run) if acknowledged <= line.ts <= read_end]
     elected = (f"{line.node} became the leader of term {line.term} at {clock(line.ts)}." for line in elections[-1:])
@@ -77,18 +80,20 @@ def linearizability(run: Run) -> Checked:
         return Checked(0, "no complete client history", missing=[run.histories.error])
     operations = run.histories.operations
     to_utc = times.to_utc(run)
-    violations = [render(finding, to_utc) for finding in Anomalies(run.histories).of_keys()]
+    violations = [render(finding, to_utc) for finding in Anomalies(run.histories, run.allows_stale_reads).of_keys()]
     if run.primary and run.primary.asynchronous:  # a new primary may be behind
         violations = []
     clients = len({operation.client for operation in operations})
     unknown = sum(operation.result == "unknown" for operation in operations)
-    detail = (
-        f"{counted(len(operations), 'operation')} of {counted(clients, 'client')} on "
-        f"{counted(len(run.histories.verdicts), 'key')}, {unknown} without a response"
-    )
     completed = sum(operation.result == "ok" for operation in operations)
+    detail = (
+        f"{counted(completed, 'operation')} of {counted(clients, 'client')} on "
+        f"{counted(len(run.histories.by_key), 'key')}, and {unknown} without a response"
+    )
     limits = filter(None, [run.histories.limit])
     missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]
+    if not any(operation.result == "ok" and operation.output is not UNSET for operation in operations):
+        missing.append("No response shows a value, so the history cannot be wrong. Add reads to the workload.")
     return Checked(completed, detail, violations, missing)
 
 

@@ -6,7 +6,7 @@ there is one; otherwise, `search.py` searches for it. If there is none, `explain
 no order, and `lost.py` the first read that misses an acknowledged write.
 """
 
-from raftlab.checker.linearizability.check import KeyVerdict, check_history
+from raftlab.checker.linearizability.check import KeyVerdict, check_history, initial_writes
 from raftlab.checker.linearizability.explain import Explanation
 from raftlab.checker.linearizability.history import HistoryError, read_history
 from raftlab.checker.linearizability.lost import Durability, Loss, durability
@@ -23,5 +23,6 @@ __all__ = [
     "Outcome",
     "check_history",
     "durability",
+    "initial_writes",
     "read_history",
 ]

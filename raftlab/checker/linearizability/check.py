@@ -24,38 +24,51 @@ class KeyVerdict(msgspec.Struct, frozen=True):
     explanation: Explanation | None
 
 
-def check_history(
-    operations: Iterable[Operation], steps_max: int = STEPS_MAX, *, any_start: bool = False
-) -> list[KeyVerdict]:
-    """Check every key of the history. At its start, no key exists, or with `any_start`, each one may have a value."""
-    keys: dict[str, list[Operation]] = {}
-    for operation in operations:
-        keys.setdefault(operation.key, []).append(operation)
-    return [check_key(key, keys[key], steps_max, any_start=any_start) for key in sorted(keys)]
+def check_history(operations: Iterable[Operation], steps_max: int = STEPS_MAX) -> list[KeyVerdict]:
+    """Check every key of the history. At its start, no key exists."""
+    return [check_key(key, own, steps_max) for key, own in sorted(_by_key(operations).items())]
 
 
-def check_key(
-    key: str, operations: Sequence[Operation], steps_max: int = STEPS_MAX, *, any_start: bool = False
-) -> KeyVerdict:
-    required = [one for one in operations if one.result == "ok"]
-    optional = [one for one in operations if one.result == "unknown" and one.is_write]
+def check_key(key: str, operations: Sequence[Operation], steps_max: int = STEPS_MAX) -> KeyVerdict:
+    required, optional = _split(operations)
     decision = decide(required, optional, steps_max)
-    if any_start and decision.outcome is Outcome.NOT_LINEARIZABLE:
-        starts = (decide([start, *required], optional, steps_max) for start in _possible_starts(required))
-        decision = next((one for one in starts if one.outcome is not Outcome.NOT_LINEARIZABLE), decision)
     is_broken = decision.outcome is Outcome.NOT_LINEARIZABLE
     explanation = explain(key, required, optional, decision.until) if is_broken else None
     return KeyVerdict(key, len(operations), decision.outcome, decision.steps, explanation)
 
 
-def _possible_starts(required: Sequence[Operation]) -> Iterator[Operation]:
-    """Yield a write of each value that the key may have had before all of these operations.
+def initial_writes(operations: Iterable[Operation], value: str | None) -> Iterator[Operation]:
+    """Yield a write of the value before the first operation of each key. None: of any value that fits the key."""
+    for own in _by_key(operations).values():
+        yield from _fitting_start(own) if value is None else [_write_before(own, value)]
 
-    An operation can only have found such a value if it began before the first change of the key was complete.
-    """
+
+def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
+    """An operation can only have found the initial value if it began before the first change was complete."""
+    required, optional = _split(operations)
     changed = min((one.end for one in required if not one.changed_nothing), default=math.inf)
-    before = min(one.call for one in required) - 2
-    for value in dict.fromkeys(one.found for one in required if one.call <= changed):
-        if isinstance(value, str):
-            write = begin("start", value, Invocation("put", required[0].key, value), before)
-            yield msgspec.structs.replace(write, return_=before + 1, result="ok")
+    values = dict.fromkeys(one.found for one in required if one.call <= changed)
+    starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
+    for start in [[], *starts] if starts else ():
+        if decide([*start, *required], optional, STEPS_MAX).outcome is not Outcome.NOT_LINEARIZABLE:
+            return start
+    return starts[0] if starts and None not in values else []  # the explanation should not blame the initial value
+
+
+def _write_before(operations: Sequence[Operation], value: str) -> Operation:
+    key, call = operations[0].key, min(operation.call for operation in operations)
+    write = begin("initial", key, Invocation("put", key, value), call - 2)
+    return msgspec.structs.replace(write, return_=call - 1, result="ok")
+
+
+def _by_key(operations: Iterable[Operation]) -> dict[str, list[Operation]]:
+    keys: dict[str, list[Operation]] = {}
+    for operation in operations:
+        keys.setdefault(operation.key, []).append(operation)
+    return keys
+
+
+def _split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
+    """The operations that every order must have, and those that it may have."""
+    required = [one for one in operations if one.result == "ok"]
+    return required, [one for one in operations if one.result == "unknown" and one.is_write]

@@ -8,7 +8,7 @@ from msgspec import UNSET, UnsetType
 
 from raftlab.checker.linearizability.model import State
 from raftlab.checker.linearizability.periods import ContradictionError, Periods
-from raftlab.checker.linearizability.search import Outcome, Search
+from raftlab.checker.linearizability.search import Outcome, Search, tied_predecessors
 from raftlab.history import Operation
 
 
@@ -34,7 +34,7 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
         periods = Periods(required, optional)
     except ContradictionError as error:
         return Decision(Outcome.NOT_LINEARIZABLE, until=error.until)
-    if periods.is_complete:
+    if periods.is_complete and not tied_predecessors(required):  # periods know only the times
         return Decision(Outcome.LINEARIZABLE, order=periods)
     search = Search(required, optional, steps_max)
     outcome = search.run()

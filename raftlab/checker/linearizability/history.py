@@ -76,6 +76,8 @@ def _contradiction(operation: Operation) -> str:
         return ""
     if operation.return_ is None:
         return "expected a return time because the result is ok, found null"
+    if op in ("append", "incr") and output is UNSET:  # not every server returns the new length or number
+        return ""
     if op != "put" and type(output) not in OUTPUTS[op]:  # not isinstance, because a bool is an int there
         found = "none" if output is UNSET else repr(output)
         wanted = " or ".join("null" if kind is type(None) else kind.__name__ for kind in OUTPUTS[op])

@@ -43,14 +43,12 @@ class Durability(NamedTuple):
     is_known: bool = True
 
 
-def durability(loss: Loss, operations: Sequence[Operation], nodes: int, last_write: float) -> Durability:
+def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_write: float) -> Durability:
     """Decide whether a key on which a read missed a write has lost data, or the node was only behind.
 
     `operations` are all of this key, and `nodes` is the number of nodes that clients asked. Only the final reads prove
     a loss: before the last write of the run, a node may respond from a part of the cluster that has no leader.
     """
-    if not loss.read.node:  # the client reads what a quorum has
-        return Durability(None if loss.shown_by else loss)
     finder = LossFinder(operations)
     reads = [one for one in operations if one.op == "get" and one.result != "unknown"]
     since = max(last_write, finder.ends[-1] + SETTLED_NS)

@@ -31,7 +31,8 @@ def effect(state: State, operation: Operation) -> tuple[State, Output]:
             number = integer(state)
             if number is None or not INTEGER_MIN <= number + int(value or 0) <= INTEGER_MAX:
                 return state, None
-            return str(number + int(value or 0)), number + int(value or 0)
+            total = number + int(value or 0)
+            return str(total), UNSET if operation.output is UNSET else total
     return str(value), operation.output  # a put has no output to check
 
 

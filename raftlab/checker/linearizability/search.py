@@ -67,6 +67,7 @@ class Search:
 
     def __init__(self, required: Sequence[Operation], optional: Sequence[Operation], steps_max: int) -> None:
         self.required = sorted(required, key=lambda operation: operation.call)
+        self.predecessors = tied_predecessors(self.required)
         self.is_alone = [*(one.end < later.call for one, later in pairwise(self.required)), True]
         self.classes = _alike(optional)
         self.dependent = [alike for alike in self.classes if not alike[0][1].is_blind]
@@ -109,7 +110,7 @@ class Search:
         while base < len(self.required) and self.is_alone[base]:
             operation = self.required[base]
             after, output = effect(state, operation)
-            if output != operation.output or (self.classes and operation.op == "append"):
+            if output != operation.output or (self.classes and _hides_state(operation)):
                 break
             base, state = base + 1, after
         self.count_steps(base - placed.base)
@@ -157,8 +158,7 @@ class Search:
         if self.classes:
             matches = {number for number, _ in matching}
             for number in candidates:
-                # The response of an append shows only the length, so try other contents of equal length too.
-                if number not in matches or self.required[number].op == "append":
+                if number not in matches or _hides_state(self.required[number]):
                     yield from self.helped_orders(placed, number, deadline)
 
     def unless_dead_end(self, placed: Placed, number: int, used: int, state: State) -> Iterator[Placed]:
@@ -180,6 +180,8 @@ class Search:
                 found.append(number)
                 deadline = min(deadline, operation.end)
             ahead >>= 1
+        if self.predecessors:
+            return [number for number in found if self.predecessors.get(number, set()).isdisjoint(found)], deadline
         return found, deadline
 
     def helped_orders(self, placed: Placed, number: int, deadline: float) -> Iterator[Placed]:
@@ -197,7 +199,7 @@ class Search:
                 matches = output == operation.output
                 if matches:
                     yield from self.unless_dead_end(placed, number, used, after)
-                if (not matches or operation.op == "append") and self.may_lead_to(state, operation):
+                if (not matches or _hides_state(operation)) and self.may_lead_to(state, operation):
                     waiting.append((state, used))
 
     def optional_steps(self, state: State, used: int, deadline: float, first: bool) -> Iterator[tuple[State, int]]:
@@ -231,6 +233,35 @@ class Search:
         self.steps += number
         if self.steps > self.steps_max:
             raise _OutOfStepsError
+
+
+def _hides_state(operation: Operation) -> bool:
+    """Whether the new value depends on the old one, but several old values give the same response."""
+    return operation.op == "append" or (operation.op == "incr" and operation.output is UNSET)
+
+
+def tied_predecessors(operations: Sequence[Operation]) -> dict[int, set[int]]:
+    """The operations of the same client that ended at the very time at which one began, by their positions.
+
+    With a coarse clock, equal times say nothing about different clients. But a client waits for each response.
+    """
+    ends = {operation.return_ for operation in operations}
+    tied = {operation.call for operation in operations if operation.call in ends}
+    ended: dict[tuple[object, int | None], list[int]] = {}
+    for number, operation in enumerate(operations if tied else ()):
+        if operation.return_ in tied:
+            ended.setdefault((operation.client, operation.return_), []).append(number)
+    found = {
+        number: {at for at in ended.get((later.client, later.call), ()) if _was_sent_before(operations[at], later)}
+        for number, later in enumerate(operations if tied else ())
+    }
+    return {number: earlier for number, earlier in found.items() if earlier}
+
+
+def _was_sent_before(earlier: Operation, later: Operation) -> bool:
+    if isinstance(earlier.id, int) and isinstance(later.id, int):
+        return earlier.id < later.id
+    return (earlier.call, earlier.end) < (later.call, later.end)
 
 
 def _alike(optional: Sequence[Operation]) -> list[list[tuple[int, Operation]]]:

@@ -1,0 +1,107 @@
+"""Check counters and sets. Their additions commute, so a read has bounds, and no search for an order is needed.
+
+A read must include every addition that was acknowledged before it began, and may include those that were invoked before
+it ended. The last read of a key decides whether a missing addition is lost.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from itertools import accumulate
+
+import msgspec
+
+from raftlab.checker import findings
+from raftlab.checker.facts import ANY_VALUE, Histories
+from raftlab.checker.findings import Finding
+from raftlab.history import Operation
+
+
+def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Finding]:
+    """For each key, the lost additions and the first wrong read."""
+    found: list[Finding] = []
+    initial = None if histories.initial_value == ANY_VALUE else histories.initial_value
+    for operations in histories.by_key.values():
+        reads = [read for read in operations if read.op == "get" and read.result == "ok"]
+        additions = [addition for addition in operations if addition.is_write]
+        key = (Set if histories.model == "set" else Sum)(additions, initial)
+        wrong = (finding for read in reads for finding in key.wrong(read, allows_stale_reads and read is not reads[-1]))
+        found += filter(None, [next(wrong, None)])
+        found += key.lost(reads[-1]) if reads else ()
+    return found
+
+
+class Sum:
+    """The increments of a counter."""
+
+    def __init__(self, increments: Sequence[Operation], initial: str | None) -> None:
+        self._initial = int(initial or 0)
+        self._sent = [increment for increment in increments if increment.result != "fail"]
+        self._acknowledged = sorted((one for one in increments if one.result == "ok"), key=lambda one: one.end)
+        self._sent_up, self._sent_down = _running_sums(self._sent)
+        self._acknowledged_up, self._acknowledged_down = _running_sums(self._acknowledged)
+
+    def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[Finding]:
+        """Yield a finding if the read is outside its bounds."""
+        low, high = self._bounds(read, 0 if may_be_stale else self._required(read))
+        if not low <= int(str(read.output)) <= high:
+            yield findings.CounterOutOfRange(read, low, high)
+
+    def lost(self, last: Operation) -> Iterator[Finding]:
+        """Yield a finding if the counter only grows, and the last read is too low. The increment is unknown."""
+        required = self._required(last)
+        if required and not self._sent_down[-1] and int(str(last.output)) < self._bounds(last, required)[0]:
+            yield findings.LostWrite(last, ())
+
+    def _required(self, read: Operation) -> int:
+        return bisect_left(self._acknowledged, read.call, key=lambda increment: increment.end)
+
+    def _bounds(self, read: Operation, required: int) -> tuple[int, int]:
+        possible = bisect_right(self._sent, read.end, key=lambda increment: increment.call)
+        low = self._acknowledged_up[required] + self._sent_down[possible]
+        high = self._acknowledged_down[required] + self._sent_up[possible]
+        return self._initial + low, self._initial + high
+
+
+def _running_sums(increments: Sequence[Operation]) -> tuple[list[int], list[int]]:
+    """The sums of the positive and of the negative amounts among the first 0, 1, 2… increments."""
+    amounts = [int(increment.value or 0) for increment in increments]
+    up, down = (max(amount, 0) for amount in amounts), (min(amount, 0) for amount in amounts)
+    return [0, *accumulate(up)], [0, *accumulate(down)]
+
+
+class Set:
+    """The additions to a set. An element is in JSON, and the output of a read is an array of them."""
+
+    def __init__(self, additions: Sequence[Operation], initial: str | None) -> None:
+        self._initial = _elements(initial or "[]")
+        self._additions: dict[str, list[Operation]] = {}
+        for addition in additions:
+            self._additions.setdefault(str(addition.value), []).append(addition)
+        self._acknowledged = sorted((one for one in additions if one.result == "ok"), key=lambda one: one.end)
+
+    def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[Finding]:
+        """Yield findings about the elements that the read should not have, and then about those that it lacks."""
+        for element, count in (_elements(str(read.output)) - self._initial).items():
+            sent = [addition for addition in self._additions.get(element, ()) if addition.call <= read.end]
+            possible = [addition for addition in sent if addition.result != "fail"]
+            if not possible:
+                shown = msgspec.structs.replace(read, output=element)
+                yield findings.AbortedRead(shown, sent[0]) if sent else findings.UnwrittenValue(shown)
+            elif count > len(possible):
+                yield findings.DuplicateWrite(read, possible[0])
+        if not may_be_stale and (missing := next(self._missing(read), None)):
+            yield findings.StaleRead(read, (missing,))
+
+    def lost(self, last: Operation) -> Iterator[Finding]:
+        """Yield a finding for each acknowledged element that the last read lacks."""
+        return (findings.LostWrite(last, (addition,)) for addition in self._missing(last))
+
+    def _missing(self, read: Operation) -> Iterator[Operation]:
+        elements = _elements(str(read.output))
+        required = bisect_left(self._acknowledged, read.call, key=lambda addition: addition.end)
+        return (addition for addition in self._acknowledged[:required] if str(addition.value) not in elements)
+
+
+def _elements(array: str) -> Counter[str]:
+    return Counter(bytes(element).decode() for element in msgspec.json.decode(array, type=list[msgspec.Raw]))

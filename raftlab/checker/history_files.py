@@ -1,0 +1,52 @@
+"""Find the histories in a folder, and read them in the format that they have."""
+
+from collections.abc import Sequence
+from itertools import chain
+from pathlib import Path
+
+from raft_zmq.errors import SettingsError
+from raftlab.checker.facts import Histories
+from raftlab.checker.jepsen import read_jepsen
+from raftlab.checker.jepsen_file import is_jepsen
+from raftlab.checker.linearizability import HistoryError, read_history
+from raftlab.checker.lines import matching, read_lines, read_objects
+
+HISTORY = "history.jsonl"  # what the clients have seen
+HISTORIES = ("history*.jsonl", "history*.edn", "history*.json")  # the last two are of Jepsen or Maelstrom
+TEXT_HISTORY = "history.txt"  # Jepsen writes it beside history.edn, without the times
+DEPTH_MAX = 2  # of a history in Jepsen's store: store/NAME/TIME/history.edn
+
+
+def find_histories(folder: Path) -> list[Path]:
+    """The files with the operations of one run."""
+    return [path for pattern in HISTORIES for path in matching(folder, pattern)] or matching(folder, TEXT_HISTORY)
+
+
+def reject_misplaced(folder: Path) -> None:
+    """Raise SettingsError if the folder's history is compressed, or if only its subfolders have histories."""
+    for packed in matching(folder, "history*.gz"):
+        raise SettingsError(f"{packed} is compressed. Unpack it first: gunzip {packed}")
+    below = (path for depth in range(1, DEPTH_MAX + 1) for path in folder.glob("*/" * depth + "history.*"))
+    if runs := sorted({path.parent for path in below}):
+        latest = next((run for run in runs if run.name == "latest"), runs[-1])
+        raise SettingsError(f"{folder} has no history, but its subfolders do. Name one run, such as {latest}")
+
+
+def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> Histories:
+    """Read all history files into one history; their clients use the same clock."""
+    if not paths:
+        return Histories(error=f"{HISTORY} is missing. Run the client with --history.")
+    if empty := next((path for path in paths if not any(read_lines(path))), None):
+        return Histories(error=f"{empty.name} is empty, so no operation of a client was recorded.")
+    if other := next(filter(is_jepsen, paths), None):
+        if len(paths) > 1:
+            raise SettingsError(f"{other.name} is not the only history. Check each one alone: raftlab verify FILE")
+        return read_jepsen(other, initial_value)
+    try:
+        operations = read_history(chain.from_iterable(map(read_objects, paths)))
+    except HistoryError as error:
+        return Histories(error=str(error))
+    gap = ""
+    if isinstance(first := operations[0].id, int) and first > 1:
+        gap = f"The history begins with operation {first} of a client: older lines are missing."
+    return Histories(operations, gap, initial_value=initial_value)

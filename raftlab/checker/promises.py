@@ -1,0 +1,33 @@
+"""What the checks of a history promise depends on the run: a pass must not claim more than was checked."""
+
+from msgspec.structs import replace
+
+from raftlab.checker.facts import Run
+from raftlab.rules import LINEARIZABILITY, Rule
+
+OF_MODEL = {
+    "counter": Rule(
+        "counter_bounds",
+        "Counter bounds",
+        "",
+        "A read includes all acknowledged increments, and only those that were sent.",
+    ),
+    "set": Rule(
+        "set_membership", "Set membership", "", "A read has all acknowledged elements, and only those that were added."
+    ),
+}
+WITH_STALE_READS = Rule(
+    "linearizable_writes",
+    "Linearizable writes",
+    "",
+    "Writes are linearizable, and reads return values that were written.",
+)
+OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read returns the newest acknowledged value.")
+
+
+def as_promised(rule: Rule, run: Run) -> Rule:
+    """The rule as it was checked in this run. A database with a primary gets no sections of the Raft paper."""
+    if rule is LINEARIZABILITY:
+        rule = WITH_STALE_READS if run.allows_stale_reads else OF_PRIMARY if run.primary else rule
+        rule = OF_MODEL.get(run.histories.model, rule)
+    return replace(rule, section="") if run.primary else rule
