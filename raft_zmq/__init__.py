@@ -1,5 +1,55 @@
-"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them."""
+"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them. docs/python.md describes these names."""
+
+from importlib import import_module
+from typing import TYPE_CHECKING
 
 from raft_zmq import old_modules
 
 old_modules.install()
+
+# Imported on first use: the simulator also runs in the browser, which has no ZeroMQ.
+_MODULES = {
+    "client.async_client": ("AsyncClient",),
+    "client.client": ("RaftClient",),
+    "client.lock": ("Lock",),
+    "client.store": ("Values",),
+    "client.watch": ("CompactedError",),
+    "errors": (
+        "LockBusyError",
+        "LockLostError",
+        "NotDoneError",
+        "OperationError",
+        "OutcomeUnknownError",
+        "RaftLabError",
+        "RejectedError",
+    ),
+    "local.embedded": ("embedded_node",),
+    "state_machine.interface": ("StateMachine",),
+    "state_machine.struct_machine": ("StructMachine",),
+    "wire.commands": ("Change",),
+}
+
+if TYPE_CHECKING:
+    from raft_zmq.client.async_client import AsyncClient as AsyncClient
+    from raft_zmq.client.client import RaftClient as RaftClient
+    from raft_zmq.client.lock import Lock as Lock
+    from raft_zmq.client.store import Values as Values
+    from raft_zmq.client.watch import CompactedError as CompactedError
+    from raft_zmq.errors import LockBusyError as LockBusyError
+    from raft_zmq.errors import LockLostError as LockLostError
+    from raft_zmq.errors import NotDoneError as NotDoneError
+    from raft_zmq.errors import OperationError as OperationError
+    from raft_zmq.errors import OutcomeUnknownError as OutcomeUnknownError
+    from raft_zmq.errors import RaftLabError as RaftLabError
+    from raft_zmq.errors import RejectedError as RejectedError
+    from raft_zmq.local.embedded import embedded_node as embedded_node
+    from raft_zmq.state_machine.interface import StateMachine as StateMachine
+    from raft_zmq.state_machine.struct_machine import StructMachine as StructMachine
+    from raft_zmq.wire.commands import Change as Change
+else:
+
+    def __getattr__(name):
+        for module, names in _MODULES.items():
+            if name in names:
+                return getattr(import_module(f"raft_zmq.{module}"), name)
+        raise AttributeError(f"module 'raft_zmq' has no attribute {name!r}")

@@ -75,5 +75,27 @@ class OperationError(RaftLabError):
     """The state machine could not execute the operation, for example an increment of text. Nothing was changed."""
 
 
+class LockLostError(RaftLabError):
+    """The lock may have expired, so another client may hold it."""
+
+    def __init__(self, name: bytes) -> None:
+        super().__init__(name)
+
+    def __str__(self) -> str:
+        name = self.args[0].decode(errors="backslashreplace")
+        return f"Lost the lock {name!r}: it was not renewed in time, so another client may hold it."
+
+
+class LockBusyError(RaftLabError):
+    """Another client held the lock for the whole waiting time."""
+
+    def __init__(self, name: bytes, wait_s: float) -> None:
+        super().__init__(name, wait_s)
+
+    def __str__(self) -> str:
+        name, wait_s = self.args
+        return f"Another client still holds the lock {name.decode(errors='backslashreplace')!r} after {wait_s:g} s."
+
+
 class InvariantError(RaftLabError):
     """A safety property of Raft is violated (Figure 3)."""

@@ -106,6 +106,13 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             description="a sync above this time in seconds is slow; a leader with 3 slow ones of 5 transfers leadership"
         ),
     ] = 0.1
+    state_machine: Annotated[
+        str, Meta(description="custom state machine as FILE.py:CLASS or MODULE:CLASS (default: the key-value store)")
+    ] = ""
+    on_apply_error: Annotated[
+        Literal["stop", "continue"],
+        Meta(description="after an exception of a custom state machine: stop the node, or report it to the client"),
+    ] = "stop"
     implementation: Annotated[
         str, Meta(description="Python file or program with a Raft of your own, which replaces the built-in one")
     ] = ""

@@ -8,10 +8,13 @@ import msgspec
 from raft_zmq.client.leader import Leader
 from raft_zmq.errors import RaftLabError
 from raft_zmq.transport.sockets import SLOW_BYTES_PER_S
-from raft_zmq.wire.client_messages import DirectRequest, LogRange, Read, Status, Write
+from raft_zmq.wire.client_messages import AwaitLock, DirectRequest, LogRange, Read, Status, Watch, Write
 from raft_zmq.wire.commands import OpenSession, decode_client_command
 
 RESEND_S = 1.0  # without a response, the request is sent again after this time, and then after twice the time
+LATE_S = 0.5  # by which a node may exceed the `wait_s` of a long poll
+
+_READS = (Read, Watch, AwaitLock, Status, LogRange)
 
 
 class State(Enum):
@@ -38,6 +41,7 @@ class Call(msgspec.Struct, eq=False):
     sent_at: float = 0.0
     sent_to: str = ""  # address of the last attempt
     resend_after_s: float = 0.0
+    hold_s: float = 0.0  # for how long the node may hold the request before it responds
     open_attempts: int = 0  # attempts that may have had an effect, or may still have one
     busy_responses: int = 0
     leader: Leader | None = None  # the leader of the last attempt
@@ -50,13 +54,16 @@ class Call(msgspec.Struct, eq=False):
         self.size_bytes = 64 + len(payload)
         self.due_at = self.deadline_at
         self.resend_after_s = RESEND_S + self.size_bytes / SLOW_BYTES_PER_S  # a large request takes longer to arrive
+        if not payload and isinstance(request, Watch | AwaitLock):
+            self.hold_s = request.wait_s + LATE_S
+            self.resend_after_s += self.hold_s
 
     @property
     def may_take_effect(self) -> bool:
         """Whether an attempt without a response may still change something. A new session changes nothing."""
         request = self.request
         opens_session = type(request) is Write and isinstance(decode_client_command(request.command), OpenSession)
-        return self.open_attempts > 0 and not (opens_session or isinstance(request, Read | Status | LogRange))
+        return self.open_attempts > 0 and not (opens_session or isinstance(request, _READS))
 
     def end(self, error: RaftLabError | None) -> None:
         """Set the result and call `on_end`, if there is one."""

@@ -1,56 +1,50 @@
-"""A synchronous client for scripts and commands.
+"""The blocking client. docs/python.md states the guarantees of its calls.
 
-Writes use a session, which the first write opens, so that a repeated write is applied only once. After a write with an
-unknown outcome, the client opens a new session.
-
-Requests of several threads do not wait for each other: each uses a free engine and a free session, or new ones.
+Requests of several threads do not wait for each other: each uses a free engine with its session, or a new one.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+import math
+import os
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from functools import partial
+from functools import cache, partial
 from itertools import chain
-from math import inf
 from typing import Any, TypeVar
 
 import msgspec
 
 from raft_zmq import old_names
+from raft_zmq.client import lock as locking
 from raft_zmq.client.calls import Call
-from raft_zmq.client.config import ClientConfig, parse_endpoint
+from raft_zmq.client.checks import Output as Output
+from raft_zmq.client.checks import expect
+from raft_zmq.client.checks import output_of as output_of
+from raft_zmq.client.config import ClientConfig, as_config, parse_endpoint
 from raft_zmq.client.engine import Engine
+from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
 from raft_zmq.client.member_change import MemberChange
 from raft_zmq.client.pool import Pool
 from raft_zmq.client.session import NONCE_BYTES, Session, opening
+from raft_zmq.client.steps import Steps, run
+from raft_zmq.client.store import CLOSE_S, ScanCursor, Store, Values
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey
+from raft_zmq.client.watch import WatchCursor
 from raft_zmq.core.membership import Member
-from raft_zmq.errors import NotDoneError, OperationError, PeerError, RejectedError, SettingsError
+from raft_zmq.errors import LockLostError, PeerError, SettingsError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
+from raft_zmq.wire.commands import Change
 
 DEFAULT_TIMEOUT_S = 5.0
-SCAN_PAIRS = 1000  # that one read returns at most
-BOTH_VALUES_BYTES_MAX = 19 << 20  # of a compare-and-swap: one frame must hold them
-
-Output = bytes | bool | int | list[tuple[bytes, bytes]] | None
-
-_SIZES_MAX = {
-    "key": commands.KEY_BYTES_MAX,
-    "prefix": commands.KEY_BYTES_MAX,
-    "after": commands.KEY_BYTES_MAX,
-    "value": commands.VALUE_BYTES_MAX,
-    "expected": commands.VALUE_BYTES_MAX,
-}
-
-_BYTES = (bytes, bytearray, memoryview)
 
 _T = TypeVar("_T")
 _encode = msgspec.msgpack.Encoder().encode
 
 
 class RaftClient(AbstractContextManager["RaftClient"]):
-    """A synchronous client for any number of threads. Close it, or use it as a context manager.
+    """A blocking client for any number of threads. Close it, or use it as a context manager.
 
     It also works in another process, after a fork or as an argument of `multiprocessing`, with connections of its own.
 
@@ -61,24 +55,34 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     - OperationError: the state machine could not execute the operation.
     """
 
-    def __init__(self, config: ClientConfig, *, timeout_s: float = DEFAULT_TIMEOUT_S, host: Host = REAL_HOST) -> None:
-        self.config = config
+    def __init__(
+        self,
+        config: ClientConfig | str | os.PathLike[str],
+        *,
+        timeout_s: float = DEFAULT_TIMEOUT_S,
+        host: Host = REAL_HOST,
+    ) -> None:
+        """`config` is a configuration or the path of a client.yaml."""
+        self.config = as_config(config)
         self.host = host
         self.timeout_s = timeout_s
-        self._engines: Pool[Engine] = Pool()
-        self._sessions: Pool[Session] = Pool()
+        self._stores: Pool[Store] = Pool()
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def __reduce__(self) -> tuple[Callable[..., "RaftClient"], tuple[ClientConfig]]:
+    def __reduce__(self) -> tuple[Callable[..., "RaftClient"], tuple[object, ...]]:
         """Recreate the client in a process that `multiprocessing` has started."""
-        return partial(type(self), timeout_s=self.timeout_s), (self.config,)
+        return _unpickle, (type(self), self.config, self.timeout_s)
 
     def close(self) -> None:
-        """Close the connections. The sessions expire after their time-to-live."""
-        while engine := self._engines.take():
-            engine.close()
+        """End the sessions and close the connections. Without a response within a second, the sessions expire later."""
+        deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
+        while store := self._stores.take():
+            try:
+                run(store.engine, store.close_sessions(deadline_s - self.host.now_s()))
+            finally:
+                store.engine.close()
 
     @property
     def engine(self) -> Engine:
@@ -86,13 +90,24 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         with self._free_engine() as engine:
             return engine
 
+    def _take_store(self) -> Store:
+        return self._stores.take() or Store(Engine(self.config, self.host))
+
     @contextmanager
     def _free_engine(self) -> Iterator[Engine]:
-        engine = self._engines.take() or Engine(self.config, self.host)
+        store = self._take_store()
         try:
-            yield engine
+            yield store.engine
         finally:
-            self._engines.put(engine)
+            self._stores.put(store)
+
+    def _run(self, steps: Callable[..., Steps[_T]], *arguments: object, timeout_s: float | None) -> _T:
+        """Execute `steps(store, *arguments, timeout_s)` with a store that no other thread uses."""
+        store = self._take_store()
+        try:
+            return run(store.engine, steps(store, *arguments, self.timeout_s if timeout_s is None else timeout_s))
+        finally:
+            self._stores.put(store)
 
     # The key-value store
 
@@ -103,30 +118,30 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def get(self, key: bytes, *, timeout_s: float | None = None) -> bytes | None:
         """Return the value of the key, or None. The read is linearizable: it sees all acknowledged writes."""
         output = self.query(commands.Get(key), timeout_s=timeout_s)
-        return None if output is None else _expect(output, bytes)
+        return None if output is None else expect(output, bytes)
 
     def delete(self, key: bytes, *, timeout_s: float | None = None) -> bool:
         """Delete the key. Returns whether it existed."""
-        return _expect(self.write(commands.Delete(key), timeout_s=timeout_s), bool)
+        return expect(self.write(commands.Delete(key), timeout_s=timeout_s), bool)
 
     def cas(self, key: bytes, expected: bytes | None, value: bytes, *, timeout_s: float | None = None) -> bool:
         """Set the key if its value is `expected` (None: if it does not exist). Returns whether it was set."""
-        return _expect(self.write(commands.CompareAndSwap(key, expected, value), timeout_s=timeout_s), bool)
+        return expect(self.write(commands.CompareAndSwap(key, expected, value), timeout_s=timeout_s), bool)
 
     def append(self, key: bytes, value: bytes, *, timeout_s: float | None = None) -> int:
         """Append to the value of the key. Returns the new length in bytes."""
-        return _expect(self.write(commands.Append(key, value), timeout_s=timeout_s), int)
+        return expect(self.write(commands.Append(key, value), timeout_s=timeout_s), int)
 
     def incr(self, key: bytes, amount: int = 1, *, timeout_s: float | None = None) -> int:
         """Add to the integer at the key (0 if it does not exist). Returns the new number."""
-        return _expect(self.write(commands.Increment(key, amount), timeout_s=timeout_s), int)
+        return expect(self.write(commands.Increment(key, amount), timeout_s=timeout_s), int)
 
     def scan(
         self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
     ) -> list[tuple[bytes, bytes]]:
         """Return all pairs whose key starts with `prefix`, in key order. With `after`, return only later keys.
 
-        The client reads a large result in several parts. A write between two reads may be in the later part only.
+        The client reads a large result in several parts, so it may mix several revisions. `get_prefix` does not.
         """
         return list(chain.from_iterable(self.scan_parts(prefix, limit=limit, after=after, timeout_s=timeout_s)))
 
@@ -134,51 +149,85 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
     ) -> Iterator[list[tuple[bytes, bytes]]]:
         """Yield the result of `scan` in parts, for more data than fits into memory. `timeout_s` is for each part."""
-        left, size = inf if limit is None else limit, SCAN_PAIRS
-        while left > 0:
-            asked = int(min(left, size))
-            try:
-                pairs = _expect(self.query(commands.Scan(prefix, asked, after), timeout_s=timeout_s), list)
-            except OperationError:
-                if asked == 1:
-                    raise
-                size = asked // 2  # the values are too large for one response
-                continue
-            yield pairs
-            if len(pairs) < asked:
-                return
-            left, after, size = left - asked, pairs[-1][0], min(2 * size, SCAN_PAIRS)
+        cursor = ScanCursor(prefix, limit, after)
+        while cursor.has_more:
+            yield self._run(cursor.next_part, timeout_s=timeout_s)
+
+    def get_many(self, keys: Iterable[bytes], *, timeout_s: float | None = None) -> Values:
+        """Return the values of those keys that exist, all at one revision."""
+        return self._run(Store.get_many, keys, timeout_s=timeout_s)
+
+    def get_prefix(self, prefix: bytes, *, timeout_s: float | None = None) -> Values:
+        """Return all keys with this prefix and their values at one revision. `timeout_s` is for each request."""
+        return self._run(Store.get_prefix, prefix, timeout_s=timeout_s)
+
+    def transact(
+        self,
+        *,
+        require: Iterable[Lock] = (),
+        expect: Mapping[bytes, bytes | None] = {},
+        put: Mapping[bytes, bytes] = {},
+        delete: Iterable[bytes] = (),
+        timeout_s: float | None = None,
+    ) -> bool:
+        """Atomically put and delete keys if all values are as expected (None: absent). Returns whether they were.
+
+        Raises LockLostError, without a change, if a required lock is not held.
+        """
+        return self._run(Store.transact, require, expect, put, delete, timeout_s=timeout_s)
+
+    def watch(self, prefix: bytes = b"", *, after: int | None = None) -> Iterator[Change]:
+        """Return an iterator over each change under the prefix, once and in order, after a revision or from now on.
+
+        The iterator raises CompactedError if the cluster no longer has the next changes.
+        """
+        cursor = WatchCursor(prefix, after)
+        self._run(cursor.start, timeout_s=None)
+        return chain.from_iterable(iter(partial(self._run, cursor.next_changes, timeout_s=None), None))
+
+    @contextmanager
+    def lock(self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf) -> Iterator[Lock]:
+        """Hold a lock during the block, while a thread renews it. Raises LockBusyError after `wait_s`.
+
+        Nothing can interrupt the block, so check `lock.held` in it. If the lock was lost, its end raises LockLostError.
+        """
+        lock, store, ended = Lock(name, ttl_s, self.host), self._take_store(), threading.Event()
+        renewal = threading.Thread(target=_keep, args=(lock, store, ended), name="lock renewal", daemon=True)
+        try:
+            run(store.engine, locking.acquire(lock, store, wait_s, self.timeout_s))
+            renewal.start()
+            yield lock
+            if not lock.held:
+                raise LockLostError(lock.name)
+        finally:
+            lock.lose()
+            ended.set()
+            if renewal.is_alive():
+                renewal.join()
+            run(store.engine, locking.release(lock, store, self.timeout_s))
+            self._stores.put(store)
+
+    # Any state machine
+
+    def execute(self, operation: bytes, *, timeout_s: float | None = None) -> bytes:
+        """Pass an operation to `apply` of a custom state machine exactly once, and return its outcome."""
+        return self._run(Store.execute, operation, timeout_s=timeout_s)
+
+    def read(self, query: bytes = b"", *, timeout_s: float | None = None) -> bytes:
+        """Return the result of `query` of a custom state machine. The read is linearizable."""
+        return self._run(Store.read, query, timeout_s=timeout_s)
 
     def query(self, query: commands.Query, *, timeout_s: float | None = None) -> Output:
         """Execute a linearizable read and return its output."""
-        _check(query)
-        return output_of(self._call(partial(wire.Read, query=_encode(query)), timeout_s).body)
+        return self._run(Store.query, query, timeout_s=timeout_s)
 
     def write(self, operation: commands.Operation, *, timeout_s: float | None = None) -> Output:
-        """Execute an operation once, even if it must be sent several times, and return its output.
-
-        If the session has expired, the client sends the operation again in a new session.
-        """
-        _check(operation)
-        deadline_at = self.host.now_s() + (self.timeout_s if timeout_s is None else timeout_s)
-        while True:
-            session = self._sessions.take() or self.open_session(timeout_s=self._left_s(deadline_at))
-            try:
-                output = self.send_command(session.next_command(operation), timeout_s=self._left_s(deadline_at))
-            except (NotDoneError, OperationError, RejectedError) as error:
-                if isinstance(error, RejectedError) and error.kind == "session_expired":
-                    continue
-                self._sessions.put(session)
-                raise
-            self._sessions.put(session)  # not after an unknown outcome
-            return output
-
-    def _left_s(self, deadline_at: float) -> float:
-        return max(0.0, deadline_at - self.host.now_s())
+        """Execute an operation once, even if it must be sent several times, and return its output."""
+        return self._run(Store.write, operation, timeout_s=timeout_s)
 
     def open_session(self, *, timeout_s: float | None = None) -> Session:
         """Open a session for callers that number their writes themselves."""
-        session_id = _expect(self.send_command(opening(self.host.random_bytes(NONCE_BYTES)), timeout_s=timeout_s), int)
+        session_id = expect(self.send_command(opening(self.host.random_bytes(NONCE_BYTES)), timeout_s=timeout_s), int)
         return Session(session_id)
 
     def send_command(self, command: bytes, *, timeout_s: float | None = None) -> Output:
@@ -308,39 +357,18 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 open_engine = old_names.open_engine
 
 
-def _check(asked: commands.Operation | commands.Query) -> None:
-    """Reject what no node accepts. It would close the connection, or report text instead of bytes after logging it."""
-    sizes = {}
-    for name, bytes_max in _SIZES_MAX.items():
-        data = getattr(asked, name, b"")
-        if not isinstance(data, _BYTES) and (name, data) != ("expected", None):
-            raise OperationError(f"{name}: expected bytes such as b'text', found {type(data).__name__}")
-        sizes[name] = memoryview(data or b"").nbytes
-        if sizes[name] > bytes_max:
-            raise RejectedError("invalid", f"{name}: expected at most {bytes_max} bytes, found {sizes[name]}")
-    if hasattr(asked, "key") and not sizes["key"]:
-        raise RejectedError("invalid", "key: expected at least 1 byte, found none")
-    if (both := sizes["expected"] + sizes["value"]) > BOTH_VALUES_BYTES_MAX:
-        raise RejectedError(
-            "invalid", f"expected and value: expected at most {BOTH_VALUES_BYTES_MAX} bytes, found {both}"
-        )
-    amount = asked.amount if isinstance(asked, commands.Increment) else 0
-    if not (isinstance(amount, int) and -(1 << 63) <= amount < 1 << 63):
-        raise OperationError(f"amount: expected an integer within 64 bits, found {amount}")
+def _keep(lock: Lock, store: Store, ended: threading.Event) -> None:
+    while lock.held and not ended.is_set():
+        run(store.engine, locking.renew(lock, store), ended.wait)
 
 
-def output_of(body: bytes) -> Output:
-    """Return the output in the response to a read or write. Raises OperationError if there is an error instead."""
-    try:
-        outcome = msgspec.msgpack.decode(body, type=commands.Outcome)
-    except msgspec.MsgspecError as error:
-        raise PeerError(f"Cannot decode the response of the leader: {error}") from error
-    if outcome.error is not None:
-        raise OperationError(outcome.error)
-    return outcome.output
+def _unpickle(kind: type[RaftClient], config: ClientConfig, timeout_s: float) -> RaftClient:
+    """A process pool unpickles a client for each task and never closes it, so these clients share their sessions."""
+    client = kind(config, timeout_s=timeout_s)
+    client._stores = _stores_of_process(config)
+    return client
 
 
-def _expect(output: Output, kind: type[_T]) -> _T:
-    if not isinstance(output, kind):
-        raise PeerError(f"The leader returned {type(output).__name__} instead of {kind.__name__}.")
-    return output
+@cache
+def _stores_of_process(_config: ClientConfig) -> Pool[Store]:
+    return Pool()

@@ -1,5 +1,6 @@
 """Read and write client.yaml: the cluster ID, the addresses of the nodes, and the keys."""
 
+import os
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -66,6 +67,11 @@ def load(file: Path | str) -> ClientConfig:
         return ClientConfig(cluster_id=fields.cluster_id, endpoints=endpoints, keys=keys)
     except SettingsError as error:
         raise SettingsError(f"client configuration {file}: {error}") from error
+
+
+def as_config(config: ClientConfig | str | os.PathLike[str]) -> ClientConfig:
+    """Return the configuration itself, or that in a file."""
+    return load(Path(config)) if isinstance(config, str | os.PathLike) else config
 
 
 def to_yaml(config: ClientConfig) -> str:

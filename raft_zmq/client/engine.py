@@ -126,17 +126,41 @@ class Engine:
             self._check_calls(now)
         self._flush()
 
+    def step(self) -> bool:
+        """A turn for an event loop, which never blocks. Returns whether the next one must follow at once."""
+        self._flush()
+        has_received = self._receive(0.0)
+        now = self._now_s()
+        if now < self._wake_at:
+            return has_received
+        self._check_calls(now)
+        return True
+
     def wait_for(self, call: Call) -> bytes:
         """Run turns until the call has ended. Returns its result or raises its error."""
-        try:
-            self.has_ended(call, math.inf)
-        except BaseException:  # such as Ctrl-C: a later call must not send this request
-            self._calls.pop(call.request.request_id, None)
-            call.state = State.ENDED
-            raise
+        self.wait(call)
         if call.error is not None:
             raise call.error
         return call.body
+
+    def wait(self, call: Call) -> None:
+        """Run turns until the call has ended."""
+        try:
+            self.has_ended(call, math.inf)
+        except BaseException:  # such as Ctrl-C
+            self.abandon(call)
+            raise
+
+    def abandon(self, call: Call) -> None:
+        """Forget a call, so that later turns do not send its request."""
+        self._calls.pop(call.request.request_id, None)
+        call.state = State.ENDED
+
+    def end_calls(self) -> None:
+        """End all pending calls before the connections are closed."""
+        for call in list(self._calls.values()):
+            kind = OutcomeUnknownError if call.may_take_effect else NotDoneError
+            self._end(call, kind("The client was closed before the response arrived."))
 
     def has_ended(self, call: Call, within_s: float) -> bool:
         """Run turns until the call has ended, or for this time."""
@@ -150,12 +174,13 @@ class Engine:
         """Close all connections. Pending calls do not end."""
         self._links.close()
 
-    def _receive(self, timeout_s: float) -> None:
+    def _receive(self, timeout_s: float) -> bool:
         received, changed = self._links.wait(timeout_s)
         for link, responses in received:
             self._handle_responses(link, responses)
         for link, change in changed:
             self._handle_change(link, change)
+        return bool(received or changed)
 
     # Sending
 
@@ -229,7 +254,7 @@ class Engine:
             call.state = State.SENT
             call.sent_to = link.address
             call.sent_at = now
-            call.due_at = due_at
+            call.due_at = due_at + call.hold_s
             call.open_attempts += 1
         self._wake_by(due_at)
 

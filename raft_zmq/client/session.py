@@ -7,6 +7,7 @@ import msgspec
 from raft_zmq.wire.commands import OpenSession, Operation, SessionCommand
 
 NONCE_BYTES = 16
+WRITES_MAX = 1000  # from the oldest pending write on; the nodes end a session with more than 1,024 outcomes
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -29,3 +30,35 @@ class Session(msgspec.Struct, eq=False):
 def opening(nonce: bytes | None = None) -> bytes:
     """Encode the command that opens a session. The nonce distinguishes it from all others (default: a random one)."""
     return _encode(OpenSession(os.urandom(NONCE_BYTES) if nonce is None else nonce))
+
+
+class SharedSession:
+    """A session for concurrent writes. `session_id` is 0 until it is open.
+
+    A write that has ended is acknowledged even if its outcome is unknown. From then on it can no longer take effect.
+    """
+
+    def __init__(self, nonce: bytes) -> None:
+        self.nonce = nonce
+        self.session_id = 0
+        self._number = 0
+        self._acknowledged = 0
+        self._ended: set[int] = set()  # numbers above `_acknowledged`
+
+    @property
+    def has_room(self) -> bool:
+        return self._number - self._acknowledged < WRITES_MAX
+
+    def begin(self) -> int:
+        """Return the number of a new write."""
+        self._number += 1
+        return self._number
+
+    def command(self, number: int, operation: bytes) -> bytes:
+        return _encode(SessionCommand(self.session_id, number, self._acknowledged, operation))
+
+    def end(self, number: int) -> None:
+        self._ended.add(number)
+        while self._acknowledged + 1 in self._ended:
+            self._acknowledged += 1
+            self._ended.remove(self._acknowledged)

@@ -43,7 +43,7 @@ from raft_zmq.requests.responses import Admission, Pending, Responses
 from raft_zmq.settings import Settings, ports_hint
 from raft_zmq.state_machine.clock import ClusterClock
 from raft_zmq.state_machine.interface import StateMachine
-from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import DiskFullError, RestartError
@@ -62,7 +62,7 @@ TURN_S = 0.002  # maximum time of a turn; then the node reads new messages
 class Node:
     """A node made from its settings. Call `run`, or `start`, then `turn` repeatedly, and `close`.
 
-    `machine` is the state machine to replicate, by default the key-value store. `make_raft` replaces the built-in Raft.
+    `machine` is the state machine to replicate, by default that of `settings`. `make_raft` replaces the built-in Raft.
     The node reaches files only through `disk`, and clock, network, memory and threads only through `host`; the
     simulator replaces both. Raises SettingsError or StorageError, before anything listens, if the settings or the disk
     are not usable.
@@ -88,7 +88,7 @@ class Node:
         self._closers = contextlib.ExitStack()
         self._closers.callback(self._log.flush)
         try:
-            self._open_data(KeyValueStore() if machine is None else machine, disk, make_raft)
+            self._open_data(new_machine(settings.state_machine) if machine is None else machine, disk, make_raft)
             self._open_ports()
         except BaseException:
             self._closers.close()
@@ -108,7 +108,7 @@ class Node:
             random_bytes=host.random_bytes,
         )
         self._closers.callback(self._storage.close)
-        self._replica = Replica(machine)
+        self._replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
         self._config = settings.core_config(self._storage.identity.incarnation)
         self._addresses = SavedAddressBook(self._config, settings.data_dir, disk)
         if self._storage.successor:
@@ -135,11 +135,12 @@ class Node:
             self._raft,
             self._responses,
             self._measures,
-            self._replica.machine.query,
+            self._replica.query,
             self._config.uncommitted_bytes_max,
             self._addresses.client_address,
             clock=host.now_s,
             random_bytes=host.random_bytes,
+            replica=self._replica,
         )
         self._compaction = Compaction(
             self._raft,
@@ -313,6 +314,7 @@ class Node:
         self._maintained_s = now_s
         self._network.check_connections(now_s)
         self._addresses.save()
+        self._requests.expire(now_s)
         self._measures.counters.log_lines_dropped = self._log.dropped_lines
         self._check_successor()
         self._backups.check(now_s)
@@ -328,7 +330,8 @@ class Node:
         self._compaction.check(now_s, self._memory.full)
         if core.role is Role.LEADER:
             self._raise_protocol_version(core.membership)
-            advance = self._clock.due(now_s, self._replica.cluster_time_ms, self._replica.sessions)
+            replica = self._replica
+            advance = self._clock.due(now_s, replica.cluster_time_ms, replica.sessions, replica.locks.shortest_ttl_ms())
             if advance is not None:
                 self._step(inputs.Propose(0, [msgspec.msgpack.encode(advance)]))
 
@@ -399,6 +402,8 @@ class Node:
         while True:
             begun_s = self._now_s()
             try:
+                if ready.events or ready.reset_log_to:  # the configuration may have changed
+                    self._storage.use_newest_format(self._raft.status().membership.protocol_version)
                 self._storage.wal.write(ready.hard_state, ready.entries, ready.reset_log_to)
             except DiskFullError as error:
                 self._wait_for_space(error)
@@ -430,9 +435,6 @@ class Node:
     def _react_to(self, event: events.CoreEvent) -> None:
         if isinstance(event, events.MembershipChanged):
             core = self._raft.status()
-            if core.membership.protocol_version > 1:
-                with contextlib.suppress(DiskFullError):
-                    self._storage.use_newest_format()
             self._network.reach(core.membership, [follower.node_id for follower in core.followers])
             self._report_waiting()
         elif isinstance(event, events.SteppedDown):

@@ -16,7 +16,7 @@ from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, write_durably
 from raft_zmq.storage.errors import CorruptionError, DataDirectoryError, NewerFormatError
 from raft_zmq.storage.record import UNREADABLE
 
-FORMAT_VERSION = 2  # of all files in the directory: identity, log and snapshots
+FORMAT_VERSION = 3  # of all files in the directory; it follows the protocol version of the configuration
 FIRST_FORMAT = 1  # of a new directory, which version 0.1.0 can also read, until all nodes are upgraded
 IDENTITY_FILE = "identity.json"
 LOCK_FILE = "LOCK"

@@ -100,10 +100,10 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         with storage_errors(self._directory):
             write_durably(self._disk, self._directory / OUTDATED_FILE, successor.encode())
 
-    def use_newest_format(self) -> None:
-        """Prevent older versions from opening the directory, because they would lose some of its data."""
-        if self.identity.format < FORMAT_VERSION:
-            newest = msgspec.structs.replace(self.identity, format=FORMAT_VERSION)
+    def use_newest_format(self, protocol_version: int = FORMAT_VERSION) -> None:
+        """Keep releases without this protocol version from opening the directory: they would skip its entries."""
+        if self.identity.format < protocol_version:
+            newest = msgspec.structs.replace(self.identity, format=protocol_version)
             with storage_errors(self._directory):
                 self.identity = identities.write(self._directory, newest, self._disk)
 

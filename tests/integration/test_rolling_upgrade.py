@@ -76,7 +76,7 @@ def test_nodes_are_replaced_one_by_one(folder, old):
                 assert client.get(b"log") == bytes(2 * MIB), node_id
         local.stop(folder, "n1")
         assert old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", "n1").wait(TIMEOUT_S) != 0
-        assert "expected format 1 or older, found 2" in (folder / "n1.log").read_text()
+        assert "expected format 1 or older, found 3" in (folder / "n1.log").read_text()
     finally:
         workload.terminate()
         workload.wait(TIMEOUT_S)

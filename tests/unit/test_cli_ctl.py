@@ -157,7 +157,7 @@ def test_log_shows_commands_without_sessions(run):
     code, out, _ = run("log", "a", "--from", "1")
     assert code == 0
     commands = [line.partition("command")[2].split(maxsplit=2)[2].rstrip() for line in out.splitlines()[1:]]
-    assert [text for text in commands if text != "open session"] == [
+    assert [text for text in commands if not text.endswith(" session")] == [
         r"put color=[red] blue\n",
         f"cas color={'y' * 60}… if it is x",
         "cas k=v if it is missing",

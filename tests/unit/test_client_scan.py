@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_zmq.client.client import SCAN_PAIRS
+from raft_zmq.client.store import SCAN_PAIRS
 from raft_zmq.wire.client_messages import Read
 from raft_zmq.wire.commands import VALUE_BYTES_MAX, Put
 from tests.unit.client_fakes import Leader

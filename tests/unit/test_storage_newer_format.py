@@ -45,7 +45,7 @@ def newer_metadata(directory: Path) -> None:
 
 
 def newer_identity(directory: Path) -> None:
-    (directory / "identity.json").write_text('{"format": 3, "node_id": {"name": "n1"}}')
+    (directory / "identity.json").write_text('{"format": 4, "node_id": {"name": "n1"}}')
 
 
 @pytest.mark.parametrize(
@@ -76,6 +76,6 @@ def test_newer_state_is_named() -> None:
 def test_upgraded_directory_is_closed_to_old_versions(tmp_path: Path) -> None:
     with opened(tmp_path) as storage:
         assert storage.identity.format == 1, "version 0.1.0 can open it until all nodes are upgraded"
-        storage.use_newest_format()
+        storage.use_newest_format(2)
     with opened(tmp_path) as storage:
         assert storage.identity.format == 2

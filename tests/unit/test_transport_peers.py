@@ -210,7 +210,7 @@ def test_moved_member_is_reached_at_its_new_address(new_node: NewNode) -> None:
     ("frame", "reason"),
     [
         (header(cluster_id="other"), "cluster_id"),
-        (header(version=3), "protocol_version"),
+        (header(version=NODE_PROTOCOL_VERSION + 1), "protocol_version"),
         (header(sender="n1"), "own_node_id"),
     ],
 )

@@ -1,0 +1,116 @@
+"""Run an engine in an asyncio event loop, without a thread. Requests of one iteration of the loop share a message."""
+
+import asyncio
+import math
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import zmq
+
+from raft_zmq.client.calls import Call, State
+from raft_zmq.client.config import ClientConfig
+from raft_zmq.client.engine import Engine
+from raft_zmq.client.steps import Steps
+from raft_zmq.client.store import Store
+from raft_zmq.errors import NotDoneError
+from raft_zmq.host import Host
+
+_T = TypeVar("_T")
+
+
+class _LoopPoller(zmq.Poller):
+    """Also lets the event loop watch the sockets."""
+
+    def __init__(self, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:
+        super().__init__()
+        self._loop, self._on_signal = loop, on_signal
+
+    def register(self, socket: Any, flags: int = zmq.POLLIN) -> None:
+        super().register(socket, flags)
+        self._loop.add_reader(socket.fileno(), self._on_signal)
+
+    def unregister(self, socket: Any) -> None:
+        self._loop.remove_reader(socket.fileno())
+        super().unregister(socket)
+
+
+class _LoopHost(Host):
+    def __init__(self, poller: _LoopPoller) -> None:
+        self._poller = poller
+
+    def new_poller(self) -> zmq.Poller:
+        return self._poller
+
+
+class AsyncEngine:
+    """A store whose steps are awaited. It belongs to the running event loop."""
+
+    def __init__(self, config: ClientConfig) -> None:
+        self.loop = asyncio.get_running_loop()
+        self._engine = Engine(config, _LoopHost(_LoopPoller(self.loop, self._turn)))
+        self.store = Store(self._engine)
+        self._turn_is_planned = False
+        self._timer: asyncio.TimerHandle | None = None
+        self._timer_at_s = math.inf
+        self._closed = False
+
+    async def run(self, steps: Steps[_T]) -> _T:
+        """Execute the steps, and return their result. After a cancellation, no request of theirs is sent again."""
+        step: Call | float = 0.0
+        try:
+            while True:
+                step = next(steps)
+                if self._closed:
+                    raise NotDoneError("The client was closed.")
+                if not isinstance(step, Call):
+                    await asyncio.sleep(step)
+                elif step.state is not State.ENDED:
+                    await self._end_of(step)
+        except StopIteration as stop:
+            result: _T = stop.value
+            return result
+        except BaseException:
+            if isinstance(step, Call):
+                self._engine.abandon(step)
+            steps.close()
+            raise
+
+    def close(self) -> None:
+        """Close the connections, and end the pending calls with errors."""
+        self._closed = True
+        if self._timer is not None:
+            self._timer.cancel()
+        if not self.loop.is_closed():
+            self._engine.end_calls()
+        self._engine.close()
+
+    def _end_of(self, call: Call) -> "asyncio.Future[None]":
+        ended: asyncio.Future[None] = self.loop.create_future()
+        call.on_end = lambda _: None if ended.done() else ended.set_result(None)
+        self._plan_turn()
+        return ended
+
+    def _plan_turn(self) -> None:
+        if not self._turn_is_planned:
+            self._turn_is_planned = True
+            self.loop.call_soon(self._planned_turn)
+
+    def _planned_turn(self) -> None:
+        self._turn_is_planned = False
+        self._turn()
+
+    def _timed_turn(self) -> None:
+        self._timer_at_s = math.inf
+        self._turn()
+
+    def _turn(self) -> None:
+        """ZeroMQ signals a socket only once for several messages, so turns repeat until one finds nothing to do."""
+        if self._closed:
+            return
+        if self._engine.step():
+            self._plan_turn()  # after the tasks that it has woken, whose next requests it then sends
+        elif self._engine.wake_at_s < self._timer_at_s:
+            if self._timer is not None:
+                self._timer.cancel()
+            self._timer_at_s = self._engine.wake_at_s
+            self._timer = self.loop.call_later(self._timer_at_s - self.store.now_s(), self._timed_turn)

@@ -1,0 +1,124 @@
+"""Check the arguments of a request before it is sent, and decode the outcome in its response."""
+
+from typing import TypeVar
+
+import msgspec
+
+from raft_zmq.errors import OperationError, PeerError, RejectedError
+from raft_zmq.wire import commands
+from raft_zmq.wire.commands import KEY_BYTES_MAX, VALUE_BYTES_MAX
+
+REQUEST_BYTES_MAX = 19 << 20  # of all keys and values of an operation: one frame must hold them
+
+Output = bytes | bool | int | list[tuple[bytes, bytes]] | commands.Page | None
+
+_SIZES_MAX = {
+    "key": KEY_BYTES_MAX,
+    "prefix": KEY_BYTES_MAX,
+    "after": KEY_BYTES_MAX,
+    "value": VALUE_BYTES_MAX,
+    "expected": VALUE_BYTES_MAX,
+}
+
+_T = TypeVar("_T")
+_decode_outcome = msgspec.msgpack.Decoder(commands.Outcome).decode
+
+
+def check(asked: commands.Operation | commands.Query) -> None:
+    """Reject what no node accepts, with a message that names the argument."""
+    if type(asked) is commands.Get:
+        check_key(asked.key)
+    elif type(asked) is commands.Put:
+        check_key(asked.key)
+        size_of("value", asked.value, VALUE_BYTES_MAX)
+    elif isinstance(asked, commands.Transact):
+        _check_transaction(asked)
+    elif isinstance(asked, commands.GetMany):
+        _check_count("keys", len(asked.keys))
+        for key in asked.keys:
+            check_key(key)
+    else:
+        _check_fields(asked)
+
+
+def size_of(name: str, data: object, bytes_max: int) -> int:
+    """Return the size of an argument, which must be bytes within the limit."""
+    if type(data) is bytes:
+        size_bytes = len(data)
+    elif isinstance(data, bytes | bytearray | memoryview):
+        size_bytes = memoryview(data).nbytes
+    else:
+        raise OperationError(f"{name}: expected bytes such as b'text', found {type(data).__name__}")
+    if size_bytes > bytes_max:
+        raise RejectedError("invalid", f"{name}: expected at most {bytes_max} bytes, found {size_bytes}")
+    return size_bytes
+
+
+def check_key(key: object, name: str = "key") -> int:
+    size_bytes = size_of(name, key, KEY_BYTES_MAX)
+    if not size_bytes:
+        raise RejectedError("invalid", f"{name}: expected at least 1 byte, found none")
+    return size_bytes
+
+
+def _check_fields(asked: object) -> None:
+    sizes = {}
+    for name, bytes_max in _SIZES_MAX.items():
+        data = getattr(asked, name, b"")
+        sizes[name] = 0 if name == "expected" and data is None else size_of(name, data, bytes_max)
+    if hasattr(asked, "key"):
+        check_key(asked.key)
+    _check_total("expected and value", sizes["expected"] + sizes["value"])
+    amount = asked.amount if isinstance(asked, commands.Increment) else 0
+    if not (isinstance(amount, int) and -(1 << 63) <= amount < 1 << 63):
+        raise OperationError(f"amount: expected an integer within 64 bits, found {amount}")
+
+
+def _check_transaction(transaction: commands.Transact) -> None:
+    _check_count("require", len(transaction.locks))
+    _check_count("expect", len(transaction.expected))
+    _check_count("put and delete", len(transaction.writes))
+    size_bytes = sum(len(name) for name, _ in transaction.locks)
+    for key, value in (*transaction.expected, *transaction.writes):
+        size_bytes += check_key(key) + (0 if value is None else size_of("value", value, VALUE_BYTES_MAX))
+    _check_total("transaction", size_bytes)
+    if len({bytes(key) for key, _ in transaction.writes}) < len(transaction.writes):
+        raise RejectedError("invalid", "put and delete: expected each key once, found one twice")
+
+
+def _check_count(name: str, count: int) -> None:
+    if count > commands.KEYS_MAX:
+        raise RejectedError("invalid", f"{name}: expected at most {commands.KEYS_MAX} items, found {count}")
+
+
+def _check_total(name: str, size_bytes: int) -> None:
+    if size_bytes > REQUEST_BYTES_MAX:
+        raise RejectedError("invalid", f"{name}: expected at most {REQUEST_BYTES_MAX} bytes, found {size_bytes}")
+
+
+def output_of(body: bytes) -> Output:
+    """Return the output in the response to a read or write. Raises OperationError if there is an error instead."""
+    try:
+        outcome = _decode_outcome(body)
+    except (msgspec.MsgspecError, UnicodeDecodeError) as error:
+        custom_outcome(body)
+        raise PeerError(
+            f"Cannot decode the response of the leader: {error}. For a custom state machine, use `execute` and `read`."
+        ) from error
+    if outcome.error is not None:
+        raise OperationError(outcome.error)
+    return outcome.output
+
+
+def custom_outcome(body: bytes) -> bytes:
+    """Return the outcome of a custom state machine. Raises OperationError if that raised an exception."""
+    if body.startswith(commands.EXCEPTION_MARK):
+        found = body.removeprefix(commands.EXCEPTION_MARK).decode(errors="replace")
+        raise OperationError(f"The state machine raised {found}")
+    return body
+
+
+def expect(output: Output, kind: type[_T]) -> _T:
+    if not isinstance(output, kind):
+        raise PeerError(f"The leader returned {type(output).__name__} instead of {kind.__name__}.")
+    return output

@@ -1,0 +1,105 @@
+"""The client's side of a lock: wait for it, renew it, and know for how long it is certainly held.
+
+The cluster keeps a claim for at least its time-to-live after the client sent it. The client counts from the same
+moment on its own clock, so it stops relying on the lock before anybody else gets it.
+"""
+
+from functools import partial
+from math import inf
+
+import msgspec
+
+from raft_zmq.client.checks import check_key, expect, output_of
+from raft_zmq.client.outages import sit_out
+from raft_zmq.client.session import NONCE_BYTES
+from raft_zmq.client.steps import Steps, body_of
+from raft_zmq.client.store import Store, needs_upgrade
+from raft_zmq.errors import LockBusyError, RaftLabError, RejectedError
+from raft_zmq.host import Host
+from raft_zmq.wire.client_messages import AwaitLock
+from raft_zmq.wire.commands import LOCK_TTL_MS_MAX, LOCK_TTL_MS_MIN, ClaimLock, ReleaseLock
+
+DEFAULT_TTL_S = 10.0
+RENEW_SHARE = 0.3  # of the time-to-live
+VALID_SHARE = 0.9  # the rest allows for clocks of different speed, and for stopping the work
+WAIT_S_MAX = 2.0  # of one long poll
+
+_encode = msgspec.msgpack.Encoder().encode
+
+
+class Lock:
+    """One acquisition of a lock. `token` is its fencing token, which is higher than that of every earlier holder."""
+
+    def __init__(self, name: bytes, ttl_s: float, host: Host) -> None:
+        check_key(name, "name")
+        if not LOCK_TTL_MS_MIN <= ttl_s * 1000 <= LOCK_TTL_MS_MAX:
+            limits = f"{LOCK_TTL_MS_MIN // 1000} to {LOCK_TTL_MS_MAX // 1000}"
+            raise RejectedError("invalid", f"ttl_s: expected {limits} seconds, found {ttl_s}")
+        self.name = bytes(name)
+        self.ttl_s = ttl_s
+        self.token = 0
+        self._now_s = host.now_s
+        self.owner = host.random_bytes(NONCE_BYTES)
+        self.renewed_s = -inf  # when the last confirmed claim was sent
+
+    @property
+    def left_s(self) -> float:
+        """For how long the lock is certainly held without another renewal."""
+        return max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
+
+    @property
+    def held(self) -> bool:
+        """Whether the lock is certainly held. Once it is false, it stays false."""
+        return self.left_s > 0
+
+    def lose(self) -> None:
+        """Stop relying on the lock."""
+        self.renewed_s = -inf
+
+
+def acquire(lock: Lock, store: Store, wait_s: float, timeout_s: float) -> Steps[None]:
+    """Queue a claim and keep it alive until it holds the lock. Call `release` afterwards, even after an error."""
+    deadline_s = store.now_s() + wait_s
+    while True:
+        try:
+            sent_s = store.now_s()
+            token = yield from _claim(lock, store, timeout_s)
+            if token and store.now_s() < sent_s + 2 * RENEW_SHARE * lock.ttl_s:  # there is time left to renew it
+                lock.token, lock.renewed_s = token, sent_s
+                return
+            left_s = deadline_s - store.now_s()
+            if left_s <= 0:
+                raise LockBusyError(lock.name, wait_s)
+            poll_s = min(left_s, RENEW_SHARE * lock.ttl_s, WAIT_S_MAX)
+            request = partial(AwaitLock, name=lock.name, owner=lock.owner, wait_s=poll_s)
+            yield store.engine.ask(request, poll_s + RENEW_SHARE * lock.ttl_s)  # the next claim reports any error
+        except RaftLabError as error:
+            if store.now_s() >= deadline_s:
+                raise
+            yield from sit_out(error, f"The claim of the lock {lock.name!r}")
+
+
+def renew(lock: Lock, store: Store) -> Steps[None]:
+    """Wait until a renewal is due, and try it. Repeat this while the lock is held."""
+    yield max(0.0, lock.renewed_s + RENEW_SHARE * lock.ttl_s - store.now_s())
+    sent_s = store.now_s()
+    if not lock.held:
+        return
+    try:
+        token = yield from _claim(lock, store, lock.left_s)
+    except RaftLabError:
+        yield min(lock.left_s, 0.1 * lock.ttl_s)
+        return
+    lock.renewed_s = sent_s if token == lock.token and lock.held else -inf
+
+
+def release(lock: Lock, store: Store, timeout_s: float) -> Steps[None]:
+    """Give up the lock or the place in its queue. Without a response, the claim expires."""
+    lock.lose()
+    yield store.engine.write(_encode(ReleaseLock(lock.name, lock.owner)), min(timeout_s, lock.ttl_s))
+
+
+def _claim(lock: Lock, store: Store, timeout_s: float) -> Steps[int]:
+    command = _encode(ClaimLock(lock.name, lock.owner, round(lock.ttl_s * 1000)))
+    with needs_upgrade("lock"):
+        return expect(output_of((yield from body_of(store.engine.write(command, timeout_s)))), int)

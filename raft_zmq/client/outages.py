@@ -1,0 +1,18 @@
+"""Watches and locks outlast outages of the cluster: they log the error and try again."""
+
+from raft_zmq.client.steps import Steps
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
+
+RETRY_S = 0.2
+_TEMPORARY_KINDS = ("disk_full", "memory_full", "not_ready")
+
+
+def sit_out(error: RaftLabError, what: str) -> Steps[None]:
+    """Pause before the next attempt. Raises the error if a retry cannot help."""
+    is_temporary = isinstance(error, RejectedError) and error.kind in _TEMPORARY_KINDS
+    if not (is_temporary or isinstance(error, NotDoneError | OutcomeUnknownError)):
+        raise error
+    import logging  # slow import
+
+    logging.getLogger("raft_zmq.client").warning("%s is retried: %s", what, error)
+    yield RETRY_S

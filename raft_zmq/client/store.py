@@ -1,0 +1,212 @@
+"""The reads and writes of a client, as steps (see steps.py) on one engine."""
+
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from functools import partial
+from math import inf
+from typing import Protocol
+
+import msgspec
+
+from raft_zmq.client.checks import REQUEST_BYTES_MAX, Output, check, custom_outcome, expect, output_of, size_of
+from raft_zmq.client.engine import Engine
+from raft_zmq.client.session import NONCE_BYTES, SharedSession, opening
+from raft_zmq.client.steps import Steps, body_of
+from raft_zmq.errors import LockLostError, NotDoneError, OperationError, PeerError, RejectedError
+from raft_zmq.wire import client_messages as wire
+from raft_zmq.wire import commands
+
+SCAN_PAIRS = 1000  # that one read returns at most
+CLOSE_S = 1.0  # timeout for closing the sessions; they expire anyway
+
+# How the nodes of version 0.2.0 and older reject a kind of request, operation, query or command that they do not know.
+_UNKNOWN_KIND = ("Invalid value '", "SessionCommand or OpenSession")
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode_changes = msgspec.msgpack.Decoder(wire.Changes).decode
+
+
+class Values(dict[bytes, bytes]):
+    """Keys and their values at one `revision`. A watch with `after=revision` continues from this state."""
+
+    revision: int = 0
+
+
+class HeldLock(Protocol):
+    """What a transaction needs of `lock.Lock`."""
+
+    name: bytes
+    token: int
+
+    @property
+    def held(self) -> bool: ...
+
+    def lose(self) -> None: ...
+
+
+class Store:
+    """One engine and its sessions. Any number of steps may run on it at the same time, in one thread."""
+
+    def __init__(self, engine: Engine) -> None:
+        self.engine = engine
+        self.now_s = engine.host.now_s
+        self._sessions: list[SharedSession] = []
+
+    def query(self, query: commands.Query, timeout_s: float) -> Steps[Output]:
+        check(query)
+        return output_of((yield from body_of(self.engine.read(_encode(query), timeout_s))))
+
+    def write(self, operation: commands.Operation, timeout_s: float) -> Steps[Output]:
+        check(operation)
+        return output_of((yield from self._apply_once(_encode(operation), timeout_s)))
+
+    def read(self, query: bytes, timeout_s: float) -> Steps[bytes]:
+        size_of("query", query, REQUEST_BYTES_MAX)
+        return custom_outcome((yield from body_of(self.engine.read(query, timeout_s))))
+
+    def execute(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
+        size_of("operation", operation, REQUEST_BYTES_MAX)
+        return custom_outcome((yield from self._apply_once(operation, timeout_s)))
+
+    def transact(
+        self,
+        require: Iterable[HeldLock],
+        expected: Mapping[bytes, bytes | None],
+        put: Mapping[bytes, bytes],
+        delete: Iterable[bytes],
+        timeout_s: float,
+    ) -> Steps[bool]:
+        locks = {lock.name: lock for lock in require}
+        for value in put.values():
+            size_of("value", value, commands.VALUE_BYTES_MAX)  # None would delete the key
+        if lost := [name for name, lock in locks.items() if not lock.held]:
+            raise LockLostError(lost[0])
+        tokens = tuple((name, lock.token) for name, lock in locks.items())
+        writes = (*put.items(), *((key, None) for key in delete))
+        with needs_upgrade("transact"):
+            output = yield from self.write(commands.Transact(tokens, tuple(expected.items()), writes), timeout_s)
+        if isinstance(output, bytes):
+            locks[output].lose()
+            raise LockLostError(output)
+        return expect(output, bool)
+
+    def get_many(self, keys: Iterable[bytes], timeout_s: float) -> Steps[Values]:
+        with needs_upgrade("get_many"):
+            page = expect((yield from self.query(commands.GetMany(tuple(keys)), timeout_s)), commands.Page)
+        return _values(page.pairs, page.revision)
+
+    def get_prefix(self, prefix: bytes, timeout_s: float) -> Steps[Values]:
+        """Read page by page. After each page, apply the changes that were made meanwhile to the keys read so far."""
+        values: dict[bytes, bytes] = {}
+        revision, last_key, more = 0, b"", True
+        while more:
+            with needs_upgrade("get_prefix"):
+                page = expect((yield from self.query(commands.GetPrefix(prefix, last_key), timeout_s)), commands.Page)
+            values.update(page.pairs)
+            revision, more = revision or page.revision, page.more
+            last_key = page.pairs[-1][0] if more else b""
+            while revision < page.revision:
+                found = yield from self.changes(prefix, revision, 0.0, timeout_s)
+                if found.compacted:
+                    raise NotDoneError(f"The keys with the prefix {prefix!r} changed too fast to be read. Try again.")
+                _update(values, (change for change in found.changes if not more or change.key <= last_key))
+                revision = found.revision
+        return _values(sorted(values.items()), revision)
+
+    def changes(self, prefix: bytes, after: int | None, wait_s: float, timeout_s: float) -> Steps[wire.Changes]:
+        request = partial(wire.Watch, prefix=prefix, after=after, wait_s=wait_s)
+        with needs_upgrade("watch"):
+            body = yield from body_of(self.engine.ask(request, wait_s + timeout_s))
+        try:
+            return _decode_changes(body)
+        except msgspec.MsgspecError as error:
+            raise PeerError(f"Cannot decode the changes that the leader sent: {error}") from error
+
+    def close_sessions(self, timeout_s: float) -> Steps[None]:
+        """End the sessions, if the cluster responds in time."""
+        sessions, self._sessions = self._sessions, []
+        closing = (commands.CloseSession(session.session_id) for session in sessions if session.session_id)
+        yield from [self.engine.write(_encode(command), timeout_s) for command in closing]
+
+    def _apply_once(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
+        """Write in a session. If that has expired before the first attempt, write in a new one."""
+        engine, deadline_s = self.engine, self.now_s() + timeout_s
+        while True:
+            session = self._session()
+            number = session.begin()
+            try:
+                if not session.session_id:  # concurrent writes send the same nonce, so they get the same session
+                    opened = yield from body_of(engine.write(opening(session.nonce), self._left_s(deadline_s)))
+                    session.session_id = session.session_id or expect(output_of(opened), int)
+                return (yield from body_of(engine.write(session.command(number, operation), self._left_s(deadline_s))))
+            except RejectedError as error:
+                if error.kind != "session_expired":
+                    raise
+                self._sessions = [other for other in self._sessions if other is not session]
+            finally:
+                session.end(number)
+
+    def _session(self) -> SharedSession:
+        for session in self._sessions:
+            if session.has_room:
+                return session
+        self._sessions.append(SharedSession(self.engine.host.random_bytes(NONCE_BYTES)))
+        return self._sessions[-1]
+
+    def _left_s(self, deadline_s: float) -> float:
+        return max(0.0, deadline_s - self.now_s())
+
+
+class ScanCursor:
+    """The position of a scan. Its parts may be of different revisions."""
+
+    def __init__(self, prefix: bytes, limit: int | None, after: bytes) -> None:
+        self._prefix, self._after = prefix, after
+        self._left = inf if limit is None else limit
+        self._size = SCAN_PAIRS
+
+    @property
+    def has_more(self) -> bool:
+        return self._left > 0
+
+    def next_part(self, store: Store, timeout_s: float) -> Steps[list[tuple[bytes, bytes]]]:
+        while True:
+            asked = int(min(self._left, self._size))
+            try:
+                output = yield from store.query(commands.Scan(self._prefix, asked, self._after), timeout_s)
+                break
+            except OperationError:
+                if asked == 1:
+                    raise
+                self._size = asked // 2  # the values are too large for one response
+        pairs: list[tuple[bytes, bytes]] = expect(output, list)
+        if len(pairs) < asked:
+            self._left = 0
+        else:
+            self._left, self._after, self._size = self._left - asked, pairs[-1][0], min(2 * self._size, SCAN_PAIRS)
+        return pairs
+
+
+@contextmanager
+def needs_upgrade(what: str) -> Iterator[None]:
+    """Report the error of an older leader as a newer one would."""
+    try:
+        yield
+    except (OperationError, RejectedError) as error:
+        if any(text in str(error) for text in _UNKNOWN_KIND):
+            raise RejectedError("not_upgraded", wire.not_upgraded(what)) from error
+        raise
+
+
+def _values(pairs: Iterable[tuple[bytes, bytes]], revision: int) -> Values:
+    values = Values(pairs)
+    values.revision = revision
+    return values
+
+
+def _update(values: dict[bytes, bytes], changes: Iterable[commands.Change]) -> None:
+    for change in changes:
+        if change.value is None:
+            values.pop(change.key, None)
+        else:
+            values[change.key] = change.value

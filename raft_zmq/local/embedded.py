@@ -1,0 +1,137 @@
+"""Run a node inside an asyncio program. It has a thread of its own, because it blocks while it syncs its log."""
+
+import asyncio
+import io
+import logging
+import os
+from collections.abc import AsyncIterator, Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import asynccontextmanager
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raft_zmq.client.async_client import AsyncClient
+from raft_zmq.client.bootstrap import bootstrap
+from raft_zmq.client.client import RaftClient
+from raft_zmq.client.config import ClientConfig, Endpoint
+from raft_zmq.client.interruption import Interruption
+from raft_zmq.errors import NotDoneError, RaftLabError
+from raft_zmq.keys.key_folder import load_admin_keys
+from raft_zmq.node import Node
+from raft_zmq.node.host import NodeHost
+from raft_zmq.observability.log import EventLog
+from raft_zmq.sentences import sentence
+from raft_zmq.settings import Settings, load, parse_members
+from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.loading import checked
+
+REMINDER_S = 10.0  # between two warnings that there is no leader yet
+
+_logger = logging.getLogger("raft_zmq.node")
+
+
+@asynccontextmanager
+async def embedded_node(machine: StateMachine | None = None, **settings: Any) -> AsyncIterator[AsyncClient]:
+    """Run a node during the block, and return a client of its cluster as soon as that has a leader.
+
+    `settings` are those of `raft-node`. The ports default to those in `members`, and there is no HTTP server without
+    `http_port`. When all members run with empty data directories, they create the cluster. If the node fails, the
+    block is cancelled and raises its error.
+    """
+    loaded = _load(settings)
+    host = _EmbeddedHost(serves_pages="http_port" in settings)
+    config = _client_config(loaded)
+    runner = _Runner(lambda: Node(loaded, machine if machine is None else checked(machine), host=host))
+    threads = ThreadPoolExecutor(2, "raft-node")
+    loop = asyncio.get_running_loop()
+    running = loop.run_in_executor(threads, runner.run)
+    try:
+        with Interruption() as block:
+            running.add_done_callback(lambda _: block.interrupt(running.exception() or _StoppedError()))
+            await loop.run_in_executor(threads, _await_leader, config, runner.check_wanted)
+            async with AsyncClient(config) as client:
+                yield client
+    finally:
+        runner.stop()
+        threads.shutdown(wait=False)
+        await asyncio.wait([running])
+
+
+class _StoppedError(RaftLabError):
+    """The embedded node no longer runs."""
+
+
+class _Runner:
+    """Creates and runs a node in one thread. Another thread can stop it at any time."""
+
+    def __init__(self, new_node: Callable[[], Node]) -> None:
+        self._new_node = new_node
+        self._node: Node | None = None
+        self._is_wanted = True
+
+    def run(self) -> None:
+        self._node = self._new_node()
+        if not self._is_wanted:
+            self.stop()
+        self._node.run()
+
+    def stop(self) -> None:
+        self._is_wanted = False
+        if self._node is not None:
+            self._node.stop("the program has left embedded_node")
+
+    def check_wanted(self) -> None:
+        if not self._is_wanted:
+            raise _StoppedError
+
+
+class _EmbeddedHost(NodeHost):
+    def __init__(self, *, serves_pages: bool) -> None:
+        super().__init__()
+        self._serves_pages = serves_pages
+
+    def event_log(self, settings: Settings) -> EventLog:
+        return EventLog(settings.node_id, settings.log_level, _LoggingStream())
+
+    def serve_pages(self, *arguments: Any, **options: Any) -> Callable[[], None]:
+        return super().serve_pages(*arguments, **options) if self._serves_pages else lambda: None
+
+
+class _LoggingStream(io.RawIOBase):
+    """Passes log lines to `logging` as sentences. The attribute `raft` of a record has the fields of its line."""
+
+    def write(self, lines: Any) -> int:
+        for line in map(msgspec.json.decode, bytes(lines).splitlines()):
+            level = logging.getLevelNamesMapping()[line["level"].upper()]
+            _logger.log(level, "%s: %s", line["node"], sentence(line), extra={"raft": line})
+        return len(lines)
+
+
+def _load(given: dict[str, Any]) -> Settings:
+    given = {name: os.fspath(value) if isinstance(value, os.PathLike) else value for name, value in given.items()}
+    settings = load(given, {})
+    for member in parse_members(settings.members):
+        if member.node_id == settings.node_id:
+            ports = {"peer_port": member.peer_address, "client_port": member.client_address}
+            return load({name: address.rpartition(":")[2] for name, address in ports.items()} | given, {})
+    return settings
+
+
+def _client_config(settings: Settings) -> ClientConfig:
+    endpoints = tuple(Endpoint(member.node_id, member.client_address) for member in parse_members(settings.members))
+    keys = load_admin_keys(Path(settings.keys_dir)) if settings.auth == "curve" else None
+    return ClientConfig(cluster_id=settings.cluster_id, endpoints=endpoints, keys=keys)
+
+
+def _await_leader(config: ClientConfig, check: Callable[[], None]) -> None:
+    """A member that does not respond may have data, so only all members together create a cluster (rule 29)."""
+    with RaftClient(config) as client:
+        while True:
+            try:
+                bootstrap(client, REMINDER_S, check, all_nodes=True)
+            except NotDoneError as error:
+                _logger.warning("Waiting for a leader: %s", error)
+            else:
+                return

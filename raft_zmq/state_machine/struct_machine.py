@@ -1,0 +1,35 @@
+"""A base class that provides the snapshots of a small state machine."""
+
+from collections.abc import Iterable, Iterator
+
+import msgspec
+
+from raft_zmq.errors import StorageError
+
+CHUNK_BYTES = 64 << 10
+
+
+class StructMachine(msgspec.Struct):
+    """A `StateMachine` whose state is its annotated fields. Give each a default, and define `apply`.
+
+    The node stalls while it encodes the fields for a snapshot, so keep them below some tens of megabytes.
+    """
+
+    def query(self, query: bytes) -> bytes:  # noqa: ARG002  # for subclasses
+        """Return all fields as JSON."""
+        return msgspec.json.encode(self)
+
+    def snapshot(self) -> Iterator[bytes]:
+        state = msgspec.msgpack.encode(self)
+        return (state[start : start + CHUNK_BYTES] for start in range(0, len(state), CHUNK_BYTES))
+
+    def restore(self, chunks: Iterable[bytes]) -> None:
+        try:
+            restored = msgspec.msgpack.decode(b"".join(chunks), type=type(self))
+        except (msgspec.DecodeError, UnicodeDecodeError) as error:
+            raise StorageError(
+                f"The snapshot does not match the fields of {type(self).__name__}: {error}. "
+                "Use the state machine that wrote it."
+            ) from error
+        for name in self.__struct_fields__:
+            setattr(self, name, getattr(restored, name))
