@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: No node has a leader, so the cluster accepts no reads and writes.
+          summary: The cluster has no leader, so it cannot serve reads or writes.
       - alert: RaftNoFailureTolerated
         expr: >-
           min by (cluster, namespace) (raft_failures_tolerated{job="raft"}) == 0
@@ -32,7 +32,7 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: If one more voter fails, the cluster accepts no reads and writes.
+          summary: If one more voter fails, the cluster loses its quorum.
       - alert: RaftVoterMissing
         expr: max by (cluster, namespace) (raft_voters_silent{job="raft"}) > 0
         for: 2m
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "{{ $labels.instance }} runs, but does not catch up with the leader."
+          summary: "{{ $labels.instance }} is running, but is not catching up with the leader."
       - alert: RaftSlowDisk
         expr: >-
           rate(raft_sync_seconds_sum{job="raft"}[5m]) / rate(raft_sync_seconds_count{job="raft"}[5m]) > 0.1
@@ -82,7 +82,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "{{ $value | humanize }} elections in ten minutes. Each one stops the writes for a moment."
+          summary: "{{ $value | humanize }} elections in ten minutes. Each one briefly blocks writes."
       # Weekly backups need eight days. The chart sets the number of days that fits its schedule, and
       # expects this rule at the end.
       - alert: RaftBackupTooOld

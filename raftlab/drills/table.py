@@ -51,9 +51,9 @@ def _all_were_restarted(situation: Situation) -> Problems:
     now_s = time.time()
     for node in situation.survey():
         if node.status and node.status.uptime_s > now_s - situation.state.started_s:
-            yield f"{node.node_id} still runs as before the kernel update."
+            yield f"{node.node_id} has not been restarted since the kernel update."
     if (waited_s := situation.longest_wait_s()) > RESTART_WAIT_S:
-        yield f"Customers waited {waited_s:.1f} s. A restart of one node after the other takes less than a second."
+        yield f"Customers waited {waited_s:.1f} s. A rolling restart takes less than a second."
 
 
 def _shop_has_no_access(situation: Situation) -> Problems:
@@ -84,7 +84,7 @@ def _export_has_ended(situation: Situation) -> Problems:
 def _three_members(situation: Situation) -> Problems:
     voters = next((node.status.voters for node in situation.survey() if node.status), ())
     if "n4" in voters:
-        yield "n4 still counts in every majority."
+        yield "n4 still counts toward the quorum."
 
 
 def _memory_is_enough(situation: Situation) -> Problems:
@@ -109,10 +109,9 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[LocalSituation](
         name="hanging-node",
         title="A node hangs",
-        sees=f'A customer writes: "Your shop stood still for a moment."\n{VOTER_MISSING}',
+        sees=f'A customer writes: "Your shop froze for a moment."\n{VOTER_MISSING}',
         ways={
-            "local": "raftctl local stop --dir {dir} NODE, then start it: a process that hangs keeps its port until it "
-            "ends."
+            "local": "raftctl local stop --dir {dir} NODE, then start it: a hung process keeps its port until it exits."
         },
         prepare=lambda situation: situation.pause(situation.leader()),
     ),
@@ -139,7 +138,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     ),
     Drill[Situation](
         name="lost-majority",
-        title="Two of three disks have burned",
+        title="Two of three disks are destroyed",
         sees=f'{NO_LEADER}\nThe data center writes: "A fire destroyed the disks of {{machines}}."',
         ways={
             "local": f"raftctl --config {{dir}}/client.yaml recover. Then start the others: {START}",
@@ -163,7 +162,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[Situation](
         name="leaked-key",
         title="A key has leaked",
-        sees='An unknown person writes: "I found {dir}/shop.yaml on a public page. You should know."',
+        sees='Someone writes: "I found {dir}/shop.yaml on a public page. You should know."',
         ways={
             "local": "In {dir}/keys/clients.yaml, give shop the role none. The nodes read it again within a second.",
             "kubernetes": f"{UPGRADE} --set auth.clients.shop.role=none. The nodes apply it within two minutes.",
@@ -173,8 +172,8 @@ DRILLS: tuple[Drill[Any], ...] = (
     ),
     Drill[LocalSituation](
         name="wrong-secret",
-        title="A new installation does not join",
-        sees=f'{VOTER_MISSING}\nA colleague writes: "I installed {{node}} again. It runs, but it does not join."',
+        title="A reinstalled node does not join",
+        sees=f'{VOTER_MISSING}\nA colleague writes: "I reinstalled {{node}}. It runs, but it does not join."',
         ways={"local": "Copy {dir}/keys/cluster.secret to {dir}/{node}-keys. Never create new keys for one node."},
         prepare=lambda situation: situation.give_another_secret(situation.follower()),
     ),
@@ -209,8 +208,8 @@ DRILLS: tuple[Drill[Any], ...] = (
     ),
     Drill[KubernetesSituation](
         name="pending-node",
-        title="A node finds no machine",
-        sees=f'{VOTER_MISSING}\nA colleague writes: "Our nodes run on SSDs now, as you wished!"',
+        title="A pod cannot be scheduled",
+        sees=f'{VOTER_MISSING}\nA colleague writes: "Our nodes run on SSDs now, as you asked!"',
         ways={
             "kubernetes": "`kubectl events` says that no machine has the label disk=ssd. "
             f"{UPGRADE} --set nodeSelector.disk=null"
@@ -219,7 +218,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     ),
     Drill[KubernetesSituation](
         name="stuck-upgrade",
-        title="An upgrade does not end",
+        title="An upgrade is stuck",
         sees=f'{VOTER_MISSING}\nA colleague writes: "The upgrade took forever, so I closed my laptop."',
         ways={
             "kubernetes": "kubectl delete secret -l owner=helm,name=raft,status=pending-upgrade -n {namespace}. Then "
@@ -242,7 +241,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         name="memory-limit",
         title="The memory limit is wrong",
         sees="Alert RaftMemoryNearlyFull: raft-0 uses 75% of its memory limit.\n"
-        'A customer writes: "I cannot order any more!"',
+        'A customer writes: "I cannot place orders!"',
         ways={"kubernetes": f"{UPGRADE} --set resources.limits.memory=1Gi"},
         prepare=lambda situation: situation.fill_the_memory(),
         check=_memory_is_enough,

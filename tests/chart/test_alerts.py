@@ -13,9 +13,9 @@ from tests.chart.conftest import CHART, NAMESPACE, ROOT
 
 RULES = CHART / "files" / "alerts.yaml"
 ALERTS = {rule["alert"]: rule for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"] if "alert" in rule}
-NO_LEADER = "No node has a leader, so the cluster accepts no reads and writes."
-ONE_MORE = "If one more voter fails, the cluster accepts no reads and writes."
-BEHIND = "raft-1 runs, but does not catch up with the leader."
+NO_LEADER = "The cluster has no leader, so it cannot serve reads or writes."
+ONE_MORE = "If one more voter fails, the cluster loses its quorum."
+BEHIND = "raft-1 is running, but is not catching up with the leader."
 DAY_S = 86400
 
 
@@ -118,7 +118,7 @@ CASES = {
     "the leader changes each minute": Case(
         {**works(), "raft_elections_total": "0+1x60"},
         "50m",
-        [Alert("RaftFrequentElections", "10 elections in ten minutes. Each one stops the writes for a moment.")],
+        [Alert("RaftFrequentElections", "10 elections in ten minutes. Each one briefly blocks writes.")],
     ),
     "the node that saved the last backup has restarted": Case(
         {**works(), "raft_backup_timestamp_seconds": "3600x10 stale"},

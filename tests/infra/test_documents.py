@@ -18,7 +18,7 @@ from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
 
 PROGRAMS: dict[str, click.Command] = {"raftctl": raftctl, "raft-node": raft_node, "raftlab": raftlab}
-COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>]+")
+COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>)]+")
 LINK = re.compile(r"(?:\]\(|^\[[^\]]+\]: )(?!https?://|mailto:)([^)#\s]*)#?([^)\s]*)\)?", re.MULTILINE)
 NAMED = re.compile(r"`([\w/]+\.py)::([\w.]+)`")
 CODE = re.compile(r"^```.*?^```|^ {4}.*$|`[^`\n]+`", re.MULTILINE | re.DOTALL)
