@@ -5,7 +5,9 @@ import errno
 import gc
 import io
 import os
+import shutil
 import sys
+import textwrap
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
@@ -97,7 +99,7 @@ def run(
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
             stream.reconfigure(errors="backslashreplace")  # the encoding of the terminal may lack a character
-    warnings.showwarning = lambda message, *_: click.echo(f"{program}: {message}", err=True)
+    warnings.showwarning = lambda message, *_: _show_error(f"{program}: {message}")
     try:
         command.main(arguments, program, standalone_mode=False, max_content_width=120, show_default=True)
         sys.stdout.flush()
@@ -108,7 +110,7 @@ def run(
     except click.ClickException as error:
         context = error.ctx if isinstance(error, click.UsageError) else None
         path = context.command_path if context else program
-        click.echo(f"{path}: {' '.join(error.format_message().split())} See `{path} --help`.", err=True)
+        _show_error(f"{path}: {' '.join(error.format_message().split())} See `{path} --help`.")
         code = error.exit_code
     except (click.Abort, KeyboardInterrupt):
         code = 130
@@ -117,15 +119,25 @@ def run(
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         code = 1
     except RaftLabError as error:
-        click.echo(f"{program}: {describe(error)}", err=True)
+        _show_error(f"{program}: {describe(error)}")
         code = error.exit_code
     except OSError as error:
         if error.filename is None and error.errno not in _DISK_FULL:
             raise
-        click.echo(f"{program}: {_describe(error)}", err=True)
+        _show_error(f"{program}: {_describe(error)}")
         code = 2
     gc.freeze()  # otherwise Python looks for garbage among all objects before it exits, which takes 40 ms
     sys.exit(code)
+
+
+def _show_error(message: str) -> None:
+    """Print to standard error. A terminal would break long lines inside words; scripts get them unchanged."""
+    if sys.stderr.isatty():
+        wrapper = textwrap.TextWrapper(
+            shutil.get_terminal_size().columns, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
+        )
+        message = "\n".join(map(wrapper.fill, message.splitlines()))
+    click.echo(message, err=True)
 
 
 def _describe(error: OSError) -> str:

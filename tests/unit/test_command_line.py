@@ -32,6 +32,16 @@ def foreign(tmp_path: Path) -> Path:
     return tmp_path / "theirs" / "missing" / "file"
 
 
+def test_terminal_gets_errors_wrapped_between_words(run_command, monkeypatch):
+    error = FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), "a-folder/with-a-long-name/client.yaml")
+    _, _, one_line = run_command(command(error))
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    monkeypatch.setenv("COLUMNS", "40")
+    _, _, wrapped = run_command(command(error))
+    assert wrapped.split() == one_line.split()
+    assert max(map(len, wrapped.splitlines())) <= 40 < len(one_line)
+
+
 def test_folder_of_another_user_is_named(run_command, foreign):
     denied = PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(foreign))
     code, out, err = run_command(command(denied))
