@@ -11,6 +11,10 @@ from typing import Any
 
 PUBLIC = {  # CONTRIBUTING.md describes them; "*": every class that the module defines
     "raft_zmq.client.client": ("RaftClient",),
+    "raft_zmq.client.async_client": ("AsyncClient",),
+    "raft_zmq.client.lock": ("Lock",),
+    "raft_zmq.local.embedded": ("embedded_node",),
+    "raft_zmq.state_machine.struct_machine": ("StructMachine",),
     "raft_zmq.client.config": ("ClientConfig", "load"),
     "raft_zmq.errors": "*",
     "raft_zmq.state_machine.interface": "*",

@@ -10,8 +10,11 @@ from raft_zmq.client.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.command_line import CommandGroup
 
 COMMANDS = {  # title: {name: module}
-    "Use the store": dict.fromkeys(("put", "get", "delete", "cas", "append", "incr", "scan"), "raft_zmq.cli.values"),
-    "Watch the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.cluster"),
+    "Use the store": {
+        **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr", "scan", "watch"), "raft_zmq.cli.values"),
+        "lock": "raft_zmq.cli.lock",
+    },
+    "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.cluster"),
     "Change the cluster": {
         "init": "raft_zmq.cli.cluster",
         "members": "raft_zmq.cli.members",

@@ -16,6 +16,7 @@ from raft_zmq.local import cluster as local_cluster
 from raft_zmq.local.folder import numbered
 from raft_zmq.local.ports import HOST
 from raft_zmq.local.readiness import START_TIMEOUT_S
+from raft_zmq.state_machine import loading
 from raft_zmq.yaml_file import parse_yaml
 
 _dir_option = click.option(
@@ -38,6 +39,13 @@ def local() -> None:
 @click.option("--names", default="", show_default="n1,n2,…", help="Node IDs, separated by commas.")
 @click.option("--set", "settings", multiple=True, metavar="NAME=VALUE", help="Setting for every node; may be repeated.")
 @click.option(
+    "--state-machine",
+    metavar="FILE.py:CLASS",
+    default="",
+    show_default="the key-value store",
+    help="Custom state machine of the nodes; MODULE:CLASS also works.",
+)
+@click.option(
     "--raft",
     type=click.Path(path_type=Path, exists=True, dir_okay=False),
     help="Python file or program with a Raft of your own, which the nodes run.",
@@ -54,6 +62,7 @@ def up(
     nodes: int | None,
     names: str,
     settings: tuple[str, ...],
+    state_machine: str,
     raft: Path | None,
     raft_on: str,
     backup: Path | None,
@@ -73,6 +82,9 @@ def up(
     if raft_on and not raft:
         raise click.UsageError("--raft-on needs --raft.")
     common = dict(_parse_setting(text) for text in settings)
+    if state_machine:
+        loading.new_machine(state_machine)  # report a mistake before any node starts
+        common["state_machine"] = loading.absolute(state_machine)
     own: dict[str, str] = {"implementation": str(raft.resolve())} if raft else {}
     if raft:
         plugin("check_raft")(raft, only_follows=bool(raft_on))

@@ -19,6 +19,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.node import Node, process_faults
 from raft_zmq.old_names import RETIRED_SETTINGS
 from raft_zmq.settings import Settings, load, ports_hint
+from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.storage.errors import RestartError
 
 GC_THRESHOLDS = (50_000, 50, 1000)  # a full collection traverses the whole log and state, so it must be rare
@@ -83,6 +84,7 @@ def run(config: Path | None, check_config: bool, directory: Path | None, recover
         return
     settings = load(flags, os.environ, config)
     if check_config:
+        new_machine(settings.state_machine)
         click.echo(f"The settings are valid. {ports_hint(settings)}".rstrip())
         return
     process_faults.wait_for_start()

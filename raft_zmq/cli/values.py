@@ -1,4 +1,4 @@
-"""The commands of the key-value store: put, get, delete, cas, append, incr and scan."""
+"""The commands of the key-value store: put, get, delete, cas, append, incr, scan and watch."""
 
 import base64
 import re
@@ -173,3 +173,23 @@ def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> No
     for part in parts:
         for key, value in part:
             click.echo(f"{readable(key, keep='')}\t{readable(value, keep='')}")
+
+
+@_value_command()
+@click.argument("prefix", type=_encoded, default="")
+@click.option(
+    "--after", metavar="REVISION", type=click.IntRange(0), show_default="now", help="Revision to resume from."
+)
+@json_option
+@pass_control
+def watch(control: Control, prefix: bytes, after: int | None) -> None:
+    """Print every change of the keys that start with PREFIX.
+
+    Each line has the revision, put or delete, the key and the new value. The command runs until it is interrupted. It
+    exits with 1 if the cluster no longer has the changes that come next.
+    """
+    for change in control.client().watch(prefix, after=after):
+        key = readable(change.key, keep="")
+        text = f"delete\t{key}" if change.value is None else f"put\t{key}\t{readable(change.value, keep='')}"
+        fields = {"revision": change.revision, **_json_fields(key=change.key, value=change.value)}
+        control.show(fields, f"{change.revision}\t{text}")

@@ -36,9 +36,9 @@ _logger = logging.getLogger("raft_zmq.node")
 async def embedded_node(machine: StateMachine | None = None, **settings: Any) -> AsyncIterator[AsyncClient]:
     """Run a node during the block, and return a client of its cluster as soon as that has a leader.
 
-    `settings` are those of `raft-node`. The ports default to those in `members`, and there is no HTTP server without
-    `http_port`. When all members run with empty data directories, they create the cluster. If the node fails, the
-    block is cancelled and raises its error.
+    `settings` are those of `raft-node`. The ports default to those in `members`, a loopback address there is also
+    `bind_host`, and there is no HTTP server without `http_port`. When all members run with empty data directories, they
+    create the cluster. If the node fails, the block is cancelled and raises its error.
     """
     loaded = _load(settings)
     host = _EmbeddedHost(serves_pages="http_port" in settings)
@@ -114,8 +114,11 @@ def _load(given: dict[str, Any]) -> Settings:
     settings = load(given, {})
     for member in parse_members(settings.members):
         if member.node_id == settings.node_id:
-            ports = {"peer_port": member.peer_address, "client_port": member.client_address}
-            return load({name: address.rpartition(":")[2] for name, address in ports.items()} | given, {})
+            host, _, peer_port = member.peer_address.rpartition(":")
+            own = {"peer_port": peer_port, "client_port": member.client_address.rpartition(":")[2]}
+            if host.startswith("127."):
+                own["bind_host"] = host
+            return load(own | given, {})
     return settings
 
 

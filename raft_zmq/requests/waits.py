@@ -72,7 +72,7 @@ class Watches:
         self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
         self._tokens = float(RESPONSES_PER_S)
         self._refilled_s = clock()
-        self._progress_at_bytes = 0
+        self._progress_at_bytes = HISTORY_BYTES // 2
 
     def __bool__(self) -> bool:
         """Whether the next turn can send a response."""

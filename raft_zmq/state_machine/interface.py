@@ -2,11 +2,12 @@
 
 1. The service is deterministic. The same operations in the same order give the same outcomes and the same state in
    every process. Do not use a clock, random numbers, `hash()` of bytes or text, or the order of a set.
-2. `apply` and `query` never raise because of bytes from a client. They return an outcome that describes the error.
+2. `apply` does not raise because of bytes from a client, but returns an outcome that describes the error. An exception
+   stops every node, unless the setting `on_apply_error` is `continue`.
 3. The state is in memory only. After a restart, `restore` and the log after the snapshot rebuild it (§7).
 
-`KeyValueStore` is the service that the node runs; examples/lock_service.py is another one. A service does not detect
-repeated commands: `Replica` passes each command of a client session to it only once.
+Nodes run `KeyValueStore` unless the setting `state_machine` names another class; see examples/counter.py. A service
+need not detect retries, because `Replica` passes each command of a client session to it only once.
 """
 
 from collections.abc import Iterable, Iterator
@@ -17,7 +18,7 @@ class StateMachine(Protocol):
     """The state machine of Figure 1. All functions run on one thread, except the iteration over a snapshot."""
 
     def apply(self, operation: bytes) -> bytes:
-        """Execute an operation and return its outcome, which must not be empty.
+        """Execute an operation and return its outcome.
 
         Both are bytes in the service's own encoding (the key-value store: `wire.commands.Operation` and `Outcome`).
         Every node stores an outcome until the client acknowledges it, up to 1,024 for each client. Keep outcomes below

@@ -15,6 +15,7 @@ from raft_zmq.requests.writes import Writes
 from raft_zmq.state_machine.errors import ApplyError, UnknownEntryError
 from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
+from raft_zmq.storage.identity import FORMAT_VERSION
 from raft_zmq.wire import commands
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import EXCEPTION_MARK, SINCE_VERSION, ClaimLock, Get, SessionCommand, Transact
@@ -53,7 +54,7 @@ def test_each_kind_of_entry_has_its_protocol_version():
     """If this fails for a new kind, give it a new version: nodes of the existing ones cannot apply it."""
     assert set(SINCE_VERSION) == {*get_args(commands.Command), *get_args(commands.Operation)}
     assert [list(SINCE_VERSION.values()).count(version) for version in (1, 2, 3)] == [8, 0, 4]
-    assert max(SINCE_VERSION.values()) <= NODE_PROTOCOL_VERSION
+    assert max(SINCE_VERSION.values()) <= NODE_PROTOCOL_VERSION == FORMAT_VERSION
 
 
 @pytest.mark.parametrize(

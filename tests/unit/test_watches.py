@@ -1,0 +1,141 @@
+"""The node's side of watches and of waiting for locks, on a clock that the test advances."""
+
+import msgspec
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raft_zmq.measures import Counters
+from raft_zmq.requests import waits
+from raft_zmq.requests.responses import Admission, Pending, Responses
+from raft_zmq.requests.waits import LockWaits, Watches
+from raft_zmq.state_machine import history
+from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
+from raft_zmq.wire.commands import ClaimLock, Delete, Put, ReleaseLock, Transact
+from tests.unit.applied_log import AppliedLog
+
+
+class Server:
+    def __init__(self):
+        self.log, self.now_s = AppliedLog(), 0.0
+        self.responses = Responses(Admission(10_000, 10_000), Counters())
+        self.watches = Watches(self.log.replica, self.responses, lambda: self.now_s, lambda: "b")
+
+    def pending(self, request):
+        self.responses.admission.admit("client", 1)
+        return Pending(b"", "client", request, self.now_s), request
+
+    def watch(self, prefix, after, wait_s=2.0):
+        self.watches.add(*self.pending(Watch(1, prefix, after, wait_s)))
+
+    def write(self, operation):
+        self.log.write(operation)
+        return self.log.replica.last_applied
+
+    def sent(self):
+        self.watches.run()
+        while self.watches:
+            self.watches.run()
+        return [msgspec.msgpack.decode(done.body, type=Changes) for done in self.responses.take().get(b"", [])]
+
+
+@pytest.fixture
+def server():
+    return Server()
+
+
+def test_watch_waits_for_its_prefix_or_its_timeout(server):
+    server.watch(b"a/", 2)
+    server.watch(b"b/", 2)
+    server.write(Put(b"a", b"1"))
+    server.write(Delete(b"a/missing"))
+    assert server.sent() == []
+    revision = server.write(Put(b"a/1", b"1"))
+    ((change,),) = [found.changes for found in server.sent()]
+    assert (change.revision, change.key, change.value) == (revision, b"a/1", b"1")
+    server.watches.expire(2.0)
+    assert server.sent() == [Changes(revision, [], False, "b")]
+
+
+def test_revision_that_does_not_exist_is_reported(server):
+    server.watch(b"", 99)
+    assert server.sent()[0].compacted
+
+
+def test_snapshot_ends_the_history(server):
+    revision = server.write(Put(b"a", b"1"))
+    server.log.replica.restore(list(server.log.replica.snapshot()))
+    server.watch(b"", revision - 1)
+    server.watch(b"", revision, 0.0)
+    assert [found.compacted for found in server.sent()] == [True, False]
+
+
+def test_writes_elsewhere_do_not_compact_a_watch(server):
+    server.watch(b"a", 2, 0.0)
+    server.sent()
+    server.write(Put(b"a", b"1"))
+    server.write(Put(b"b", bytes(history.HISTORY_BYTES)))
+    revision = server.write(Put(b"b", b""))
+    server.watch(b"a", 2)
+    server.watch(b"a", 3, 0.0)
+    assert server.sent() == [Changes(revision, [], True, "b"), Changes(revision, [], False, "b")]
+
+
+def test_responses_are_rate_limited_and_then_carry_more_changes(server):
+    for _ in range(waits.RESPONSES_PER_S + 100):
+        server.watch(b"", 2)
+    server.write(Put(b"a", b"1"))
+    first = len(server.sent())
+    assert 0.99 * waits.RESPONSES_PER_S < first <= waits.RESPONSES_PER_S
+    server.write(Put(b"a", b"2"))
+    server.now_s += 1
+    assert [len(found.changes) for found in server.sent()] == [2] * (waits.RESPONSES_PER_S + 100 - first)
+
+
+KEYS = st.sampled_from([b"a", b"ab", b"abc", b"b"])
+WRITES = st.dictionaries(KEYS, st.none() | st.binary(max_size=2), min_size=1)
+POLLS = st.sampled_from([b"", b"a", b"ab"])
+
+
+@given(st.lists(WRITES | POLLS | st.just("expire"), max_size=40))
+def test_watcher_gets_whole_revisions_without_a_gap_or_is_told(steps):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(history, "HISTORY_BYTES", 6 * history.CHANGE_BYTES)
+        patch.setattr(waits, "CHANGES_BYTES_MAX", 3 * history.CHANGE_BYTES)
+        server, state, made, positions = Server(), {}, [], {}
+        for step in steps:
+            if isinstance(step, dict):
+                revision = server.write(Transact((), (), tuple(step.items())))
+                made += [(revision, key, new) for key, new in step.items() if (new, state.get(key)) != (None, None)]
+                state |= step
+            elif step == "expire":
+                server.now_s += waits.FEED_IDLE_S
+                server.watches.expire(server.now_s)
+            else:
+                after = positions.get(step, 2)
+                server.watch(step, after, 0.0)
+                (found,) = server.sent()
+                due = [change for change in made if after < change[0] <= found.revision and change[1].startswith(step)]
+                if found.compacted:
+                    assert sum(change[0] > after for change in made) > 5
+                else:
+                    assert list(map(msgspec.structs.astuple, found.changes)) == due
+                    assert found.changes or found.revision == server.log.replica.last_applied
+                positions[step] = found.revision
+
+
+def test_only_the_next_waiter_is_woken(server):
+    lock_waits = LockWaits(server.log.replica, server.responses)
+    for number, owner in enumerate((b"a", b"b", b"c")):
+        server.log.add(ClaimLock(b"job", owner, 1000))
+        lock_waits.add(*server.pending(AwaitLock(number, b"job", owner, 2.0)))
+
+    def woken():
+        return [done.request_id for done in server.responses.take().get(b"", [])]
+
+    assert woken() == [0]
+    server.log.add(ReleaseLock(b"job", b"a"))
+    lock_waits.applied()
+    assert woken() == [1]
+    lock_waits.expire(2.0)
+    assert woken() == [2]
