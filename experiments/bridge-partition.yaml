@@ -3,5 +3,6 @@ lesson: One node that reaches both halves of a cluster is enough for a majority.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: partition, target: bridge, duration: 5s}
+  - {action: partition, target: bridge, duration: 5s, until: write_during_fault}
+reach: [write_during_fault]
 expect: {write_gap_below: 4s, lost_writes: 0, linearizable: true}

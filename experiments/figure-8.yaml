@@ -3,9 +3,10 @@ lesson: A leader commits entries of earlier terms only together with one of its 
 nodes: 5
 workload: {clients: 8, keys: 2}
 steps:
-  - {action: partition, target: minority, duration: 2s}
-  - {action: partition, target: minority, duration: 2s}
-  - {action: partition, target: minority, duration: 2s}
-  - {action: partition, target: minority, duration: 2s}
-  - {action: partition, target: minority, duration: 2s}
+  - {action: partition, target: minority, duration: 2s, until: failover}
+  - {action: partition, target: minority, duration: 2s, until: failover}
+  - {action: partition, target: minority, duration: 2s, until: failover}
+  - {action: partition, target: minority, duration: 2s, until: failover}
+  - {action: partition, target: minority, duration: 2s, until: failover}
+reach: [failover]
 expect: {lost_writes: 0, linearizable: true}

@@ -3,5 +3,6 @@ lesson: The loss of the leader's disk loses no acknowledged write.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: lose_disk, target: leader, duration: 1s}
+  - {action: lose_disk, target: leader, duration: 1s, until: failover}
+reach: [failover]
 expect: {new_leader_within: 2s, voters: 3, lost_writes: 0, linearizable: true}

@@ -3,8 +3,9 @@ lesson: Each new leader has all committed entries, however often the leader fail
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: kill, target: leader, duration: 1500ms}
-  - {action: kill, target: leader, duration: 1500ms}
-  - {action: kill, target: leader, duration: 1500ms}
-  - {action: kill, target: leader, duration: 1500ms}
+  - {action: kill, target: leader, duration: 1500ms, until: failover}
+  - {action: kill, target: leader, duration: 1500ms, until: failover}
+  - {action: kill, target: leader, duration: 1500ms, until: failover}
+  - {action: kill, target: leader, duration: 1500ms, until: failover}
+reach: [failover]
 expect: {new_leader_within: 2s, lost_writes: 0, linearizable: true}

@@ -3,5 +3,6 @@ lesson: Raft repeats messages until they arrive, so it tolerates a network that 
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: drop, target: all, share: 0.2, duration: 5s}
+  - {action: drop, target: all, share: 0.2, duration: 5s, until: write_during_fault}
+reach: [write_during_fault]
 expect: {write_gap_below: 4s, lost_writes: 0, linearizable: true}

@@ -3,5 +3,6 @@ lesson: The side of a partition that has a majority elects a leader and continue
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: partition, target: minority, duration: 5s}
+  - {action: partition, target: minority, duration: 5s, until: failover}
+reach: [failover]
 expect: {new_leader_within: 2s, write_gap_below: 3s, lost_writes: 0, linearizable: true}

@@ -3,5 +3,6 @@ lesson: Network latency makes writes slower, but it causes no election while hea
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:
-  - {action: delay, target: all, latency: 50ms, duration: 4s}
+  - {action: delay, target: all, latency: 50ms, duration: 4s, until: write_during_fault}
+reach: [write_during_fault]
 expect: {same_leader: true, write_gap_below: 2s, lost_writes: 0, linearizable: true}

@@ -3,8 +3,9 @@ lesson: A leader that was replaced while it was paused returns no old value. It 
 nodes: 3
 workload: {clients: 12, keys: 1}
 steps:
-  - {action: pause, target: leader, duration: 2500ms}
-  - {action: pause, target: leader, duration: 2500ms}
-  - {action: pause, target: leader, duration: 2500ms}
-  - {action: pause, target: leader, duration: 2500ms}
+  - {action: pause, target: leader, duration: 2500ms, until: old_leader_read}
+  - {action: pause, target: leader, duration: 2500ms, until: old_leader_read}
+  - {action: pause, target: leader, duration: 2500ms, until: old_leader_read}
+  - {action: pause, target: leader, duration: 2500ms, until: old_leader_read}
+reach: [old_leader_read]
 expect: {new_leader_within: 2s, lost_writes: 0, linearizable: true}

@@ -3,4 +3,5 @@ lesson: A healthy cluster commits one operation after the other.
 nodes: 3
 workload: {clients: 1, keys: 1}
 steps: []
+reach: [read_after_write]
 expect: {acknowledged_writes: 3, same_leader: true, lost_writes: 0, linearizable: true}

@@ -2,10 +2,9 @@
 
 import random
 import shlex
-from collections.abc import Collection
 from contextlib import nullcontext
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import click
 import msgspec
@@ -18,13 +17,15 @@ from raftlab.described_file import item_line
 from raftlab.experiments import read
 from raftlab.experiments.bug_report import ISSUE, write_bug_report
 from raftlab.experiments.experiment import Experiment, length_s
-from raftlab.experiments.foreign import ForeignServer
+from raftlab.experiments.foreign import NOT_FROM_OUTSIDE, ForeignServer
 from raftlab.experiments.json_output import json_output
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLACES, PLATFORMS, choose, options_of
 from raftlab.experiments.random_faults import random_experiment, to_seconds
-from raftlab.experiments.runner import Row, Runner, exit_code, show_table
+from raftlab.experiments.runner import Runner
+from raftlab.experiments.side_by_side import possible_jobs
 from raftlab.experiments.simulator import BUG_NAMES
+from raftlab.experiments.summary import Coverage, Row, coverage, exit_code, show_coverage, show_table
 from raftlab.foreign.file import describes_pods
 from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import release_options
@@ -32,16 +33,27 @@ from raftlab.remote.release import release_options
 # `all` begins with those that find most mistakes, because a slow server may not have the time for the others.
 FIRST = (
     *("leader-isolated", "leader-killed", "leader-restarted", "power-failure", "failing-disk"),
-    *("follower-isolated", "leader-paused"),
+    *("stale-leader-read", "snapshot-catch-up", "follower-isolated", "leader-paused"),
 )
 
 DEFAULT = ParameterSource.DEFAULT
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
 
 
+class _Results(NamedTuple):
+    """What is known so far: the rows, why other experiments are impossible, and what else is not tested."""
+
+    rows: list[Row]
+    impossible: dict[str, str]
+    untested: list[str]
+
+    def coverage(self) -> Coverage:
+        return coverage(*self)
+
+
 @click.group()
 def experiment() -> None:
-    """Break a cluster in a named way, and check what Raft promises.
+    """Inject faults into a cluster, and check what Raft promises.
 
     Exit codes: 0 all expectations passed, 1 one did not, 2 invalid usage or an invalid file.
     """
@@ -70,18 +82,23 @@ def show(name: str) -> None:
     help="Platform to run the experiment on (default: simulator, or local with --server).",
 )
 @click.option("--seed", type=int, help="Seed of all random choices (default: 1, or a new one with --duration).")
-@click.option("--bug", type=click.Choice(sorted(BUG_NAMES)), help="Plant a known bug in the simulated nodes.")
+@click.option("--bug", type=click.Choice(sorted(BUG_NAMES)), help="Inject a known bug into the simulated nodes.")
 @click.option("--raft", type=FILE, help="Python file or program with a Raft of your own, which the nodes run.")
 @click.option(
     "--server",
     type=FILE,
-    help="Test somebody else's server, which this file describes. `raftlab server new` writes one.",
+    help="Test your own server, which this file describes. `raftlab server new` writes one.",
 )
-@click.option("--duration", callback=to_seconds, help="Repeat the steps by chance for this time, such as 10m or 90s.")
+@click.option("--duration", callback=to_seconds, help="Repeat the steps at random for this time, such as 10m or 90s.")
 @click.option(
     "--time-limit",
     callback=to_seconds,
     help="Time after which `all` begins no more experiments (default: 5m with --server, otherwise none).",
+)
+@click.option(
+    "--jobs",
+    type=click.IntRange(1, 64),
+    help="With --on local: number of experiments that `all` runs side by side (default: one per two idle cores).",
 )
 @release_options
 @click.option(
@@ -96,33 +113,36 @@ def run_named(call: click.Context, /, as_json: bool, **options: Any) -> None:
 
     --namespace and --context select the release for the platform kubernetes.
     """
-    rows: list[Row] = []
-    with json_output(rows) if as_json else nullcontext():
-        _run(call, rows, **options)
-    raise SystemExit(exit_code(rows))
+    results = _Results([], {}, [])
+    with json_output(results.rows, results.coverage) if as_json else nullcontext():
+        _run(call, results, **options)
+    raise SystemExit(exit_code(results.rows))
 
 
 def _run(
     call: click.Context,
-    rows: list[Row],
+    results: _Results,
     /,
     name: str,
     place: str | None,
     seed: int | None,
     duration: float | None,
     time_limit: float | None,
+    jobs: int | None,
     **options: Any,
 ) -> None:
-    """Run what the options say, and add the results to the rows."""
+    """Run what the options say, and add to the results."""
     given = [one for one, value in options.items() if value and call.get_parameter_source(one) != DEFAULT]
     place, kind = choose(place, given, is_running=bool(options["server"]) and describes_pods(options["server"]))
+    if jobs and jobs > 1 and not kind.cores:
+        raise click.UsageError("--jobs needs --on local.")
     if options["raft"]:
         check_file(options["raft"])
     options = {one: value for one, value in options.items() if value and one in options_of(kind)}
     platform = kind(**options)
     chosen, impossible = _choose_experiments(name, place, platform)
-    if impossible:
-        click.echo(f"Not possible here: {', '.join(impossible)}.\n")
+    results.impossible.update(impossible)
+    results.untested.extend(platform.untested())
     seed = seed if seed is not None else random.randrange(1_000_000) if duration else 1
     words = [
         f"--on {place}",
@@ -134,7 +154,7 @@ def _run(
         return f"raftlab experiment run {shlex.quote(argument)} {' '.join((*words, *more))}"
 
     platform.agree([*chosen.values()])
-    runner = Runner(platform, seed, time_limit or platform.all_s, rows)
+    runner = Runner(platform, seed, time_limit or platform.all_s, results.rows)
     with platform:
         if duration:
             command = repeat(name, f"--duration {duration:g}s")
@@ -142,9 +162,11 @@ def _run(
             click.echo(f"Seed {seed}. To repeat the same faults: {command}")
             runner.run_all({command: one})
         else:
-            runner.run_all({repeat(argument): one for argument, one in chosen.items()})
+            commands = {repeat(argument): one for argument, one in chosen.items()}
+            runner.run_all(commands, jobs or possible_jobs(platform.cores))
     if name == "all" and not duration:
-        show_table(rows, place)
+        show_table(results.rows, place)
+        show_coverage(results.coverage())
 
 
 @experiment.command("bug-report")
@@ -174,8 +196,8 @@ def bug_report(folder: Path, time_limit: float) -> None:
     click.echo(f"Wrote {written}.zip, and {written}/{ISSUE} with a text for an issue.")
 
 
-def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], Collection[str]]:
-    """The experiment, or all that are possible, by what selects them in a command; and the others.
+def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], dict[str, str]]:
+    """The experiment, or all that are possible, by what selects them in a command; and why the others are not.
 
     Raises SettingsError if the only one is not possible.
     """
@@ -183,15 +205,16 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
     for argument in read.names() if name == "all" else [name]:
         path = read.find(argument)
         one = read.read(path)
-        if problem := _problem(path, one, place, platform):
-            problems[argument] = problem
+        if found := _problem(path, one, place, platform):
+            where, problems[argument] = found
             continue
         try:
             possible[argument] = msgspec.structs.replace(one, nodes=platform.nodes or one.nodes)
         except ValueError as error:  # a step has another node as its target
-            problems[argument] = f"{path}: {error}"
+            where, problems[argument] = str(path), str(error)
     if name != "all" and problems:
-        raise SettingsError(problems[name])
+        hint = f" Possible with --server: {', '.join(_choose_experiments('all', place, platform)[0])}."
+        raise SettingsError(f"{where}: {problems[name]}{hint * problems[name].endswith(NOT_FROM_OUTSIDE)}")
     order = {argument: number for number, argument in enumerate(FIRST)}
     ordered = sorted(
         possible.items(), key=lambda item: (order.get(item[0], len(order)), item[1].nodes, length_s(item[1].steps))
@@ -201,8 +224,8 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
     return dict(ordered), problems
 
 
-def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> str:
-    """Describe the first step that the nodes cannot do; "" if there is none."""
+def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> tuple[str, str] | None:
+    """The place in the file of the first step or situation that is impossible with these nodes, and why it is."""
     for number, step in enumerate(one.steps):
         problem = platform.forbids(step)
         if step.action not in platform.actions:
@@ -210,5 +233,5 @@ def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> str
             reason = f"{place} cannot do {step.action}. Platforms that can: {', '.join(able)}."
             problem = platform.lacks(step.action) or reason
         if problem:
-            return f"{path}:{item_line(path, 'steps', number)}: {problem}"
-    return ""
+            return f"{path}:{item_line(path, 'steps', number)}", problem
+    return next(((str(path), why) for why in map(platform.cannot_reach, one.situations) if why), None)

@@ -7,6 +7,7 @@ calls (remote/calls.py). It ends with its input, so that no client outlives the 
 """
 
 import asyncio
+import contextlib
 import os
 import sys
 import threading
@@ -15,16 +16,22 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
+import msgspec
+
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, load
 from raft_zmq.client.engine import Engine
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import RaftLabError
-from raft_zmq.wire.client_messages import NodeStatus
+from raft_zmq.wire.client_messages import NodeStatus, Read
+from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab.checker.gather import HISTORY
+from raftlab.experiments.situations import PROBE
 from raftlab.remote.calls import open_input, serve
-from raftlab.workload.clients import Workload, run
-from raftlab.workload.history import HistoryWriter
+from raftlab.remote.tail import lines_since
+from raftlab.workload.clients import Keys, Workload, run
+from raftlab.workload.history import HistoryWriter, to_history
+from raftlab.workload.loop import output_of_call
 
 STATUS_S = 1.0  # how long a node may take to respond
 REQUEST_S = 2.0
@@ -43,9 +50,14 @@ class Control:
         self._addresses: dict[str, str] = {}  # by node ID, also of nodes that do not respond now
         self._stop = threading.Event()
         self._clients: threading.Thread | None = None
+        self._probes: dict[str, Engine] = {}  # by node ID
+        self._probing: dict[str, threading.Thread] = {}
 
     def close(self) -> None:
         self._client.close()
+        for node_id, engine in self._probes.items():
+            self._probing[node_id].join()
+            engine.close()
 
     def now_s(self) -> float:
         """Unix time, as in the history."""
@@ -68,11 +80,14 @@ class Control:
             timeout_s=OPERATION_S,
             pause_s=clients / OPS_PER_S,
         )
+        self._writer, self._key = HistoryWriter(self._history), Keys(keys, plan.tag).all()[0]
         self._clients = threading.Thread(target=self._run_clients, args=(plan,), name="clients", daemon=True)
         self._clients.start()
 
     def stop_clients(self) -> None:
         """Stop them, and read every key once more."""
+        for thread in self._probing.values():
+            thread.join()
         self._stop.set()
         if self._clients is not None:
             self._clients.join()
@@ -80,10 +95,35 @@ class Control:
     def _run_clients(self, plan: Workload) -> None:
         engine = Engine(self._config)
         try:
-            with HistoryWriter(self._history) as history:
+            with self._writer as history:
                 run(engine, plan, history, self._stop)
         finally:
             engine.close()
+
+    def history_since(self, offset_bytes: int) -> str:
+        return lines_since(self._history, offset_bytes)
+
+    def connect_probes(self) -> None:
+        """Open a connection to each node now, because a paused node cannot complete a handshake."""
+        for node_id in self.statuses():
+            self._probes[node_id] = Engine(self._config)
+            self.probe(node_id)
+
+    def probe(self, node_id: str) -> None:
+        """Read a key from this node alone, in the background."""
+        is_busy = node_id in self._probing and self._probing[node_id].is_alive()
+        if node_id in self._probes and not is_busy:
+            self._probing[node_id] = threading.Thread(target=self._read_from, args=(node_id,), daemon=True)
+            self._probing[node_id].start()
+
+    def _read_from(self, node_id: str) -> None:
+        engine, invocation = self._probes[node_id], Invocation("get", self._key)
+        query = msgspec.msgpack.encode(to_wire(invocation))
+        with contextlib.suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", invocation) as record:
+            address = self._addresses[node_id]
+            call = engine.ask(lambda request_id: Read(request_id, query), OPERATION_S, address=address, retry=False)
+            engine.wait_for(call)
+            record.output = to_history(output_of_call(call))
 
     def fault(self, node_id: str, kind: str, peers: Sequence[str] = (), **options: Any) -> str:
         """Inject a fault into that node, with the fields of InjectFault as options."""

@@ -3,16 +3,19 @@
 import itertools
 import math
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal
 
 import msgspec
 
+from raftlab.checker import findings as checker
 from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Primary, Run
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
-from raftlab.experiments.experiment import RANDOM_FAULTS, Experiment, length_s, seconds
+from raftlab.experiments import reach
+from raftlab.experiments.experiment import Experiment, length_s, seconds
 from raftlab.experiments.majority import check_majority
+from raftlab.experiments.situations import Election, Install, Limits, Seen
 from raftlab.experiments.targets import Fault
 
 Status = Literal["passed", "failed", "inconclusive"]
@@ -36,14 +39,7 @@ class Result(msgspec.Struct):
     status: Status
     detail: str
     violation: Violation | None = None  # if the platform stopped at a broken rule
-
-
-class Election(NamedTuple):
-    """A node became leader."""
-
-    at_s: float
-    node_id: str
-    term: int
+    findings: tuple[checker.Finding, ...] = ()  # of a failure that the history alone does not show
 
 
 Finding = tuple[Status, str]
@@ -53,28 +49,43 @@ class Evidence(msgspec.Struct, kw_only=True):
     """What a run left. All times are of one clock, that of the operations.
 
     For a server whose nodes log no events, `recovery` is whether it works again after the last step, and `nodes` are
-    those that the operations name.
+    those that the operations name, and `forwards` is whether they all accept writes.
     """
 
     histories: Histories
     elections: Sequence[Election] = ()
+    installs: Sequence[Install] = ()
     voters: int = 0
     violations: Sequence[Violation] = ()  # of Raft's rules
     missing: Sequence[str] = ()  # evidence that Raft's rules need
     rules_checked_on: str = ""  # how much evidence there was: "1,200 log lines"
     recovery: Finding | None = None
+    findings: tuple[checker.Finding, ...] = ()  # why it does not work again
     nodes: Sequence[str] = ()
+    forwards: bool = False
     primary: Primary | None = None  # of a server whose replicas only follow
+    allows_stale_reads: bool = False
 
 
 class Observed(msgspec.Struct):
-    """The evidence, the steps, the time from the first step to the end of the clients, and how late the lab was."""
+    """The evidence, the steps, the time from the first step to the end of the clients, and how late the lab was.
+
+    `limits` are those of the phases of a platform. The web page has no phases, because its clients never stop.
+    """
 
     evidence: Evidence
     faults: Sequence[Fault]
     began_s: float
     ended_s: float
     late_s: Mapping[str, float] = {}
+    limits: Limits | None = None
+
+    @property
+    def seen(self) -> Seen:
+        """The part of the evidence that shows situations."""
+        evidence = self.evidence
+        elections = None if evidence.recovery else evidence.elections
+        return Seen(evidence.histories.operations, elections, evidence.installs, self.limits or Limits())
 
 
 def verdict(results: Sequence[Result]) -> Status:
@@ -83,15 +94,16 @@ def verdict(results: Sequence[Result]) -> Status:
 
 
 def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) -> list[Result]:
-    """Check Raft's rules and every expectation of the file. Limits of time are longer by the factor.
+    """Check Raft's rules, every expectation of the file, and its situations. Timeouts are longer by the factor.
 
     If a fault had no effect or the lab was late, this comes first, and only a broken promise about data is a failure.
     """
-    results = _check_all(experiment, observed, time_factor)
-    missed = [f"{one.step.action}: {one.effect.what}" for one in observed.faults if one.effect.state != "installed"]
-    if experiment.name == RANDOM_FAULTS and len(missed) < len(observed.faults):
-        missed = []  # nothing follows from a single one of many random steps
-    doubts = [Result("faults", "inconclusive", "; ".join(missed))] if missed else []
+    observed = msgspec.structs.replace(
+        observed, faults=[reach.as_observed(one, observed.seen) for one in observed.faults]
+    )
+    results = [*_check_all(experiment, observed, time_factor), *_check_reach(experiment, observed)]
+    missed = reach.without_effect(observed.faults)
+    doubts = [Result(reach.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
     failed = [one for one in results if one.status == "failed" and one.expectation.partition(":")[0] not in SAFETY]
     is_foreign = observed.evidence.recovery is not None  # the nodes of this project do not wait for the lab
     limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
@@ -106,18 +118,35 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     return [*doubts, *results]
 
 
+def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
+    """One result for each declared situation, and one for each phase that did not complete."""
+    found = [*reach.declared(experiment, observed.seen, observed.faults)]
+    if observed.limits:
+        times_s = observed.began_s, observed.ended_s
+        phases = reach.incomplete_phases(observed.seen, *times_s, observed.evidence.forwards)
+        found += [(name, False, why) for name, why in phases]
+    return [Result(f"{reach.REACH}: {name}", "passed" if met else "inconclusive", why) for name, met, why in found]
+
+
 def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:
-    recovery = observed.evidence.recovery
-    results = [Result(WORKS_AGAIN, *recovery) if recovery else Result(RULES, *_raft_rules(observed.evidence))]
-    if found := _majority(observed):
-        results.append(Result(MAJORITY, *found))
+    evidence, recovery = observed.evidence, observed.evidence.recovery
+    if recovery:
+        results = [Result(WORKS_AGAIN, *recovery, findings=evidence.findings if recovery[0] == "failed" else ())]
+    else:
+        results = [Result(RULES, *_raft_rules(evidence))]
+    results += filter(None, [_majority(observed)])
     for name, expected in expected_values(experiment).items():
         if recovery and name in NEED_EVENTS:
             continue
         if name in PROMISES and observed.evidence.primary and observed.evidence.primary.asynchronous:
             results.append(Result(f"{name}: not promised", *CHECKS[name](observed, PROMISES[name])))
             continue
+        if name == "linearizable" and evidence.allows_stale_reads:
+            results.append(Result(f"{name}: but for stale reads", *CHECKS[name](observed, expected)))
+            continue
         limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
+        if name == "write_gap_below":  # the time for which the lab holds a fault is not the server's
+            limit += sum(fault.held_s for fault in observed.faults)
         status, detail = CHECKS[name](observed, limit)
         if name in TIME_LIMITS and time_factor > 1:
             detail += f" (limit with real nodes: {limit:g} s)"
@@ -125,14 +154,14 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
     return results
 
 
-def _majority(observed: Observed) -> Finding | None:
+def _majority(observed: Observed) -> Result | None:
     """Whether nodes acknowledged writes alone. Answers that may not mean "done" prove nothing."""
     evidence, weighed = observed.evidence, observed.evidence.histories.weighed
     seen = check_majority(evidence.histories.operations, observed.faults, evidence.nodes)
     found = check_majority(weighed.operations, observed.faults, evidence.nodes)
     if seen and found and seen[0] == "failed" != found[0]:
-        return "inconclusive", [*weighed.questions, *weighed.other_questions][0]
-    return found
+        return Result(MAJORITY, "inconclusive", [*weighed.questions, *weighed.other_questions][0])
+    return found and Result(MAJORITY, found.status, found.detail, findings=found.findings)
 
 
 def expected_values(experiment: Experiment) -> dict[str, Any]:
@@ -168,7 +197,7 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
     if not hits:
         return "inconclusive", "no step hit a leader"
     for hit in hits:
-        possible_s = hit.at_s + seconds(hit.step.duration) if hit.stops_majority else hit.at_s
+        possible_s = hit.at_s + seconds(hit.step.duration) + hit.held_s if hit.stops_majority else hit.at_s
         election = next((one for one in observed.evidence.elections if one.at_s > possible_s), None)
         if election is None:
             return "failed", f"no leader was elected after {hit.step.action}"
@@ -218,7 +247,8 @@ def _voters(observed: Observed, expected: int) -> Finding:
 
 
 def _run(observed: Observed) -> Run:
-    return Run(histories=observed.evidence.histories, primary=observed.evidence.primary)
+    evidence = observed.evidence
+    return Run(histories=evidence.histories, primary=evidence.primary, allows_stale_reads=evidence.allows_stale_reads)
 
 
 def _lost_writes(observed: Observed, expected: int) -> Finding:
@@ -235,7 +265,7 @@ def _lost_writes(observed: Observed, expected: int) -> Finding:
 def _linearizable(observed: Observed, expected: bool) -> Finding:
     found = clients.linearizability(_run(observed))
     if found.violations:
-        return _status(not expected), " ".join([found.violations[0].what, *found.violations[0].why])
+        return _status(not expected), found.violations[0].what
     return _without_violation(found, _status(expected))
 
 

@@ -10,7 +10,14 @@ from raftlab.actions import ACTIONS
 
 SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 SHAPES = ("ring", "bridge")  # of partitions
-GROUPS = ("leader", "follower", "minority", "majority", "all")
+GROUPS = ("leader", "follower", "other_follower", "minority", "majority", "all")
+# The situations of situations.py, and those among them for which a step can wait.
+HOLDS = ("failover", "old_leader_read", "write_during_fault", "backlog")
+SITUATION_NAMES = (
+    *HOLDS,
+    *("write_after_fault", "write_without_quorum", "rollback", "snapshot_catch_up"),
+    *("concurrent_writes", "read_after_write"),
+)
 
 RANDOM_FAULTS = "random-faults"  # the name of an experiment with random steps
 
@@ -26,6 +33,9 @@ Target = Annotated[
         description=f"one of {', '.join((*GROUPS, *SHAPES))}, or a node such as n1",
     ),
 ]
+Hold = Annotated[str, Meta(pattern=f"^({'|'.join(HOLDS)})$", description=f"one of {', '.join(HOLDS)}")]
+SituationName = Annotated[str, Meta(pattern=f"^({'|'.join(SITUATION_NAMES)})$")]
+Reach = Annotated[tuple[SituationName, ...], Meta(description=f"a list of {', '.join(SITUATION_NAMES)}")]
 Direction = Annotated[
     str,
     Meta(pattern="^(both|from|to)$", description="both, from (messages of the target) or to (messages to the target)"),
@@ -50,7 +60,10 @@ class Workload(_Fields, frozen=True, kw_only=True):
 
 
 class Step(_Fields, frozen=True, kw_only=True):
-    """One action. A step begins when all earlier ones have ended, or `at` a time since the first step."""
+    """One action. A step begins when all earlier ones have ended, or `at` a time since the first step.
+
+    With `until`, it lasts beyond its duration until that situation arises. All later moments move by the same time.
+    """
 
     action: ActionName
     target: Target = "leader"
@@ -60,9 +73,10 @@ class Step(_Fields, frozen=True, kw_only=True):
     share: Share = 1.0
     latency: Duration = "100ms"
     offset: Duration = "10s"
+    until: Hold | UnsetType = UNSET
 
     def __post_init__(self) -> None:
-        allowed = ("action", "at", "duration", *ACTIONS[self.action].options)
+        allowed = ("action", "at", "duration", "until", *ACTIONS[self.action].options)
         for field in msgspec.structs.fields(Step):
             if field.name not in allowed and getattr(self, field.name) != field.default:
                 raise ValueError(f"{field.name}: {self.action} does not have this option. Remove it.")
@@ -93,7 +107,13 @@ class Experiment(_Fields, frozen=True, kw_only=True):
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] = 3
     workload: Workload = Workload()
     steps: Annotated[tuple[Step, ...], Meta(description="a list of steps")]
+    reach: Reach | UnsetType = UNSET
     expect: Expectations
+
+    @property
+    def situations(self) -> list[str]:
+        """Those that a run must reach to pass: the declared ones, and those for which steps wait."""
+        return [*dict.fromkeys([*(self.reach or ()), *(step.until for step in self.steps if step.until)])]
 
     def __post_init__(self) -> None:
         added = sum(step.action == "add_member" for step in self.steps)

@@ -8,25 +8,32 @@ from pathlib import Path
 from typing import ClassVar, Self
 
 import click
+import msgspec
 
 from raft_zmq.waiting import wait
 from raftlab.actions import ENDS_PROCESS, STOPS
-from raftlab.checker.gather import OUTPUT, gather
+from raftlab.checker import findings
+from raftlab.checker.facts import Primary
+from raftlab.checker.gather import OUTPUT, PRIMARY_FILE, PROMISES_FILE, gather
 from raftlab.checker.words import listed
-from raftlab.experiments import read, run_folder
+from raftlab.experiments import run_folder
 from raftlab.experiments.expectations import Evidence, Finding, Result, verdict
 from raftlab.experiments.experiment import Experiment, Step, seconds
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.leaders import FORWARD_S, find_leader
 from raftlab.experiments.platform import CONTROL, Injector, LivePlatform
+from raftlab.experiments.situations import Limits, Seen, primaries
+from raftlab.experiments.snapshot_lines import find_installs
+from raftlab.experiments.steps import POLL_S
 from raftlab.experiments.targets import Effect, Fault, links
 from raftlab.foreign.cluster import Cluster, local_cluster
+from raftlab.foreign.contract import MORE_OPERATIONS, Behavior
 from raftlab.foreign.file import read_server
 from raftlab.foreign.image import find_registry, provide
 from raftlab.foreign.kubernetes import PodCluster
 from raftlab.foreign.manifest import Pod
 from raftlab.foreign.own_manifest import read_settings
-from raftlab.foreign.trial import START_S, begin, some_lines
+from raftlab.foreign.trial import NO_PROXY, begin, some_lines
 from raftlab.remote import sockets, system_calls
 from raftlab.remote.release import NAMESPACE, Release
 
@@ -34,8 +41,11 @@ LEADER_S = 8.0
 ANSWER_S = 10.0  # after the last fault, until each node must answer …
 RECOVERY_S = 20.0  # … and until one must acknowledge a write
 START_FACTOR = 2.0  # clients work at the same time
+WARM_UP_WRITES = 30
 CLIENTS_PER_NODE = 3  # two that read and write, and one that only reads
 DATA = run_folder.RUNS / "servers"  # of running nodes
+NOT_FROM_OUTSIDE = "is not possible from outside."
+NEEDS = {"failover": "failover", "old_leader_read": "failover", "snapshot_catch_up": "snapshots"}  # by situation
 
 
 class ForeignServer(LivePlatform):
@@ -45,7 +55,11 @@ class ForeignServer(LivePlatform):
     all_s = 300.0
     recent_s: ClassVar[float] = 1.0  # a leader acknowledges writes more often than that
     is_here: ClassVar[bool] = True
+    cores: ClassVar[int] = 2
+    behavior = Behavior()  # what server.yaml promises
     _cluster: Cluster | None = None
+    _uses_proxy = True
+    _findings: tuple[findings.Finding, ...] = ()  # about the recovery
     _forwards = False  # followers also acknowledge writes
     _is_intact = True  # the cluster
     _stopped: Sequence[str] = ()  # the nodes that did not work at the end
@@ -53,31 +67,47 @@ class ForeignServer(LivePlatform):
     def __init__(self, *, server: Path) -> None:
         self._home = server.parent
         self._server = read_server(server, runs_here=self.is_here)
+        self.behavior = self._server
+        self._uses_proxy = bool(self._server.placeholders & {"peers", "others", "cluster"})
         self.nodes = self._server.nodes or 0
         self._in_memory = self._server.in_memory
         self.actions = ProcessFaults.actions | DiskFaults.actions
         if self.is_here and not system_calls.is_possible():
-            self.actions -= DiskFaults.actions - {"power_failure"}  # which is reported as one that only kills
+            self.actions -= DiskFaults.actions
         # If all nodes of a machine have the same addresses of each other, only the system knows who sends a message.
         if not self.is_here or sockets.is_possible() or not self._server.placeholders & {"advertise", "cluster"}:
             self.actions |= NetworkFaults.actions
 
     def lacks(self, action: str) -> str:
         if action in DiskFaults.actions:
-            return f"{action} needs Linux."
+            return f"{action} is not possible: {system_calls.problem()}"
         if action in NetworkFaults.actions:
             return f"{action} needs Linux if all nodes get the same list. Use {{peers}}."
-        actions = {name: {step.action for step in read.read(read.find(name)).steps} for name in read.names()}
-        possible = ", ".join(name for name, needed in actions.items() if needed <= self.actions)
-        return f"{action} is not possible from outside. Possible with --server: {possible}."
+        return f"{action} {NOT_FROM_OUTSIDE}"
 
     def forbids(self, step: Step) -> str:
         """Without disks, the data is gone when a majority ends at the same time, and no disk can have a fault."""
+        if not self._uses_proxy and step.action in NetworkFaults.actions:
+            return NO_PROXY
         if self._in_memory and step.action in ENDS_PROCESS and step.target in ("all", "majority"):
             return "The server keeps nothing on disk, so it cannot survive this."
         if self._in_memory and step.action in DiskFaults.actions:
             return "The server keeps nothing on disk, so this has no effect."
         return ""
+
+    def cannot_reach(self, situation: str) -> str:
+        if NEEDS.get(situation) in self.behavior.lacks:
+            return f"The server has no {NEEDS[situation]}."
+        if self._in_memory and situation == "snapshot_catch_up":  # which restarts two of three nodes
+            return "The server keeps nothing on disk, so it cannot survive this."
+        return ""
+
+    def untested(self) -> list[str]:
+        missing = [op for op in MORE_OPERATIONS if op not in self.behavior.more_operations]
+        twice = ", so a write that is applied twice is invisible" * (len(missing) == len(MORE_OPERATIONS))
+        found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
+        found += ["stale reads: allowed by server.yaml"] * (self.behavior.stale_reads or self.behavior.asynchronous)
+        return found + ["lost writes: allowed by server.yaml"] * self.behavior.asynchronous
 
     def start(self, count: int) -> Cluster:
         """Start everything but the server itself."""
@@ -88,7 +118,14 @@ class ForeignServer(LivePlatform):
         super().prepare(experiment, seed, folder)
         self._cluster = cluster = self._provide_cluster(experiment)
         self._is_intact = not self.starts_nodes  # an error can end the experiment at any moment
-        self._forwards = begin(cluster, folder).forwards
+        trial = begin(cluster, folder)
+        self._forwards, self._uses_proxy = trial.forwards, trial.uses_proxy
+        self.limits = Limits(
+            warm_up_writes=WARM_UP_WRITES,
+            warm_up_s=self.behavior.start_timeout_s,
+            hold_s=self.behavior.failover_timeout_s,
+            backlog_writes=self.behavior.snapshot_writes,
+        )
         if cluster.has_watched_disks:
             cluster.control.sync_disks(cluster.names)  # Linux also writes everything, half a minute after a start
         self.injectors = self.make_injectors(cluster)
@@ -138,9 +175,9 @@ class ForeignServer(LivePlatform):
         assert self._cluster
         needs_messages = len(writes) > 1 or self._forwards
         if needs_messages and (past := self._cluster.shortcuts()):  # the leader would look like any other node
-            self._led = Effect("unknown", f"nobody knows who led, because {past[0]}")
+            self._led = Effect("unknown", f"leader unknown, because {past[0]}")
             return True
-        delayed = self._cluster.has_relay
+        delayed = self._cluster.has_relay and self._uses_proxy
         if len(writes) > 1 and delayed and not any(one.step.action in NetworkFaults.actions for one in self.active):
             self._relay.change([], dict.fromkeys(self._names, FORWARD_S), {})
             time.sleep(self.recent_s)
@@ -169,17 +206,30 @@ class ForeignServer(LivePlatform):
             fault.nodes = tuple(sorted(fault.nodes, key=lambda name: name != leader))
             fault.links, fault.at_s = links(fault.step, fault.nodes, fault.nodes), self.now_s()
         super().begin(fault)
+        if fault.step.until == "backlog":
+            self._clients.start_bulk(self.limits.backlog_writes, fault.nodes)
+
+    def history_since(self, offset_bytes: int) -> str:
+        return self._clients.history_since(offset_bytes)
+
+    def seen(self) -> Seen:
+        return Seen(self.recent_operations(), None, limits=self.limits)
+
+    def probe(self, node_id: str) -> None:
+        self._clients.read_newest(node_id)
 
     def start_clients(self) -> None:
-        """Start them, and wait until a write has been acknowledged."""
         workload = self.experiment.workload
         count = max(workload.clients, CLIENTS_PER_NODE * len(self._names))
         self._clients.start(count, workload.keys, self.seed)
-        wait(self._clients.acknowledged, START_S)
+        if "old_leader_read" in self.experiment.situations:
+            self._clients.connect_probes()
 
     def end(self, fault: Fault) -> None:
         """Undo it. A fault that began late also ends late."""
         self.wait_until(fault.at_s + seconds(fault.step.duration))
+        if fault.step.until == "backlog":
+            self._clients.stop_bulk()
         if self._forgets(fault):  # before a majority has all entries again, no correct server could keep them for sure
             for _ in range(round(RECOVERY_S)):  # a machine that stands still uses up only one of these seconds
                 if wait(partial(self._others_wrote_s, fault, fault.end_s), 1.0):
@@ -194,16 +244,26 @@ class ForeignServer(LivePlatform):
         return max(others, default=0.0)
 
     def stop_clients(self) -> None:
-        """Wait until the server works again; then stop the clients after a last read of every key."""
+        """Wait until the server works again with one primary; then stop the clients after the final reads."""
         self._ended_s = self._asked_s = self.now_s()  # a node may work for a moment after a fault, and then hang …
         if not wait(lambda: not self._silent(), ANSWER_S + self._start_s):
             wait(lambda: "" not in self._silent(), RECOVERY_S - ANSWER_S)
         self._recovery = self._judge_recovery()
+        if self._recovery[0] == "passed":
+            wait(self._has_one_primary, self.limits.hold_s, POLL_S)
         self._clients.stop(self._silent())
         if self._recovery[0] == "passed":
             self._asked_s = self.now_s()  # … also during the last reads
             wait(self._all_still_answer, ANSWER_S + self._start_s)
             self._recovery = self._judge_recovery()
+
+    def _has_one_primary(self) -> bool:
+        """Each node that responds must have got a write, or a deposed primary could go unnoticed."""
+        if self._forwards:
+            return True
+        seen = self.seen()
+        asked = {one.node for one in seen.operations if one.is_write and one.call / 1e9 >= self._ended_s}
+        return asked >= {*self._names} - {*self._without_answer()} and len(primaries(seen, self._ended_s)) == 1
 
     def _all_still_answer(self) -> bool:
         self._clients.probe(self._without_answer())
@@ -232,7 +292,7 @@ class ForeignServer(LivePlatform):
         stopped = [f"{name} ended by itself with exit code {code}" for name, code in ended.items()]
         silent = self._silent()
         hanging = [name for name in silent if name and name not in ended]
-        self._stopped = [*ended, *hanging]
+        self._stopped, self._findings = [*ended, *hanging], self._find(ended, hanging, "" in silent)
         if hanging:
             runs = f"{listed(hanging)} run{'s' * (len(hanging) == 1)}"
             stopped.append(f"{runs}, but gave no valid answer in the last {self.now_s() - self._asked_s:.0f} s")
@@ -246,17 +306,40 @@ class ForeignServer(LivePlatform):
         but = f", except {listed(excused)}, which had started again without data" if excused else ""
         return "passed", "; ".join([f"all nodes answered after the last fault{but}", *stopped])
 
+    def _find(self, ended: dict[str, int], hanging: list[str], is_unavailable: bool) -> tuple[findings.Finding, ...]:
+        now_s = self.now_s()
+        at_ns = int(now_s * 1e9)
+        found: list[findings.Finding] = [findings.NodeCrashed(name, code, at_ns=at_ns) for name, code in ended.items()]
+        found += [findings.NodeUnresponsive(tuple(hanging), now_s - self._asked_s, at_ns)] * bool(hanging)
+        return (*found, *[findings.WritesUnavailable(now_s - self._ended_s, at_ns)] * is_unavailable)
+
     def evidence(self) -> Evidence:
         """Read the run folder as `raftlab verify` does."""
         assert self._cluster
         self._cluster.save()
         run_folder.write_faults(self.folder, self.faults, 0.0)
-        self.histories = gather(self.folder).histories
-        return Evidence(histories=self.histories, recovery=self._recovery, nodes=self._names)
+        if self.behavior.asynchronous:
+            (self.folder / PRIMARY_FILE).write_bytes(msgspec.json.encode(Primary(asynchronous=True)))
+        if self.behavior.stale_reads:
+            (self.folder / PROMISES_FILE).write_bytes(msgspec.json.encode({"stale_reads": True}))
+        run = gather(self.folder)
+        self.histories = run.histories
+        looks_for_snapshots = "snapshot_catch_up" in self.experiment.situations
+        outputs = run.outputs if looks_for_snapshots else {}
+        return Evidence(
+            histories=run.histories,
+            installs=[*find_installs(outputs, self.behavior.snapshot_message, self.faults)],
+            recovery=self._recovery,
+            findings=self._findings,
+            nodes=() if run.primary else self._names,
+            forwards=self._forwards,
+            primary=run.primary,
+            allows_stale_reads=self.behavior.stale_reads,
+        )
 
     def late_s(self) -> dict[str, float]:
         assert self._cluster
-        relay = {"relay": self._relay.late_s()} if self._cluster.has_relay else {}
+        relay = {"proxy": self._relay.late_s()} if self._cluster.has_relay else {}
         control_s = max(super().late_s()[CONTROL], self._processes.late_s())
         return {**relay, "clients": self._clients.late_s(), CONTROL: control_s}
 
@@ -274,6 +357,7 @@ class ForeignPods(ForeignServer):
     """The same server in pods, with the image that its folder describes."""
 
     is_here = False
+    cores: ClassVar[int] = 0
 
     def __init__(self, *, server: Path, context: str = "", namespace: str = NAMESPACE, registry: str = "") -> None:
         super().__init__(server=server)

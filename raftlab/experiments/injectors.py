@@ -76,6 +76,7 @@ class DiskFaults:
         stopped = _stopped(self._processes, set(fault.nodes) - self._nodes("failing_disk"))
         losses = msgspec.convert(self._processes.lose_power(fault.nodes), dict[str, Loss])
         fault.unsynced = {name: loss.synced_s for name, loss in losses.items() if loss.files}
+        fault.synced_s = {name: loss.synced_s for name, loss in losses.items()}
         fault.effect += effect_of(losses)
         return stopped
 

@@ -2,20 +2,20 @@
 
 import contextlib
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 
 import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments.markdown import code, paragraphs, table
-from raftlab.experiments.runner import Row, overall
+from raftlab.experiments.markdown import code, folded, paragraphs, table
+from raftlab.experiments.summary import Coverage, Row, overall
 
 INTERRUPTED = "The run was interrupted."
 
 
 @contextlib.contextmanager
-def json_output(rows: Sequence[Row]) -> Iterator[None]:
+def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Coverage([], [])) -> Iterator[None]:
     """Print the rows as one JSON object at the end, also after an error. All other output goes to standard error."""
     output, problem = sys.stdout, INTERRUPTED
     try:
@@ -30,21 +30,24 @@ def json_output(rows: Sequence[Row]) -> Iterator[None]:
         raise
     finally:
         result = "inconclusive" if problem and overall(rows) == "passed" else overall(rows)
+        coverage = cover()
         found = {
             "result": result,
             "error": problem,
             "interrupted": problem == INTERRUPTED,
             "experiments": [row._asdict() for row in rows],
-            "markdown": _as_markdown(result, problem, rows),
+            **coverage._asdict(),
+            "markdown": _as_markdown(result, problem, rows, coverage),
         }
         click.echo(msgspec.json.format(msgspec.json.encode(found, enc_hook=str)), file=output)
 
 
-def _as_markdown(result: str, problem: str, rows: Sequence[Row]) -> str:
+def _as_markdown(result: str, problem: str, rows: Sequence[Row], coverage: Coverage) -> str:
     """The same as a page: why the server does not work, or a table and the evidence of each failure."""
     return paragraphs(
         f"### Experiments: {result}",
         code([problem]) if problem else "",
         table(("result", "experiment", "why"), [(row.status, row.name, row.why) for row in rows]) if rows else "",
+        folded("Not covered", coverage.not_covered),
         *(f"#### {row.name}\n\n{row.evidence}" for row in rows if row.evidence),
     )

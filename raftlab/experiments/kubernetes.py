@@ -35,6 +35,9 @@ class Kubernetes(RaftNodes):
         self._release = Release(context, namespace)
         self._may_get_machines = True  # some clusters start them on demand
 
+    def cannot_reach(self, situation: str) -> str:
+        return "The lab cannot lower the snapshot threshold of a release." if situation == "snapshot_catch_up" else ""
+
     def __enter__(self) -> Self:
         super().__enter__()
         self._set = find_nodes(self._release)

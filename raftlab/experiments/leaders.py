@@ -20,7 +20,7 @@ def find_leader(
     sent to each other node at least. If the server `forwards` writes, the leader may have had no client just now.
     """
     if not writes:
-        return "", Effect("unknown", "no node acknowledged a write just before, so nobody knows who led")
+        return "", Effect("unknown", "no node acknowledged a write just before, so the leader is unknown")
     first, *others = sorted(writes, key=lambda name: median(writes[name]))
     if not others and not forwards:
         count = counted(len(writes[first]), "write")

@@ -8,6 +8,7 @@ import os
 import sys
 from collections.abc import Sequence
 from pathlib import Path
+from typing import ClassVar
 
 import msgspec
 
@@ -35,12 +36,14 @@ SETTINGS: dict[str, Setting] = {
     "election_timeout_s_min": 0.5,
     "election_timeout_s_max": 1.0,
 }
+SNAPSHOTS: dict[str, Setting] = {"snapshot_log_bytes": 16 << 10, "trailing_entries": 0}  # if the experiment needs them
 
 
 class Local(RaftNodes):
     """Real processes on loopback."""
 
     actions = NodeFaults.actions | DiskFaults.actions
+    cores: ClassVar[int] = 2
 
     def __init__(self, *, raft: Path | None = None) -> None:
         if raft:
@@ -50,7 +53,12 @@ class Local(RaftNodes):
         self._settings: dict[str, Setting] = {**SETTINGS, "implementation": str(raft.resolve()) if raft else ""}
 
     def lacks(self, action: str) -> str:
-        return f"{action} needs Linux." if action in DiskFaults.actions else super().lacks(action)
+        return super().lacks(action) or f"{action} is not possible: {system_calls.problem()}" * (
+            action in DiskFaults.actions
+        )
+
+    def cannot_reach(self, situation: str) -> str:
+        return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start a new cluster, instead of the previous one."""
@@ -62,7 +70,7 @@ class Local(RaftNodes):
         self._processes = start_process(processes, str(folder))
         self.running.callback(self._processes.close)
         self._cluster = files.create(self._data, files.numbered(experiment.nodes))
-        self._cluster.settings = self._settings
+        self._cluster.settings = self._settings | (SNAPSHOTS if "snapshot_catch_up" in experiment.situations else {})
         files.create_keys(self._data)
         files.write_client_config(self._data, self._cluster)
         self._start(self._cluster.nodes)

@@ -1,20 +1,27 @@
 """Whether nodes acknowledged writes without a majority: the history shows it, even if no write is lost."""
 
 from collections.abc import Collection, Iterator, Sequence
-from typing import Literal
+from typing import Literal, NamedTuple
 
 from raftlab.actions import STOPS
-from raftlab.checker.client_words import answered
+from raftlab.checker.finding_text import headline
+from raftlab.checker.findings import WriteWithoutQuorum
 from raftlab.checker.linearizability import Operation
-from raftlab.checker.words import clock, counted, listed, utc
+from raftlab.checker.words import counted
 from raftlab.experiments.targets import Fault
 
 ALONE_MIN = 3  # a node may have sent one or two writes to another one, as a client does
 
 
-def check_majority(
-    operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]
-) -> tuple[Literal["passed", "failed"], str] | None:
+class Outcome(NamedTuple):
+    """The result of the check, and its evidence if it failed."""
+
+    status: Literal["passed", "failed"]
+    detail: str
+    findings: tuple[WriteWithoutQuorum, ...] = ()
+
+
+def check_majority(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Outcome | None:
     """Find the writes of nodes that no majority could know.
 
     Returns None if no fault separated a node from every majority, or if writes reached the others all the same, for
@@ -29,21 +36,21 @@ def check_majority(
             if fault.effect.state != "installed" or 2 * (len(nodes) - len(unreachable)) > len(nodes):
                 continue
             is_apart = True
-            writes = {str(one.value): one for one in during if one.node == node and one.is_write}
+            writes = [one for one in during if one.node == node and not one.changed_nothing]
+            values = {one.value for one in writes if one.op != "incr"}
             for read in during:
-                if read.op == "get" and read.node in unreachable and str(read.output) in writes:
+                if read.op == "get" and read.node in unreachable and read.output in values:
                     return None
-            alone += writes.values()
+            alone += writes
     if not is_apart:
         return None
     if not alone:
-        return "passed", "no node acknowledged writes that no majority could know"
+        return Outcome("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
-        return "passed", f"only {counted(len(alone), 'write')} without a majority in reach: too few for a proof"
-    names = listed(sorted({one.node for one in alone}))
-    first = min(alone, key=lambda one: one.end)
-    proof = f"first {first.name} at {clock(utc(first.end / 1e9))}{answered(first)}"
-    return "failed", f"{names} acknowledged {counted(len(alone), 'write')} while no majority could be reached, {proof}"
+        return Outcome("passed", f"only {counted(len(alone), 'write')} without a quorum: too few for a proof")
+    names = tuple(sorted({one.node for one in alone}))
+    finding = WriteWithoutQuorum(names, len(alone), min(alone, key=lambda one: one.end))
+    return Outcome("failed", headline(finding), (finding,))
 
 
 def _unreachable(node: str, fault: Fault) -> set[str]:

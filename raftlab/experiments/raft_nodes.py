@@ -7,9 +7,10 @@ fault ends also if this process is killed.
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, cast
 
-from raft_zmq.events import BecameLeader, FaultCleared, NodeStarted
+from raft_zmq.events import BecameLeader, FaultCleared, NodeStarted, SnapshotInstalled
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, NodeStatus
 from raftlab.checker.command import check_folder
@@ -17,9 +18,11 @@ from raftlab.checker.gather import gather
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import counted, listed
 from raftlab.experiments import run_folder
-from raftlab.experiments.expectations import Election, Evidence
-from raftlab.experiments.experiment import seconds
+from raftlab.experiments.expectations import Evidence
+from raftlab.experiments.experiment import Experiment, seconds
 from raftlab.experiments.platform import LivePlatform
+from raftlab.experiments.situations import Election, Install, Limits, Seen
+from raftlab.experiments.steps import LINGER_S
 from raftlab.experiments.targets import Effect, Fault, power_lost
 from raftlab.remote.connection import Connection
 
@@ -30,8 +33,9 @@ CONTROL = "raftlab.experiments.control"
 _RESULTS = {"statuses": dict[str, NodeStatus], "now_s": float}  # the other calls return what went wrong
 
 REQUESTS = ("transfer_leadership", "snapshot", "add_member", "remove_member")
-FIRST_WRITES = 5  # entries after which the clients are at work
-FIRST_WRITES_S = 30.0
+LIMITS = Limits(warm_up_writes=20, hold_s=30.0, backlog_writes=1000)
+RENEWABLE = (*NETWORK_FAULTS, *DISK_FAULTS)  # a second request replaces the end of such a fault
+AT_ONCE_S = 0.001
 CHANGE_S = 30.0  # limit of a membership change
 LOGGED_S = 1.0  # after the end of a fault, until the node logs it
 
@@ -51,10 +55,15 @@ class NodeFaults:
 
     def begin(self, fault: Fault) -> str:
         """Ask all nodes at the same time, as far as possible."""
+        step = fault.step
+        held_s = LIMITS.timeout_s(step.until) + 2 * LINGER_S if step.until and step.action in RENEWABLE else 0.0
+        return self._request(fault, seconds(step.duration) + held_s)
+
+    def _request(self, fault: Fault, duration_s: float) -> str:
         step, control = fault.step, self._control
         match step.action:
             case "partition":
-                troubles = self._cut(fault)
+                troubles = self._cut(fault, duration_s)
             case "transfer_leadership":
                 troubles = [control.transfer(seconds(step.duration))]
             case "snapshot":
@@ -65,19 +74,20 @@ class NodeFaults:
                 troubles = [control.remove_members(fault.nodes, CHANGE_S)]
             case _:
                 options: Any = {"share": step.share, "seconds": seconds(step.latency)}
-                options["duration_s"] = seconds(step.duration)
+                options["duration_s"] = duration_s
                 with ThreadPoolExecutor(len(fault.nodes)) as pool:
                     troubles = [*pool.map(lambda node_id: control.fault(node_id, step.action, **options), fault.nodes)]
         return "; ".join(filter(None, troubles))
 
-    def end(self, fault: Fault) -> Effect:  # noqa: ARG002
-        """The fault ends by itself, and the nodes have confirmed it."""
-        return Effect()
+    def end(self, fault: Fault) -> Effect:
+        """The fault ends by itself, and the nodes have confirmed it. One that could be held has to end earlier."""
+        is_held = fault.step.until and fault.step.action in RENEWABLE
+        problem = self._request(fault, AT_ONCE_S) if is_held else ""
+        return Effect("unknown", f"it could not be ended: {problem}") if problem else Effect()
 
-    def _cut(self, fault: Fault) -> list[str]:
+    def _cut(self, fault: Fault, duration_s: float) -> list[str]:
         """Block the links at both ends, so that they stay cut if a node restarts. A node that is down cannot do it."""
         troubles = []
-        duration_s = seconds(fault.step.duration)
         for node_id in self._control.statuses():
             to_peers = {to for sender, to in fault.links if sender == node_id}
             from_peers = {sender for sender, to in fault.links if to == node_id}
@@ -99,12 +109,17 @@ class RaftNodes(LivePlatform):
 
     actions = NodeFaults.actions
     time_factor: ClassVar[float] = 3.0
+    limits = LIMITS
     control: "Control"
     _voters = 0
 
     @abstractmethod
     def add_node(self, node_id: str) -> str:
         """Start a node and add it to the cluster; returns what went wrong."""
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        super().prepare(experiment, seed, folder)
+        self._term = 0  # of the leader that the last step found
 
     def save_logs(self) -> None:
         """Write the logs of the nodes and the history of the clients to the folder, unless they are there."""
@@ -116,13 +131,32 @@ class RaftNodes(LivePlatform):
     def leader(self) -> str:
         """The leader of the newest term that responds."""
         leader = leader_of(self.control.statuses())
+        self._term = leader.term if leader else self._term
         return leader.node_id if leader else ""
+
+    def history_since(self, offset_bytes: int) -> str:
+        return self.control.history_since(offset_bytes)
+
+    def seen(self) -> Seen:
+        """The logs are gathered only at the end. Until then, the leader of a new term stands for its election."""
+        awaits_leader = any(fault.step.until and fault.unseats for fault in self.active)
+        leader = leader_of(self.control.statuses()) if awaits_leader else None
+        is_new = leader is not None and leader.term > self._term
+        elections = [Election(self.faults[-1].acted_s[0], leader.node_id, leader.term)] if leader and is_new else []
+        return Seen(self.recent_operations(), elections, limits=self.limits)
+
+    def can_hold(self, fault: Fault) -> bool:
+        """A node that has stopped its own process cannot be told to stay down longer."""
+        return not (fault.step.action in PROCESS_FAULTS and isinstance(self._injector(fault), NodeFaults))
+
+    def probe(self, node_id: str) -> None:
+        self.control.probe(node_id)
 
     def start_clients(self) -> None:
         self._set_clock(self.control.now_s)
-        before = _committed(self.control.statuses())
         self.control.start_clients(self.experiment.workload.clients, self.experiment.workload.keys, self.seed)
-        wait(lambda: _committed(self.control.statuses()) >= before + FIRST_WRITES, FIRST_WRITES_S)
+        if "old_leader_read" in self.experiment.situations:
+            self.control.connect_probes()
 
     def stop_clients(self) -> None:
         self.control.stop_clients()
@@ -137,6 +171,7 @@ class RaftNodes(LivePlatform):
         return Evidence(
             histories=run.histories,
             elections=sorted(Election(unix_s(line), line.node, line.term) for line in run.of(BecameLeader)),
+            installs=[Install(unix_s(line), line.node) for line in run.of(SnapshotInstalled)],
             voters=self._voters,
             violations=verdict.violations,
             missing=[f"{check.name}: {what}" for check in verdict.checks for what in check.missing],
@@ -153,6 +188,7 @@ class RaftNodes(LivePlatform):
             if fault.step.action == "power_failure" and lost:
                 in_words = {name: counted(count, "unsynced byte") for name, count in lost.items() if count}
                 fault.effect += power_lost(fault.nodes, in_words)
+                fault.synced_s = dict.fromkeys(lost, fault.at_s)  # these nodes track their own writes
             own = [line.event.messages for line in lines if fault.at_s < unix_s(line) < fault.end_s + LOGGED_S]
             if fault.step.action in NETWORK_FAULTS and own:
                 did = f"affected {counted(sum(own), 'message')} of {listed(fault.nodes)}"
@@ -176,7 +212,3 @@ def voters_of(statuses: dict[str, NodeStatus]) -> set[str]:
     """The voters of the settled cluster; empty while it changes."""
     leader = leader_of(statuses)
     return set() if leader is None or leader.outgoing or leader.learners else set(leader.voters)
-
-
-def _committed(statuses: dict[str, NodeStatus]) -> int:
-    return max((one.commit_index for one in statuses.values()), default=0)

@@ -30,7 +30,8 @@ def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed
     Raises SettingsError if no step can be repeated. Changes of the members and lost disks stay.
     """
     rng = random.Random(seed)
-    pool = [step for one in experiments for step in one.steps if step.action not in PERMANENT]
+    steps_of_all = (step for one in experiments if "backlog" not in one.situations for step in one.steps)
+    pool = [step for step in steps_of_all if step.action not in PERMANENT]
     if not pool:
         names = ", ".join(one.name for one in experiments)
         raise SettingsError(

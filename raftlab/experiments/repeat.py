@@ -60,7 +60,7 @@ class Repeater:
         """The experiment with the fewest steps that still fails."""
 
         def with_steps(steps: Sequence[Step]) -> Experiment:
-            return msgspec.structs.replace(experiment, steps=tuple(without_pauses(steps)))
+            return msgspec.structs.replace(experiment, steps=tuple(without_pauses(steps)), reach=())
 
         def fails(steps: Sequence[Step]) -> bool:
             runs, found = 0, False
@@ -105,6 +105,7 @@ def steps_before(violation: Violation, files: Run, steps: Sequence[Step]) -> Seq
     if not violation.ts or not files.faults:
         return steps
     after_s = to_unix_s(violation.ts) - to_unix_s(files.faults[0].ts) + LATE_S
+    # A step that was held has delayed the later ones, so this may include some that had not begun.
     begun = {moment.number for moment in schedule(steps) if moment.begins and moment.at_s <= after_s}
     return [step for number, step in enumerate(steps) if number in begun]
 

@@ -1,4 +1,8 @@
-"""Runs one experiment on a platform: a healthy cluster, clients, the steps, a healthy cluster again, and the checks."""
+"""Runs one experiment on a platform, and checks its evidence.
+
+A run has four phases: warm-up, the steps, settling, and final reads. Each ends on a condition or with a timeout, and
+reach.py reports those that timed out.
+"""
 
 import random
 from collections.abc import Callable
@@ -8,12 +12,13 @@ from raft_zmq.errors import InvariantError
 from raftlab.experiments.expectations import RULES, Observed, Result, check, expected_values
 from raftlab.experiments.experiment import Experiment, length_s
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.steps import play
+from raftlab.experiments.situations import SITUATIONS, proof
+from raftlab.experiments.steps import POLL_S, play
 from raftlab.experiments.targets import Fault
 from raftlab.simulator.checker import ViolationError
 
 HEALTHY_S = 60.0  # limit before and after the steps
-WARM_UP_S = 1.0  # clients work that long before the first step …
+WARM_UP_S = 1.0  # clients work at least that long before the first step …
 COOL_DOWN_S = 2.0  # … and after the last one
 
 Say = Callable[[str], None]
@@ -34,7 +39,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     if not platform.wait_until_healthy(HEALTHY_S):
         return _inconclusive(experiment, f"the cluster was not healthy within {HEALTHY_S:g} s, so no step ran")
     platform.start_clients()
-    began_s = platform.now_s() + WARM_UP_S
+    began_s = platform.began_s = _warm_up(platform)
 
     def begin(fault: Fault) -> None:
         say(f"{max(0.0, fault.at_s - began_s):5.1f} s  {_describe(fault)}")
@@ -48,15 +53,37 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     for wait_s in play(experiment.steps, platform, began_s, rng, begin, end):
         platform.wait_until(platform.now_s() + wait_s)
     platform.wait_until(max(began_s + length_s(experiment.steps), platform.now_s()) + COOL_DOWN_S)
+    _wait(platform, lambda: _has_reached_the_rest(experiment, platform), platform.limits.hold_s)
     ended_s = platform.now_s()
     platform.stop_clients()
     late_s = platform.late_s()
     is_healthy = platform.wait_until_healthy(HEALTHY_S)
-    observed = Observed(platform.evidence(), platform.faults, began_s, ended_s, late_s)
+    observed = Observed(platform.evidence(), platform.faults, began_s, ended_s, late_s, platform.limits)
+    platform.record(observed)
     results = check(experiment, observed, platform.time_factor)
     if not is_healthy:
         results.append(Result("healthy_again", "inconclusive", f"not within {HEALTHY_S:g} s after the last step"))
     return results
+
+
+def _warm_up(platform: Platform) -> float:
+    """Let the clients work until enough writes are acknowledged. Returns the time at which the steps begin."""
+    began_s, limits = platform.now_s() + WARM_UP_S, platform.limits
+    platform.wait_until(began_s)
+    _wait(platform, lambda: sum(1 for _ in platform.seen().acknowledged()) >= limits.warm_up_writes, limits.warm_up_s)
+    return max(began_s, platform.now_s())
+
+
+def _has_reached_the_rest(experiment: Experiment, platform: Platform) -> bool:
+    """Whether the situations have arisen that can still arise after the last step."""
+    names = [one for one in experiment.situations if one == "write_after_fault" or not SITUATIONS[one].needs_fault]
+    return all(proof(name, platform.seen(), platform.faults) for name in names)
+
+
+def _wait(platform: Platform, is_done: Callable[[], bool], timeout_s: float) -> None:
+    until_s = platform.now_s() + timeout_s
+    while not is_done() and platform.now_s() < until_s:
+        platform.wait_until(platform.now_s() + POLL_S)
 
 
 def _describe(fault: Fault) -> str:
@@ -64,7 +91,8 @@ def _describe(fault: Fault) -> str:
     if not fault.nodes:
         return f"{step.action} found no {step.target}"
     target = f" ({step.target})" if step.target not in fault.nodes and step.action != "add_member" else ""
-    return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}"
+    until = f", and until {step.until}" if step.until else ""
+    return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}{until}"
 
 
 def _inconclusive(experiment: Experiment, why: str) -> list[Result]:

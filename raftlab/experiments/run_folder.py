@@ -2,8 +2,10 @@
 
 import datetime
 import math
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from pathlib import Path
+
+import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.facts import Fault as RecordedFault
@@ -11,9 +13,12 @@ from raftlab.checker.gather import EXPECTATIONS_FILE, FAULTS_FILE, REPEAT_FILE
 from raftlab.checker.lines import write_lines
 from raftlab.checker.words import utc
 from raftlab.experiments.expectations import RULES, Result
+from raftlab.experiments.experiment import Experiment
+from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.targets import Fault
 
 RUNS = Path("artifacts") / "experiments"
+EXPERIMENT_FILE = "experiment.json"
 
 
 def create(name: str, repeat: str) -> Path:
@@ -60,6 +65,17 @@ def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> 
 def _acted(fault: Fault, utc_offset_s: float) -> tuple[str, str] | None:
     begin_s, end_s = fault.acted_s
     return (utc(begin_s + utc_offset_s), utc(end_s + utc_offset_s)) if 0 < end_s < math.inf else None
+
+
+def write_experiment(folder: Path, experiment: Experiment, began_s: float | None, reached: Collection[str]) -> None:
+    """Write what the report says about the experiment. `began_s` is the Unix time of its first step."""
+    described = {
+        "name": experiment.name,
+        "lesson": experiment.lesson,
+        "zero_ts": "" if began_s is None else utc(began_s),
+        "reached": {SITUATIONS[name].meaning: name in reached for name in experiment.situations},
+    }
+    (folder / EXPERIMENT_FILE).write_bytes(msgspec.json.encode(described))
 
 
 def write_expectations(folder: Path, results: Iterable[Result]) -> None:

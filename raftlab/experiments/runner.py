@@ -1,9 +1,10 @@
-"""Runs experiments one after the other, writes a folder for each, and prints what they found."""
+"""Runs experiments, writes a folder for each, and prints what they found."""
 
 import time
-from collections.abc import Mapping, Sequence
+from collections import deque
+from collections.abc import Iterable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import NamedTuple
 
 import click
 from rich.console import Console
@@ -13,32 +14,27 @@ from raft_zmq.errors import RaftLabError
 from raftlab.checker.check import check_run
 from raftlab.checker.command import write_verdict
 from raftlab.checker.facts import Run
+from raftlab.checker.finding_text import headline
 from raftlab.checker.gather import gather
 from raftlab.checker.table import RESULT_STYLES, new_console
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments import run_folder
 from raftlab.experiments.expectations import LAB, RULES, Result, expected_values, verdict
 from raftlab.experiments.experiment import Experiment, length_s
-from raftlab.experiments.markdown import evidence
+from raftlab.experiments.markdown import code, evidence
 from raftlab.experiments.output import explain
 from raftlab.experiments.platform import Platform
+from raftlab.experiments.reach import REACH
 from raftlab.experiments.run import run
+from raftlab.experiments.side_by_side import run_apart
+from raftlab.experiments.summary import NOT_RUN, Row, wrapped
+from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote.pod_states import PodsError
 from raftlab.report.page import write_report
 
 RESERVE = 2.0  # an experiment can take that much longer than others, besides its steps
+OVERHEAD_S_MAX = 30.0  # an experiment that has waited for a timeout says little about the next one
 FAILED_STARTS_MAX = 3  # if the first experiments cannot run, no other one can; each may wait for minutes
-NOT_RUN = "not run"
-
-
-class Row(NamedTuple):
-    """The result of one experiment in the table of `all`, its folder, and the evidence of a failure as Markdown."""
-
-    name: str
-    status: str
-    why: str = ""
-    folder: str = ""
-    evidence: str = ""
 
 
 class Runner:
@@ -49,24 +45,59 @@ class Runner:
         self._console = new_console(soft_wrap=True)
         self._until_s = time.monotonic() + limit_s
         self._overhead_s = 0.0  # what the last experiment took besides its steps
+        self._is_broken = False  # the server has failed before the first experiment
 
-    def run_all(self, experiments: Mapping[str, Experiment]) -> None:
-        """Run the experiments. The keys are the commands that repeat them."""
-        for repeat, one in experiments.items():
+    def run_all(self, experiments: Mapping[str, Experiment], jobs: int = 1) -> None:
+        """Run the experiments, `jobs` at a time. The keys are the commands that repeat them.
+
+        The first one runs alone, because it shows whether the nodes work at all.
+        """
+        waiting = deque(experiments.items())
+        while waiting and (jobs == 1 or not any(row.folder for row in self.rows)):
+            repeat, one = waiting.popleft()
             began_s = time.monotonic()
-            if self.rows and began_s + length_s(one.steps) + RESERVE * self._overhead_s > self._until_s:
-                self.rows.append(Row(one.name, NOT_RUN, "The time was over."))
-                continue
-            if why := next(filter(None, map(self._platform.forbids, one.steps)), ""):
-                self.rows.append(Row(one.name, NOT_RUN, why))  # known only since another experiment
-                continue
-            self.rows.append(self._try(one, repeat))
-            self._overhead_s = time.monotonic() - began_s - length_s(one.steps)
+            self.rows.append(self._left_out(one) or self._try(one, repeat))
+            if self.rows[-1].status != NOT_RUN:
+                self._overhead_s = min(OVERHEAD_S_MAX, time.monotonic() - began_s - length_s(one.steps))
+        if waiting:
+            self._platform.running.close()  # its cluster
+            click.echo(f"Running {jobs} experiments at a time.\n")
+            self._run_side_by_side(waiting, jobs)
+
+    def _run_side_by_side(self, experiments: Iterable[tuple[str, Experiment]], jobs: int) -> None:
+        def run_one(repeat: str, one: Experiment) -> tuple[Row, str]:
+            left_out = self._left_out(one)
+            return (left_out, "") if left_out else run_apart(one.name, repeat)
+
+        pool = ThreadPoolExecutor(jobs)
+        try:
+            for future in [pool.submit(run_one, *item) for item in experiments]:
+                row, output = future.result()
+                click.echo(output, nl=False)
+                self.rows.append(row)
+        finally:
+            pool.shutdown(cancel_futures=True)
+
+    def _left_out(self, one: Experiment) -> Row | None:
+        """The row of an experiment that must not begin any more."""
+        if self._is_broken:
+            return Row(one.name, NOT_RUN, "The server fails without any fault.")
+        if self.rows and time.monotonic() + length_s(one.steps) + RESERVE * self._overhead_s > self._until_s:
+            return Row(one.name, NOT_RUN, "Out of time. Increase --time-limit.")
+        why = next(filter(None, map(self._platform.forbids, one.steps)), "")  # known only since another experiment
+        return Row(one.name, NOT_RUN, why) if why else None
 
     def _try(self, one: Experiment, repeat: str) -> Row:
         """An experiment that cannot run is inconclusive. Raises the error if the nodes do not work at all."""
         try:
             return self._run(one, repeat)
+        except ServerFailedError as error:
+            self._console.print(Text(str(error)))
+            self._console.print(Text(f"FAILED  {one.name}\n", RESULT_STYLES["failed"]))
+            self._is_broken = not any(row.folder for row in self.rows)
+            return Row(
+                one.name, "failed", headline(error.finding), evidence=code([str(error)]), findings=[error.finding]
+            )
         except RaftLabError as error:
             has_worked = any(row.folder for row in self.rows)
             if not has_worked and (not isinstance(error, PodsError) or len(self.rows) + 1 >= FAILED_STARTS_MAX):
@@ -79,30 +110,38 @@ class Runner:
         """Run one experiment, and explain what went wrong."""
         console, platform = self._console, self._platform
         folder = run_folder.create(one.name, repeat)
-        console.print(Text(f"{one.name}: {one.lesson}" if platform.is_raft else one.name, "bold"))
-        results = run(one, platform, self._seed, folder, lambda line: console.print(Text(line, "dim")))
+        console.print(Text(wrapped(f"{one.name}: ", one.lesson, 2) if platform.is_raft else one.name, "bold"))
+        results = run(one, platform, self._seed, folder, self._say)
         show_results(results, console)
         shown = {result.expectation.partition(":")[0] for result in results}
         if platform.is_raft and (missing := [name for name in (RULES, *expected_values(one)) if name not in shown]):
-            console.print(Text(f"  not checked  {', '.join(missing)}: the nodes log no events", "dim"))
+            console.print(Text(wrapped(f"  not checked  {', '.join(missing)}: ", "the nodes log no events", 17), "dim"))
+        reached, missed = _situations(results, "passed"), _situations(results, "inconclusive")
+        began_s = None if platform.began_s is None else platform.began_s + platform.utc_offset_s
+        run_folder.write_experiment(folder, one, began_s, reached)
         platform.save(results)
         files, found = examine(folder, platform)
         status = verdict(results)
-        why = next((f"{result.expectation}: {result.detail}" for result in results if result.status != "passed"), "")
-        # If the lab is the reason, the output of the nodes would only point to the server.
+        decisive = (result for result in results if result.status == status != "passed")
+        why = next((f"{result.expectation}: {result.detail}" for result in decisive), "")
+        # If the lab is the reason, the output of the nodes would wrongly point to the server.
         is_of_server = status == "failed" or (status != "passed" and results[0].expectation != LAB)
         if is_of_server:
             why = explain(files, found, console) or why
             for remark in platform.remarks():
                 console.print(Text(remark))
-        if status == "failed":
-            platform.learn(files)
         console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
         console.print(f"Everything that happened: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # of a foreign server
             console.print(f"For a bug report: raftlab experiment bug-report {folder}")
         console.print()
-        return Row(one.name, status, why, str(folder), evidence(files, found.violations) if is_of_server else "")
+        text = evidence(files, found.violations) if is_of_server else ""
+        findings = [violation.finding for violation in found.violations if violation.finding]
+        return Row(one.name, status, why, str(folder), text, findings, reached, missed)
+
+    def _say(self, line: str) -> None:
+        event, colon, effect = line.partition(": ")
+        self._console.print(Text(wrapped(event + colon, effect, 11), "dim"))
 
 
 def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
@@ -117,32 +156,11 @@ def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
 
 def show_results(results: Sequence[Result], console: Console) -> None:
     for result in results:
-        label = Text(f"  {result.status:<13}", RESULT_STYLES[result.status])
-        console.print(label, f"{result.expectation:<28}", Text(result.detail), sep="")
+        line = Text(wrapped(f"  {result.status:<13}{result.expectation + ' ':<28}", result.detail, 17))
+        line.stylize(RESULT_STYLES[result.status], 0, 15)
+        console.print(line)
 
 
-def show_table(rows: Sequence[Row], place: str) -> None:
-    for row in rows:
-        click.echo(f"{row.status:<13}{row.name:<32}{row.why}".rstrip())
-    statuses = [row.status for row in rows]
-    counts = ", ".join(f"{statuses.count(status)} {status}" for status in (*RESULT_STYLES, NOT_RUN))
-    click.echo(f"{len(rows)} experiments on {place}: {counts}")
-    if _mostly_not_run(rows):
-        click.echo("Most experiments did not run. Give them more time: --time-limit 20m")
-
-
-def overall(rows: Sequence[Row]) -> str:
-    """The result of all experiments. They pass if all passed that had the time to run, and these are not the fewest."""
-    found = {row.status for row in rows}
-    if "failed" in found:
-        return "failed"
-    return "passed" if found <= {"passed", NOT_RUN} and not _mostly_not_run(rows) else "inconclusive"
-
-
-def exit_code(rows: Sequence[Row]) -> int:
-    """0 if the experiments passed."""
-    return 0 if overall(rows) == "passed" else 1
-
-
-def _mostly_not_run(rows: Sequence[Row]) -> bool:
-    return 2 * sum(row.status == NOT_RUN for row in rows) > len(rows)
+def _situations(results: Sequence[Result], *statuses: str) -> list[str]:
+    parts = (result.expectation.partition(": ") for result in results if result.status in statuses)
+    return [name for kind, _, name in parts if kind == REACH]

@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Iterator, Sequence
-from functools import partial
 from pathlib import Path
 from typing import ClassVar, Self
 
@@ -15,19 +14,18 @@ from raftlab.checker.facts import Primary
 from raftlab.checker.gather import PRIMARY_FILE
 from raftlab.checker.words import listed
 from raftlab.experiments.expectations import Evidence, Finding
-from raftlab.experiments.experiment import SHAPES, Experiment, Step, seconds
+from raftlab.experiments.experiment import SHAPES, Experiment, Step
 from raftlab.experiments.foreign import DATA, ForeignServer
 from raftlab.experiments.platform import Injector
 from raftlab.experiments.pod_faults import PodFaults, find_impossible, in_words
-from raftlab.experiments.targets import Effect, Fault
 from raftlab.foreign.cluster import Cluster
+from raftlab.foreign.contract import Behavior
 from raftlab.foreign.file import read_running
 from raftlab.foreign.guests import Guests
 from raftlab.foreign.manifest import namespace as lab_namespace
 from raftlab.foreign.running import TAKE_OVER_S, Means, RunningCluster, database_of, find_pods, volumes_of
 from raftlab.remote.release import NAMESPACE, Release
 
-AFTER_S = 3.0  # how long a fault of the leader goes on after another pod has taken over
 SETTLE_S = 60.0  # a database may need that long after a fault, besides the time of other servers
 
 
@@ -39,6 +37,8 @@ class RunningPods(ForeignServer):
     recent_s: ClassVar[float] = 3.0  # each pod may acknowledge writes, and some have slow disks
     is_here: ClassVar[bool] = False
     starts_nodes: ClassVar[bool] = False
+    cores: ClassVar[int] = 0
+    behavior = Behavior(failover_timeout_s=TAKE_OVER_S)
     _damage = ""  # that an experiment has left
 
     def __init__(self, *, server: Path, context: str = "", namespace: str = NAMESPACE, yes: bool = False) -> None:
@@ -87,6 +87,12 @@ class RunningPods(ForeignServer):
         if step.action == "kill" and step.target == "majority":
             return "Kubernetes starts killed containers again at once."
         return ""
+
+    def cannot_reach(self, situation: str) -> str:
+        return "The lab writes no bulk data to a running database." if situation == "snapshot_catch_up" else ""
+
+    def untested(self) -> list[str]:
+        return []
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """Show what will be broken, and ask, unless the namespace is the lab's own."""
@@ -157,22 +163,6 @@ class RunningPods(ForeignServer):
         """Wait until the server works."""
         super().prepare(experiment, seed, folder)
         self._start_s = SETTLE_S
-
-    def end(self, fault: Fault) -> None:
-        """Let the fault of a leader last until another pod has taken over. Only the server knows when this is."""
-        is_away = fault.step.action in ("partition", "pause") and fault.effect.state != "skipped"
-        if is_away and fault.unseats and not fault.stops_majority:
-            self.wait_until(fault.at_s + seconds(fault.step.duration))
-            fault.effect += self._wait_for_successor(fault)
-        super().end(fault)
-
-    def _wait_for_successor(self, fault: Fault) -> Effect:
-        if taken_s := wait(partial(self._others_wrote_s, fault, fault.at_s), TAKE_OVER_S):
-            self.wait_until(taken_s + AFTER_S)
-            return Effect(what=f"another pod took over after {taken_s - fault.at_s:.1f} s")
-        what = f"no other pod took over within {self.now_s() - fault.at_s:.0f} s"
-        # Nothing is lost if the old primary just goes on, but that says nothing about a failover.
-        return Effect("unknown" if self._writes(self.recent_s) and not self.is_raft else "installed", what)
 
     def _judge_recovery(self) -> Finding:
         silent = self._silent()

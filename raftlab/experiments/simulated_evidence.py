@@ -1,7 +1,8 @@
 """What a simulated run left, as evidence for the expectations of an experiment."""
 
 from raftlab.checker.facts import Histories
-from raftlab.experiments.expectations import Election, Evidence
+from raftlab.experiments.expectations import Evidence
+from raftlab.experiments.situations import Election, Install
 from raftlab.simulator.world import World
 
 
@@ -16,6 +17,7 @@ def evidence_of(world: World) -> Evidence:
             for at_s, place, what, details in world.trace
             if what == "became_leader"
         ],
+        installs=[Install(at_s, place) for at_s, place, what, _ in world.trace if what == "snapshot_installed"],
         voters=len(leader.core.status().membership.voters) if leader else 0,
         rules_checked_on=f"{world.counts['core_step']:,} steps of the nodes",
     )

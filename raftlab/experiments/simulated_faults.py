@@ -1,6 +1,6 @@
 """What the steps of an experiment do to a simulated cluster."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from typing import ClassVar
 
 from msgspec.structs import replace
@@ -10,12 +10,16 @@ from raft_zmq.core.membership import Member
 from raftlab.actions import ACTIONS, ENDS_PROCESS
 from raftlab.checker.words import counted
 from raftlab.experiments.experiment import Step, seconds
+from raftlab.experiments.simulated_evidence import evidence_of
+from raftlab.experiments.situations import PROBE, Seen
 from raftlab.experiments.targets import Effect, Fault, Link, power_lost
+from raftlab.simulator.clients import Client
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World
 
 TRANSFER_S = 0.2  # a clean stop gives the leader that long to transfer its leadership
 SNAPSHOT_S = 0.02
+RENEW_S = 0.05  # between two extensions of a pause that is held
 LOST = ("lost_write", "torn_write")  # what can become of an unsynced write when a server ends
 COUNTS = {"partition": "message_cut", "drop": "message_lost", "duplicate": "message_duplicated"}  # of the world
 
@@ -41,6 +45,23 @@ class SimulatedFaults:
         leader = self._world.leader()
         return leader.node_id if leader else ""
 
+    def seen(self) -> Seen:
+        evidence = evidence_of(self._world)
+        return Seen(evidence.histories.operations, evidence.elections, evidence.installs)
+
+    def can_hold(self, fault: Fault) -> bool:  # noqa: ARG002
+        return True
+
+    def probe(self, node_id: str) -> None:
+        if last := max(self.seen().acknowledged(), key=lambda one: one.end, default=None):
+            name = f"{PROBE}{node_id}"
+            client = next((one for one in self._world.clients if one.client_id == name), None)
+            if client is None:
+                self._world.clients.append(client := Client(self._world, name))
+                client.stray_share = 0.0
+            if client.idle:
+                client.read(last.key, node_id)
+
     def links(self) -> set[Link]:
         return self.cuts.union(*(fault.links for fault in self._active))
 
@@ -65,6 +86,7 @@ class SimulatedFaults:
             fates = {node_id: world.servers[node_id].crash("without power") for node_id in fault.nodes}
             lost = {node_id: "an unsynced write" for node_id, fate in fates.items() if fate in LOST}
             fault.effect += power_lost(fault.nodes, lost)
+            fault.synced_s = dict.fromkeys(fault.nodes, world.now_s)  # a simulated disk sees every write
             return ""
         for node_id in fault.nodes:
             self._begin_on(world.servers[node_id], fault)
@@ -78,6 +100,8 @@ class SimulatedFaults:
             match fault.step.action:
                 case action if action in ENDS_PROCESS:
                     self._world.restart(node_id)
+                case "pause" if fault.step.until:
+                    server.pause(0.0)
                 case "slow_disk":
                     server.sync_s = self._world.options.sync_s
                 case "full_disk":
@@ -118,6 +142,8 @@ class SimulatedFaults:
                 world.wipe(server.node_id)
             case "pause":
                 server.pause(seconds(step.duration))
+                if step.until:
+                    world.play(self._keep_paused(server, fault))
             case "slow_disk":
                 server.sync_s = (seconds(step.latency), seconds(step.latency))
             case "full_disk":
@@ -129,6 +155,12 @@ class SimulatedFaults:
                 server.deliver(Tick())
             case "snapshot":
                 server.write_snapshot(SNAPSHOT_S)
+
+    def _keep_paused(self, server: Server, fault: Fault) -> Iterator[float]:
+        yield max(0.0, seconds(fault.step.duration) - RENEW_S)
+        while fault in self._active:
+            server.pause(2 * RENEW_S)
+            yield RENEW_S
 
     def _change_members(self, fault: Fault) -> str:
         leader = self._world.leader()

@@ -12,6 +12,7 @@ from raftlab.experiments.experiment import Experiment
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.simulated_evidence import evidence_of
 from raftlab.experiments.simulated_faults import SimulatedFaults
+from raftlab.experiments.situations import Seen
 from raftlab.experiments.smallest import smallest
 from raftlab.learning.runtime.adapter import LACKS
 from raftlab.learning.runtime.load import load_factory
@@ -25,6 +26,7 @@ from raftlab.simulator.world import World
 
 # Entries travel one by one, so that a crash can separate them: Figure 8 of the paper needs that.
 ENTRY_BY_ENTRY: dict[str, Any] = {"append_bytes_max": 50, "inflight_messages_max": 1}
+SNAPSHOT_ENTRIES = 20  # between two snapshots, if the experiment needs them
 
 BUG_NAMES = {bug.name.replace("_", "-"): bug for bug in BUGS if bug.scenario is None}
 
@@ -33,6 +35,7 @@ class Simulator(Platform):
     """A simulated world for each experiment."""
 
     actions = SimulatedFaults.actions
+    utc_offset_s = BEGIN_S
 
     def __init__(self, *, raft: Path | None = None, bug: str = "") -> None:
         if raft and bug:
@@ -42,6 +45,9 @@ class Simulator(Platform):
             self.actions = self.actions - LACKS
         self._bug = bug
 
+    def cannot_reach(self, situation: str) -> str:
+        return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
+
     def __enter__(self) -> Self:
         super().__enter__()
         if self._bug:
@@ -50,8 +56,10 @@ class Simulator(Platform):
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
-        keys = experiment.workload.keys
-        self._world = World.cluster(experiment.nodes, seed, self._make_raft, keys=keys, **self._options)
+        options = self._options | {"keys": experiment.workload.keys}
+        if "snapshot_catch_up" in experiment.situations:
+            options |= {"snapshot_entries": SNAPSHOT_ENTRIES, "trailing_entries": 0}
+        self._world = World.cluster(experiment.nodes, seed, self._make_raft, **options)
         self._cluster = SimulatedFaults(self._world)
         self.injectors = (self._cluster,)
 
@@ -74,6 +82,12 @@ class Simulator(Platform):
 
     def node_ids(self) -> list[str]:
         return self._cluster.node_ids()
+
+    def seen(self) -> Seen:
+        return self._cluster.seen()
+
+    def probe(self, node_id: str) -> None:
+        self._cluster.probe(node_id)
 
     def start_clients(self) -> None:
         self._world.start_clients(self.experiment.workload.clients)

@@ -14,6 +14,7 @@ from raftlab.simulator.shrink import fewest
 TARGETS = {
     "leader": "the leader",
     "follower": "a follower",
+    "other_follower": "another follower",
     "minority": "a minority",
     "majority": "the majority",
     "all": "all nodes",
@@ -58,7 +59,7 @@ def _in_words(step: Step) -> str:
 
 def _first_failed(experiment: Experiment, platform: Platform, steps: Sequence[Step]) -> str:
     """The first expectation that fails, with the broken rule."""
-    reduced = msgspec.structs.replace(experiment, steps=tuple(steps))
+    reduced = msgspec.structs.replace(experiment, steps=tuple(steps), reach=())
     results = run(reduced, platform, platform.seed, platform.folder, lambda _: None)
     failed = next((one for one in results if one.status == "failed"), None)
     return f"{failed.expectation} {failed.violation.rule if failed.violation else ''}" if failed else ""

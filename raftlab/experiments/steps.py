@@ -1,16 +1,20 @@
 """Plays the steps of an experiment: on a platform, and in the playground of the site while its time passes."""
 
+import math
 import random
 from abc import abstractmethod
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
 from raftlab.experiments import targets
 from raftlab.experiments.experiment import Step, schedule, seconds
+from raftlab.experiments.situations import Seen, proof
 from raftlab.experiments.targets import Fault
 
 TARGET_S = 10.0  # how long a step waits for the leader that it acts on
 POLL_S = 0.1
+LINGER_S = 1.0  # a fault that was held goes on for this time, so that more than one operation meets the situation
+PROBE_S = 0.3  # for a read to arrive at a stopped node
 
 Act = Callable[[Fault], None]
 
@@ -30,6 +34,18 @@ class Cluster(Protocol):
     def leader(self) -> str:
         """The leader; "" without one."""
 
+    @abstractmethod
+    def seen(self) -> Seen:
+        """The evidence so far, at least since the oldest fault that still acts."""
+
+    @abstractmethod
+    def can_hold(self, fault: Fault) -> bool:
+        """Whether the fault lasts until the lab ends it."""
+
+    @abstractmethod
+    def probe(self, node_id: str) -> None:
+        """Send the node a read of a key that was just written, without waiting for the response."""
+
 
 def play(
     steps: Sequence[Step], cluster: Cluster, began_s: float, rng: random.Random, begin: Act, end: Act
@@ -39,19 +55,63 @@ def play(
     A step whose target does not exist gets a fault without nodes, which is never begun.
     """
     active: dict[int, Fault] = {}
+    begun: list[Fault] = []
+    futile: set[str] = set()  # situations for which a step has waited in vain
     for at_s, begins, number in schedule(steps):
-        yield max(0.0, began_s + at_s - cluster.now_s())
+        step = steps[number]
         if not begins:
-            end(active.pop(number))
+            fault = active.pop(number)
+            yield from _last(fault, cluster, began_s + at_s, futile)
+            began_s += fault.held_s
+            end(fault)
             continue
+        yield max(0.0, began_s + at_s - cluster.now_s())
+        spared = begun if step.target == "other_follower" else [*active.values()]
         until_s = cluster.now_s() + TARGET_S
-        while not (fault := _choose(steps[number], cluster, active, rng)).nodes and cluster.now_s() < until_s:
+        while not (fault := _choose(step, cluster, spared, rng)).nodes and cluster.now_s() < until_s:
             yield POLL_S
         fault.end_s = began_s + at_s + seconds(fault.step.duration)
         active[number] = fault
+        begun.append(fault)
         begin(fault)
 
 
-def _choose(step: Step, cluster: Cluster, active: dict[int, Fault], rng: random.Random) -> Fault:
+def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.Random) -> Fault:
     leader = "" if step.target in targets.EVERY_NODE else cluster.leader()  # it can take long to find
-    return targets.choose(step, cluster.node_ids(), leader, active.values(), cluster.now_s(), rng)
+    return targets.choose(step, cluster.node_ids(), leader, spared, cluster.now_s(), rng)
+
+
+def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Iterator[float]:
+    """Wait until the step is due to end and its situation has arisen."""
+    until = fault.step.until
+    probes = until == "old_leader_read"
+    yield max(0.0, due_s - PROBE_S * probes - cluster.now_s())
+    if not until or not fault.nodes or fault.effect.state == "skipped":
+        return
+    awaited = "failover" if probes else until
+    can_hold = cluster.can_hold(fault) and awaited not in futile
+    fault.end_s = math.inf
+    waited, is_reached = yield from _await(awaited, fault, cluster, can_hold)
+    if waited and not is_reached:
+        futile.add(awaited)
+    if probes:
+        for node_id in fault.nodes:
+            cluster.probe(node_id)
+        yield PROBE_S
+    fault.end_s = cluster.now_s()
+    fault.held_s = max(0.0, fault.end_s - due_s) if waited else 0.0
+
+
+def _await(situation: str, fault: Fault, cluster: Cluster, can_hold: bool) -> Generator[float, None, tuple[bool, bool]]:
+    """Wait for the situation. Returns whether this took any time, and whether it has arisen."""
+    seen = cluster.seen()
+    is_reached = bool(proof(situation, seen, [fault]))
+    if is_reached or not can_hold:
+        return False, is_reached
+    until_s = cluster.now_s() + seen.limits.timeout_s(situation)
+    while cluster.now_s() < until_s:
+        yield POLL_S
+        if proof(situation, cluster.seen(), [fault]):
+            yield LINGER_S
+            return True, True
+    return True, False

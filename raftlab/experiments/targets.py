@@ -52,13 +52,23 @@ class Fault(msgspec.Struct, eq=False):
     acted_s: tuple[float, float] = (0.0, 0.0)  # when it certainly acted
     effect: Effect = Effect()
     unsynced: dict[str, float] = {}  # the nodes that lost data with their power, and the times of their last syncs
+    synced_s: dict[str, float] = {}  # the time of each node's last sync before it lost power; 0 without one
+    held_s: float = 0.0  # how long the step waited for its situation beyond its duration
+
+    @property
+    def window_s(self) -> tuple[float, float]:
+        """When it acted, as exactly as this is known."""
+        return self.acted_s if self.acted_s[1] else (self.at_s, self.end_s)
 
 
 def choose(
-    step: Step, node_ids: Sequence[str], leader: str, active: Iterable[Fault], now_s: float, rng: random.Random
+    step: Step, node_ids: Sequence[str], leader: str, spared: Iterable[Fault], now_s: float, rng: random.Random
 ) -> Fault:
-    """Choose the nodes of a step. The fault has none if there is no such node now."""
-    busy = {node_id for fault in active for node_id in fault.nodes}
+    """Choose the nodes of a step. The fault has none if there is no such node now.
+
+    No follower is chosen among the nodes of the faults in `spared`.
+    """
+    busy = {node_id for fault in spared for node_id in fault.nodes}
     if step.action == "add_member":
         nodes = [next_name(node_ids[-1])]
     else:
@@ -71,7 +81,7 @@ def choose(
 def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[str], rng: random.Random) -> list[str]:
     """The nodes of a target; empty when there is none.
 
-    A follower is one that no other step acts on. The minority includes the leader, and the majority is all others.
+    The minority includes the leader, and the majority is all others.
     """
     followers = [node_id for node_id in node_ids if node_id != leader]
     rng.shuffle(followers)
@@ -79,7 +89,7 @@ def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[s
     match target:
         case "leader":
             return [leader] if leader else []
-        case "follower":
+        case "follower" | "other_follower":
             return [node_id for node_id in followers if node_id not in busy][:1] if leader else []
         case "minority":
             return minority

@@ -8,7 +8,7 @@ import select
 import subprocess
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Protocol
 from urllib.parse import urlsplit
@@ -16,15 +16,16 @@ from urllib.parse import urlsplit
 import msgspec
 
 from raftlab.foreign import certificates
-from raftlab.foreign.contract import HttpClient
-from raftlab.foreign.meaning import TEXT_MAX, Answer, Response, fill, understand
+from raftlab.foreign.contract import HttpClient, Request
+from raftlab.foreign.meaning import TEXT_MAX, Answer, Response, fill, is_done, is_integer, understand
 from raftlab.remote.children import environment
-from raftlab.remote.process_group import send_signal
+from raftlab.remote.process_group import run, send_signal
 
 REFUSED = "connection refused"
 ERRORS = "client.err"  # the file with what the programs print as errors
 START_S_MIN, START_S_MAX = 1.0, 15.0  # for the start of a client program
 LATE_MAX = 3  # processes of one client that wait for silent nodes
+READY_S = 5.0  # timeout of one readiness check
 STARTING = threading.Lock()  # held while all programs end, so that no thread starts another one
 FIELD = re.compile(r"\w+=")  # the begin of a body that a form in HTML sends
 
@@ -32,8 +33,8 @@ FIELD = re.compile(r"\w+=")  # the begin of a body that a form in HTML sends
 class Asker(Protocol):
     """Asks one node at a time. It never repeats an operation."""
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float) -> Answer:
-        """Let the node at this address execute an operation."""
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
+        """Let the node at this address execute an operation. `expected` is the old value of a cas."""
 
     def close(self) -> None:
         """Release what it uses."""
@@ -43,7 +44,8 @@ class _Reply(msgspec.Struct):
     """A line that the user's program prints. `refused`: the node did not accept the client, so nothing was sent."""
 
     ok: bool
-    value: str | None = None
+    value: str | int | None = None
+    swapped: bool | None = None
     refused: bool = False
 
 
@@ -66,7 +68,7 @@ class Running:
         self._input, self._output = self._process.stdin, self._process.stdout
         self._line = b""
 
-    def write(self, request: dict[str, str]) -> None:
+    def write(self, request: Mapping[str, object]) -> None:
         """Write one line; a program that has ended gives no answer to it."""
         with contextlib.suppress(OSError):
             self._input.write(msgspec.json.encode(request) + b"\n")
@@ -100,9 +102,11 @@ class Program:
         self._late: list[Running] = []  # have not answered in time
         self._start_s = START_S_MAX  # how long the first answer may take in addition
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float) -> Answer:
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
         """Write one line, and read one."""
-        request = {"node": node, "op": op, "key": key} | ({"value": value} if op == "put" else {})
+        request: dict[str, object] = {"node": node, "op": op, "key": key}
+        request |= {"expected": expected} if op == "cas" else {}
+        request |= {} if op == "get" else {"value": int(value) if op == "incr" else value}
         self._welcome_late()
         is_new = not self._idle
         running = Running(self._command, self._folder) if is_new else self._idle.pop()
@@ -120,7 +124,7 @@ class Program:
         self._idle.append(running)
         if is_new:
             self._start_s = min(START_S_MAX, max(START_S_MIN, 3 * (time.monotonic() - began_s)))
-        return _answer_in(line)
+        return _answer_in(line, op)
 
     def _welcome_late(self) -> None:
         """Use processes again that have answered in the meantime. Their answers come too late to count."""
@@ -142,7 +146,7 @@ def _no_answer(why: str) -> Answer:
     return Answer("unknown", text=why, is_of_node=False)
 
 
-def _answer_in(line: bytes) -> Answer:
+def _answer_in(line: bytes, op: str) -> Answer:
     text = line.decode(errors="replace").strip()[:TEXT_MAX]
     try:
         reply = msgspec.json.decode(line, type=_Reply)
@@ -150,20 +154,40 @@ def _answer_in(line: bytes) -> Answer:
         return Answer("unknown", text=text)
     if reply.refused:
         return Answer("fail", text=REFUSED, is_of_node=False)
-    return Answer("ok", reply.value or None, text) if reply.ok else Answer("fail", text=text)
+    if not reply.ok:
+        return Answer("fail", text=text)
+    value = None if reply.value in (None, "") else str(reply.value)
+    if (op == "cas" and reply.swapped is None) or (op == "incr" and value is not None and not is_integer(value)):
+        return Answer("unknown", text=text)
+    return Answer("ok", value, text, swapped=reply.swapped)
 
 
 class Http:
-    """Sends the requests that server.yaml describes, over one connection to each node."""
+    """Sends the requests that server.yaml describes."""
 
     def __init__(self, client: HttpClient) -> None:
         self._client = client
+        self._connections = _Connections(client.headers)
+
+    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
+        """Send one request."""
+        texts = {"node": node, "key": key, "value": value, "expected": expected}
+        response = self._connections.send(getattr(self._client, op), texts, timeout_s)
+        return understand(self._client, op, key, response) if isinstance(response, Response) else response
+
+    def close(self) -> None:
+        self._connections.close()
+
+
+class _Connections:
+    """One HTTP connection to each node."""
+
+    def __init__(self, headers: Mapping[str, str]) -> None:
+        self._headers = {name.title(): value for name, value in headers.items()}  # so that they replace the default
         self._connections: dict[str, http.client.HTTPConnection] = {}
 
-    def ask(self, node: str, op: str, key: str, value: str, timeout_s: float) -> Answer:
-        """Send one request."""
-        request = getattr(self._client, op)
-        texts = {"node": node, "key": key, "value": value}
+    def send(self, request: Request, texts: dict[str, str], timeout_s: float) -> Response | Answer:
+        """Fill in the placeholders and send it. Returns an Answer if there is no response."""
         url = urlsplit(fill(request.url, texts))
         body = fill(request.body, texts)
         method = request.method or ("POST" if body else "GET")
@@ -172,14 +196,14 @@ class Http:
             return Answer("fail", text=REFUSED, is_of_node=False)
         try:
             path = f"{url.path or '/'}?{url.query}" if url.query else url.path or "/"
-            connection.request(method, path, body.encode() or None, {"Content-Type": _kind(request.body, body)})
+            headers = {"Content-Type": _kind(request.body, body), **self._headers}
+            connection.request(method, path, body.encode() or None, headers)
             response = connection.getresponse()
             text = response.read().decode(errors="replace")
         except (OSError, http.client.HTTPException) as error:
             self._connections.pop(url.netloc).close()
             return _no_answer(" ".join(str(error).split()) or type(error).__name__)
-        answer = Response(url.port, response.status, text, response.getheader("Location", ""))
-        return understand(self._client, op, key, answer)
+        return Response(url.port, response.status, text, response.getheader("Location", ""))
 
     def _connect(self, address: str, timeout_s: float, with_tls: bool) -> http.client.HTTPConnection | None:
         """The connection, or a new one if the node has closed it; None if nothing can be sent."""
@@ -209,3 +233,15 @@ def _kind(form: str, body: str) -> str:
     if body[:1] in ("{", "[", '"'):
         return "application/json"
     return "application/x-www-form-urlencoded" if FIELD.match(form) else "text/plain"
+
+
+def why_not_ready(ready: Sequence[str] | Request, node: str, headers: Mapping[str, str], folder: Path) -> str:
+    """Run the readiness check for the node at this address. Returns its output, or "" if the node is ready."""
+    if isinstance(ready, Request):
+        with contextlib.closing(_Connections(headers)) as connections:
+            response = connections.send(ready, {"node": node}, READY_S)
+        if isinstance(response, Answer):
+            return response.said
+        return "" if is_done(ready.done, response) else Answer("unknown", None, response.text, response.status).said
+    output, code = run([word.replace("{node}", node) for word in ready], READY_S, cwd=folder)
+    return "" if code == 0 else " ".join(output.split()) or f"exit code {code}"

@@ -1,6 +1,5 @@
 """The running nodes of a foreign server, and the processes that break and use it. All of them end with this one."""
 
-import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -10,7 +9,7 @@ from raftlab.checker.gather import HISTORY
 from raftlab.foreign import clients, layout, relay
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.clients import Clients
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import Behavior, Server
 from raftlab.foreign.programs import find_files
 from raftlab.foreign.relay import Relay
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
@@ -22,7 +21,8 @@ from raftlab.remote.sockets import Connection
 class Cluster:
     """Several experiments can use it, one after the other. Its processes have started already, but not the server."""
 
-    has_relay = True  # between the nodes
+    has_relay = True  # whether the nodes talk to each other through the lab's proxy
+    behavior = Behavior()
     address_fix = "Check the placeholders in `node`."  # if a node does not accept clients
 
     def __init__(self, nodes: Sequence[Node], control: Calls, relay: Calls, clients: Calls) -> None:
@@ -74,10 +74,9 @@ def local_cluster(server: Server, home: Path, count: int, folder: Path) -> Clust
     """Start a cluster on this machine. `home` is the folder of server.yaml, `folder` that of all data."""
     folder = folder.resolve()
     planned, links = layout.plan(server, home, folder / processes.DATA, count)
-    client = server.client
-    setup = clients.Setup(
-        nodes={node.name: node.serves for node in planned},
-        client=find_files(shlex.split(client), home) if isinstance(client, str) else client,
-    )
+    addresses = {node.name: node.serves for node in planned}
+    setup = clients.setup_for(server, addresses, lambda words: find_files(words, home))
     relays = start_process(relay, links)
-    return Cluster(planned, start_process(processes, str(folder)), relays, start_process(clients, setup))
+    cluster = Cluster(planned, start_process(processes, str(folder)), relays, start_process(clients, setup))
+    cluster.behavior = server
+    return cluster

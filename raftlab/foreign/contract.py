@@ -1,7 +1,7 @@
 """The format of server.yaml. The descriptions of the fields are also the texts of error messages."""
 
 import re
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 from msgspec import Meta
@@ -14,7 +14,12 @@ Answers = Annotated[
 Done = Annotated[Code | Text, Meta(description="a status code, or a place in JSON, such as ok or status=success")]
 Url = Annotated[str, Meta(pattern="^https?://", description="an address that begins with http:// or https://")]
 Command = Annotated[str, Meta(min_length=1, description="a command with its arguments")]
+Flag = Annotated[bool, Meta(description="true or false")]
+Seconds = Annotated[float, Meta(gt=0, le=3000, description="a number of seconds, up to 3000")]
+Headers = Annotated[dict[str, str], Meta(description="a mapping from the names of HTTP headers to strings")]
+MoreOperation = Literal["cas", "append", "incr"]
 
+MORE_OPERATIONS: tuple[MoreOperation, ...] = ("cas", "append", "incr")  # besides put and get
 DEFAULT_PEER = "{peer}"
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
 NUMBERED = re.compile(
@@ -55,19 +60,61 @@ class Write(Request, frozen=True, kw_only=True):
     missing: Answers = ()
 
 
+class Compare(Request, frozen=True, kw_only=True):
+    """A compare-and-swap, which writes `{value}` if the key has the value `{expected}`.
+
+    `mismatch` are the responses if it has another value. `swapped` is what only the response to a swap contains.
+    """
+
+    mismatch: Answers = (412,)
+    swapped: Done | None = None
+
+
+class Increment(Request, frozen=True, kw_only=True):
+    """Adds 1 to a counter. `read` is the path of the new value in the response, as in `Read` (default: unchecked)."""
+
+    read: str | None = None
+
+
 class HttpClient(_Fields, frozen=True, kw_only=True):
     """How to write and read over HTTP. Answers in `not_done` mean: certainly not done, ask another node.
 
-    With `delete`, the clients delete their keys at the end.
+    With `delete`, the clients delete their keys at the end. Every request has the `headers`.
     """
 
     put: Write
     get: Read
+    cas: Compare | None = None
+    append: Request | None = None
+    incr: Increment | None = None
     delete: Request | None = None
     not_done: Answers = ()
+    headers: Headers = {}
 
 
-class Server(_Fields, frozen=True, kw_only=True):
+class Behavior(_Fields, frozen=True, kw_only=True):
+    """What a server can do, what it promises, and how long it may take. docs/test-your-server.md has each field."""
+
+    operations: Annotated[tuple[MoreOperation, ...], Meta(description="a list of cas, append and incr")] = ()
+    rate: Annotated[float, Meta(ge=1, le=2000, description="operations per second, from 1 to 2000")] = 200.0
+    ready: Annotated[str | Request | None, Meta(description="a command, or a mapping with url")] = None
+    start_timeout_s: Seconds = 60.0
+    failover_timeout_s: Seconds = 30.0
+    stale_reads: Flag = False
+    asynchronous: Flag = False
+    lacks: Annotated[
+        tuple[Literal["failover", "snapshots"], ...], Meta(description="a list of failover and snapshots")
+    ] = ()
+    snapshot_writes: Annotated[int, Meta(ge=1, le=200_000, description="a number from 1 to 200000")] = 3000
+    snapshot_message: Annotated[str, Meta(description="a string that a node prints")] = ""
+
+    @property
+    def more_operations(self) -> tuple[MoreOperation, ...]:
+        """Those that the clients use besides put and get."""
+        return self.operations
+
+
+class Server(Behavior, frozen=True, kw_only=True):
     """The file. `peer` is the form of one entry in a list of nodes, and `between` separates the entries.
 
     `in_memory` is whether the nodes keep nothing on disk, so that an ended node has forgotten everything.
@@ -85,6 +132,12 @@ class Server(_Fields, frozen=True, kw_only=True):
     mit: Annotated[str, Meta(description="the folder with raft.go")] = ""
     image: str = ""
     manifest: str = ""
+
+    @property
+    def more_operations(self) -> tuple[MoreOperation, ...]:
+        if isinstance(self.client, str):
+            return self.operations
+        return tuple(op for op in MORE_OPERATIONS if getattr(self.client, op))
 
     @property
     def placeholders(self) -> set[str]:

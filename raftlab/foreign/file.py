@@ -13,7 +13,9 @@ from raftlab.foreign.contract import (
     DEFAULT_PEER,
     NUMBERED,
     PLACEHOLDER,
+    Compare,
     HttpClient,
+    Increment,
     Read,
     Request,
     RunningServer,
@@ -25,7 +27,11 @@ from raftlab.foreign.sources import build_mit_node
 
 SHELL = re.compile(r"^(?:\||\|\||&|&&|;|<|>|>>|2>|2>&1)$")  # words that only a shell understands
 SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a program in the folder that another one runs
-STRUCTS: dict[str, type] = {"": Server, "client": HttpClient, "put": Write, "get": Read, "delete": Request}  # by field
+HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [\t -~]*", re.ASCII)  # RFC 9110, sections 5.1 and 5.5
+STRUCTS: dict[str, type] = {  # by field
+    **{"": Server, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
+    **dict.fromkeys(("append", "delete", "ready"), Request),
+}
 KNOWN = (
     *("i", "number", "name", "data", "folder"),
     *("peers", "others", "listen", "port", "client", "client_port", "clients"),
@@ -33,6 +39,10 @@ KNOWN = (
 )
 IN_GET = ("node", "key")
 IN_PUT = (*IN_GET, "value")
+IN_REQUEST = {  # the placeholders that each request needs
+    **{"put": IN_PUT, "get": IN_GET, "cas": (*IN_PUT, "expected")},
+    **{"append": IN_PUT, "incr": IN_GET, "delete": IN_GET},
+}
 IN_URL = re.compile(r"\{(.*?)\}")
 KNOWN_IN_PEER = ("i", "number", "name", "peer", "peer_port", "client", "client_port")
 
@@ -82,6 +92,12 @@ def _mistakes(server: Server, folder: Path | None) -> Iterator[tuple[str, str]]:
         yield "peer", "has no effect without {peers}, {others} or {cluster} in `node`. Remove it."
     if isinstance(server.client, HttpClient):
         yield "client", _request_problem(server.client)
+        if server.operations:
+            yield "operations", "is only for a client program. Describe each request in `client` instead."
+    if isinstance(server.ready, Request):
+        yield "ready", _placeholder_problem(server.ready, ("node",))
+    elif server.ready is not None:
+        yield "ready", _command_problem(server.ready, folder)
     yield "node", _command_problem(server.node, folder)
     if isinstance(server.client, str):
         yield "client", _command_problem(server.client, folder)
@@ -108,18 +124,25 @@ def _unknown(text: str, known: Sequence[str]) -> str:
 
 
 def _request_problem(client: HttpClient) -> str:
-    """The placeholder without which a request cannot work, or that has no meaning; "" if all is well."""
-    requests = [("put", client.put, IN_PUT), ("get", client.get, IN_GET)]
-    requests += [("delete", client.delete, IN_GET)] if client.delete else []
-    for name, request, known in requests:
-        if "{node}" not in request.url:
-            return f"{name}: no {{node}} in url. Write it in place of the address, such as http://{{node}}/kv/{{key}}."
-        for text in known[1:]:
-            if f"{{{text}" not in request.url + request.body:
-                return f"{name}: no {{{text}}}. Add it to url or body."
-        if unknown := [one for one in IN_URL.findall(request.url) if one.removesuffix("|base64") not in known]:
-            texts = ", ".join(f"{{{one}}}" for one in known)
-            return f"{name}: unknown placeholder {{{unknown[0]}}} in url. Known: {texts}."
+    """What keeps one of the requests from working; "" if nothing does."""
+    for name, known in IN_REQUEST.items():
+        if (request := getattr(client, name)) and (problem := _placeholder_problem(request, known)):
+            return f"{name}: {problem}"
+    for name, value in client.headers.items():
+        if not HEADER.fullmatch(f"{name}: {value}") or ":" in name:
+            return f"headers: {name!r} is not a valid HTTP header. Use printable ASCII, and no spaces in its name."
+    return ""
+
+
+def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
+    """The placeholder that the request lacks, or that has no meaning in it; "" if there is none."""
+    if "{node}" not in request.url:
+        return "no {node} in url. Write it in place of the address, such as http://{node}/kv/{key}."
+    for text in known[1:]:
+        if f"{{{text}" not in request.url + request.body:
+            return f"no {{{text}}}. Add it to url or body."
+    if unknown := [one for one in IN_URL.findall(request.url) if one.removesuffix("|base64") not in known]:
+        return f"unknown placeholder {{{unknown[0]}}} in url. Known: {', '.join(f'{{{one}}}' for one in known)}."
     return ""
 
 

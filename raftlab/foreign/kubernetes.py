@@ -1,7 +1,6 @@
 """A foreign server on Kubernetes: the same processes as on this machine, each in a pod with the user's image."""
 
 import json
-import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -29,7 +28,7 @@ class PodCluster(Cluster):
     """The server in the pods of a StatefulSet."""
 
     def __init__(self, server: Server, count: int, common: manifest.Pod, release: Release) -> None:
-        self._release = release
+        self._release, self.behavior = release, server
         self._history = ""  # the file with the history in the pod of the clients
         self._began = ""  # since when the logs of the pods belong to the experiment
         names = [f"{manifest.NAME}-{number}" for number in range(count)]
@@ -45,11 +44,8 @@ class PodCluster(Cluster):
             ]
             relays = [self._start(f"pod/{name}", relay, pod_links(nodes, addresses, name)) for name in names]
             relays.append(self._start(CLIENTS, relay, pod_links(nodes, addresses, OUTSIDE)))
-            client = server.client
-            setup = clients.Setup(
-                nodes={node.name: node.serves for node in nodes},
-                client=_locate(control[names[0]], shlex.split(client)) if isinstance(client, str) else client,
-            )
+            served = {node.name: node.serves for node in nodes}
+            setup = clients.setup_for(server, served, lambda words: _locate(control[names[0]], words))
             attach = [*release.command, "attach", "--stdin", "--quiet", CLIENTS]
             super().__init__(nodes, Everywhere([*control.values()]), Everywhere(relays), open_calls(attach, setup))
         except BaseException:

@@ -7,12 +7,12 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from raftlab.foreign.contract import Answers, HttpClient, Read
+from raftlab.foreign.contract import Answers, Compare, HttpClient, Increment, Read
 
 Result = Literal["ok", "fail", "unknown"]
 
 TEXT_MAX = 1000  # characters kept of an answer
-FORM = re.compile(r"\{(node|key|value)(\|base64)?\}")
+FORM = re.compile(r"\{(node|key|value|expected)(\|base64)?\}")
 QUOTED = re.compile(r'"[^"\\]*"')
 ACCEPTED = 202  # "the processing has not been completed"
 REDIRECTS = range(300, 400)
@@ -24,7 +24,7 @@ class Answer(msgspec.Struct, frozen=True):
     """The answer to one operation; "fail" means that it certainly has no effect.
 
     `text` is what the node or the client program answered, or why there is no answer. `status` is that of HTTP.
-    `is_of_node` is whether there is an answer.
+    `is_of_node` is whether there is an answer, and `swapped` whether a cas found the expected value.
     """
 
     result: Result
@@ -32,6 +32,7 @@ class Answer(msgspec.Struct, frozen=True):
     text: str = ""
     status: int = 0
     is_of_node: bool = True
+    swapped: bool | None = None
 
     @property
     def said(self) -> str:
@@ -64,7 +65,16 @@ def understand(client: HttpClient, op: str, key: str, response: Response) -> Ans
     """Apply the rules of server.yaml."""
     result, value = _understand(client, op, key, response)
     text = f"redirect to {response.location}" if response.location else response.text
-    return Answer(result, value, text[:TEXT_MAX], response.status)
+    swapped = _swapped(client.cas, response) if client.cas and op == "cas" and result == "ok" else None
+    return Answer(result, value, text[:TEXT_MAX], response.status, swapped=swapped)
+
+
+def _swapped(cas: Compare, response: Response) -> bool:
+    return not response.is_one_of(cas.mismatch) and (cas.swapped is None or is_done(cas.swapped, response))
+
+
+def is_integer(text: str) -> bool:
+    return re.fullmatch("-?[0-9]{1,18}", text) is not None
 
 
 def _understand(client: HttpClient, op: str, key: str, response: Response) -> tuple[Result, str | None]:
@@ -73,17 +83,20 @@ def _understand(client: HttpClient, op: str, key: str, response: Response) -> tu
         return "fail", None
     if isinstance(request, Read) and response.is_one_of(request.missing):
         return "ok", None
-    if not _is_done(request.done, response):
+    if isinstance(request, Compare) and response.is_one_of(request.mismatch):
+        return "ok", None
+    if not is_done(request.done, response):
         return "fail" if response.sends_elsewhere else "unknown", None
-    if not isinstance(request, Read):
+    if not isinstance(request, Read | Increment) or request.read is None:
         return "ok", None
     try:
-        return "ok", value_at(fill(request.read, {"key": key}), response.text) or None
+        value = value_at(fill(request.read, {"key": key}), response.text) or None
     except ValueError:
         return "unknown", None
+    return ("ok", value) if isinstance(request, Read) or is_integer(value or "") else ("unknown", None)
 
 
-def _is_done(done: int | str | None, response: Response) -> bool:
+def is_done(done: int | str | None, response: Response) -> bool:
     """Whether the response is that to an operation that was done: by its status, or by a place in it."""
     if done is None:
         return response.status // 100 == 2 and response.status != ACCEPTED

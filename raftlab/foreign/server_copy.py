@@ -8,12 +8,13 @@ import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
+import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
 from raftlab.described_file import to_yaml
 from raftlab.foreign.cluster import local_cluster
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import HttpClient, Server
 from raftlab.foreign.file import read_server
 from raftlab.foreign.programs import FOLDER, PART, fill_folder, program, split_variables
 from raftlab.foreign.trial import begin
@@ -45,7 +46,10 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     target.mkdir(parents=True)
     node = _copy_named(server.node, home, target)
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
-    server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="")
+    ready = _copy_named(server.ready, home, target) if isinstance(server.ready, str) else server.ready
+    if isinstance(client, HttpClient) and client.headers:
+        click.echo(f"The report's {FILE} has your HTTP headers. Remove secrets before you publish it.")
+    server = msgspec.structs.replace(server, node=node, client=client, ready=ready, mit="", image="", manifest="")
     (target / FILE).write_text(to_yaml(server), encoding="utf-8")
     try:
         commands = _start(target / FILE)

@@ -1,4 +1,4 @@
-"""Connections between nodes that go past the lab's relay, so that no fault of the network reaches them."""
+"""Connections between nodes that bypass the lab's proxy, so that no network fault reaches them."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
@@ -22,7 +22,7 @@ class Shortcut(NamedTuple):
     advice: str
 
     def __str__(self) -> str:
-        return f"{self.sender} is connected to {self.to} at {self.address}, past the lab's relay. {self.advice}"
+        return f"{self.sender} is connected to {self.to} at {self.address}, bypassing the lab's proxy. {self.advice}"
 
 
 def find_shortcuts(nodes: Iterable[Node], connections: Mapping[str, Sequence[Connection]]) -> list[Shortcut]:

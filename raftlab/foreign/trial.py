@@ -1,4 +1,8 @@
-"""The first operations of a foreign server. If they do not work, say what is wrong and what to change."""
+"""The first operations of a foreign server.
+
+If they do not work, the description may be wrong: then say what to change. A server that crashes or loses a value after
+it has worked gets a verdict instead.
+"""
 
 import math
 import os
@@ -6,24 +10,46 @@ import shlex
 import time
 from collections.abc import Sequence
 from pathlib import Path
+from time import time_ns
 
 import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raft_zmq.wire.invocations import Invocation, OperationName
+from raftlab import history
+from raftlab.checker.finding_text import render
+from raftlab.checker.findings import Finding, LostWrite, NodeCrashed
 from raftlab.checker.gather import OUTPUT
+from raftlab.checker.words import shortened, utc
 from raftlab.foreign.answers import ERRORS
+from raftlab.foreign.client import finish
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.first_answers import FirstAnswers, Problem
 from raftlab.foreign.meaning import Answer
+from raftlab.foreign.operation_trial import try_operations
 
-START_S = 60.0  # until the server has executed its first operations
 POLL_S = 0.1
 ANSWER_S = 3.0
 SHOW_S = 5.0  # then say what does not work yet
 READ_S = 5.0  # until a node that answers with old data has a new value
 LINES = 8  # of the begin and of the end of a program's output; some print the reason first
 ABSENT = "-none"  # ends a key that nobody writes
+NO_PROXY = (
+    "The nodes do not talk to each other through the lab's proxy, so it cannot inject network faults. To get them, "
+    "let the nodes use the addresses in {peers}, or advertise {advertise}."
+)
+
+
+class ServerFailedError(RaftLabError):
+    """The server failed before any experiment began. `note` is said after the usual causes."""
+
+    def __init__(self, finding: Finding, note: str = "") -> None:
+        self.finding = finding
+        found = render(finding, lambda at_ns: utc(at_ns / 1e9))
+        causes = ["Usual causes:", *(f"  {cause}" for cause in found.usual_causes)]
+        lines = [*found.why, *causes, *filter(None, [note])]
+        super().__init__("\n  ".join([f"FAILED  {finding.id}: {found.what}", *lines]))
 
 
 def begin(cluster: Cluster, folder: Path) -> "Trial":
@@ -33,7 +59,7 @@ def begin(cluster: Cluster, folder: Path) -> "Trial":
     began_s = time.monotonic()
     cluster.start(folder, tag)
     trial = Trial(cluster, folder, tag)
-    if problem := trial.run(START_S):
+    if problem := trial.run(cluster.behavior.start_timeout_s):
         raise RaftLabError(problem)
     cluster.start_s = cluster.start_s or time.monotonic() - began_s
     return trial
@@ -45,8 +71,13 @@ class Trial:
     def __init__(self, cluster: Cluster, folder: Path, tag: str) -> None:
         self._cluster, self._nodes, self._folder, self._tag = cluster, cluster.nodes, folder, tag
         self._names = [node.name for node in cluster.nodes]
-        self._number = 0
+        self._number = self._requests = 0
+        self._responded: set[str] = set()  # the nodes that have worked
+        self._acknowledged: dict[str, history.Operation] = {}  # the write of each key
+        self._shown: set[tuple[str, str]] = set()  # a node has returned the value of a key
+        self._vanished: dict[str, history.Operation] = {}  # reads that missed it after that, unless it has returned
         self.forwards = False  # whether followers also acknowledge writes
+        self.uses_proxy = True
         self.steps: list[str] = []  # what worked
         self.notes: list[str] = []  # what server.yaml should also say, although the server can be tested without it
 
@@ -67,7 +98,8 @@ class Trial:
             if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
                 # Earlier, the advice would mislead: in pods, most servers need some seconds until they listen.
                 fix = f" After {limit_s:.0f} s, they still do not. {self._cluster.address_fix}" * problem.is_refused
-                return problem.text if is_answer else f"{problem.text}{fix}{self._printed()}"
+                slow = " If the server starts slowly, increase `start_timeout_s` in server.yaml."
+                return problem.text if is_answer else f"{problem.text}{fix}{slow}{self._printed()}"
             if now_s > show_s and not is_answer:
                 click.echo(
                     f"Waiting up to {limit_s:.0f} s for a slow start. Until now: {problem.text}{self._printed()}"
@@ -77,27 +109,32 @@ class Trial:
         return self._ended()
 
     def restart(self, limit_s: float) -> str:
-        """Kill all nodes and start them again. Returns what is wrong then, or ""."""
-        before = self._number
+        """Kill all nodes and start them again. Returns what is wrong then, or "". Raises ServerFailedError."""
+        written = [*self._acknowledged.values()][-len(self._names) :]
         self._cluster.control.end(self._names, clean=False, delete_data=False)
         self._cluster.restart(self._names)
-        problem = self.run(limit_s)
-        if not problem:
-            answers = [self._ask(name, "get", writer, before) for name in self._names for writer in self._names]
-            if any(one.value for one in answers):
+        in_memory = "If the nodes keep nothing on disk by design, add to server.yaml: in_memory: true"
+        if not (problem := self.run(limit_s)):
+            reads = [self._request(name, "get", write.key)[0] for name in self._names for write in written]
+            if any(one.output for one in reads):
                 self.steps = ["the values were still there after all nodes had been killed"]
                 return ""
-            problem = "the values are gone."
-        return (
-            f"After all nodes had been killed and started again, {problem}\n"
-            "If they keep nothing on disk on purpose, add to server.yaml: in_memory: true"
-        )
+            read = next((one for one in reads if one.result == "ok"), None)
+            if read and not self._cluster.behavior.asynchronous:
+                lost = LostWrite(read, (self._acknowledged[read.key],))
+                raise ServerFailedError(lost, f"All nodes had been killed and started again. {in_memory}")
+            problem = "no node returns the values."
+        return f"After all nodes had been killed and started again, {problem}\n{in_memory}"
 
     def _ended(self) -> str:
-        """Nodes that do not run any more, with their output."""
+        """A node that does not run any more, with its output. Raises ServerFailedError if it had worked before."""
         ended: dict[str, int] = self._cluster.control.ended()
         if ended:
             self._cluster.save()
+        for name, code in ended.items():
+            if code and (name in self._responded or self._cluster.start_s):
+                output = some_lines(self._folder / f"{name}{OUTPUT}")
+                raise ServerFailedError(NodeCrashed(name, code, tuple(output)))
         for name, code in ended.items():
             lines = self._output(name)
             command = shlex.join(next(node.command for node in self._nodes if node.name == name))
@@ -120,17 +157,46 @@ class Trial:
 
     def _attempt(self) -> Problem | None:
         """Execute operations on new keys."""
+        if waiting := self._not_ready():
+            return waiting
         self._number += 1
         writes = {name: self._ask(name, "put", name) for name in self._names}
         self.forwards = sum(one.result == "ok" for one in writes.values()) > 1
         until_s = time.monotonic() + READ_S
+        self._read(writes)  # the second read of a value shows whether reading destroys it
         while (found := self._read(writes)).is_behind() and time.monotonic() < until_s:
             time.sleep(POLL_S)
         self.steps, self.notes = [], []
-        if problem := found.problem():
+        if self._vanished and not self._cluster.control.ended():
+            read = next(iter(self._vanished.values()))
+            note = f"{read.node} had returned the value before, and no fault was injected."
+            raise ServerFailedError(LostWrite(read, (self._acknowledged[read.key],)), note)
+        if problem := found.problem() or self._try_operations(writes):
             return problem
         self.steps, self.notes = found.steps(), found.notes()
-        return self._use_relay()
+        self.steps += [f"{op} works" for op in self._cluster.behavior.more_operations]
+        self._check_proxy()
+        return None
+
+    def _not_ready(self) -> Problem | None:
+        for name in self._names if self._cluster.behavior.ready else ():
+            if why := self._cluster.clients.why_not_ready(name):
+                return Problem(f"{name} does not pass `ready`: {shortened(why)}.")
+        return None
+
+    def _try_operations(self, writes: dict[str, Answer]) -> Problem | None:
+        node, clients = next(name for name, one in writes.items() if one.result == "ok"), self._cluster.clients
+
+        def ask(op: str, key: str, value: str, expected: str) -> Answer:
+            return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
+
+        def read(key: str, wanted: str) -> str | None:
+            until_s = time.monotonic() + READ_S
+            while (value := ask("get", key, "", "").value) != wanted and time.monotonic() < until_s:
+                time.sleep(POLL_S)
+            return value
+
+        return try_operations(self._cluster.behavior.more_operations, f"{self._tag}check{self._number}", ask, read)
 
     def _read(self, writes: dict[str, Answer]) -> FirstAnswers:
         """Read everything from every node."""
@@ -150,27 +216,45 @@ class Trial:
         rest = writers[1:] if first.result == "ok" else []
         return {writers[0]: first} | {writer: self._ask(node, "get", writer) for writer in rest}
 
-    def _ask(self, node: str, op: str, writer: str, number: int = 0) -> Answer:
-        """Write or read the value that this node got, in this attempt or an earlier one."""
-        key = f"{self._tag}check{number or self._number}{writer}"
-        value = self._value(writer) if op == "put" else ""
-        return msgspec.convert(self._cluster.clients.ask(node, op, key, value, ANSWER_S), Answer)
+    def _ask(self, node: str, op: OperationName, writer: str) -> Answer:
+        """Write or read the value that the node `writer` got in this attempt."""
+        key = f"{self._tag}check{self._number}{writer}"
+        return self._request(node, op, key, self._value(writer) if op == "put" else None)[1]
+
+    def _request(
+        self, node: str, op: OperationName, key: str, value: str | None = None
+    ) -> tuple[history.Operation, Answer]:
+        """Ask one node, and remember what its response proves."""
+        self._requests += 1
+        begun = history.begin("check", self._requests, Invocation(op, key, value), time_ns())
+        answer = msgspec.convert(self._cluster.clients.ask(node, op, key, value or "", ANSWER_S), Answer)
+        ended, write = finish(begun, node, answer, time_ns()), self._acknowledged.get(key)
+        if answer.status or (answer.is_of_node and answer.result != "unknown" and self._acknowledged):
+            self._responded.add(node)
+        if answer.result == "ok" and op == "put":
+            self._acknowledged[key] = ended
+            self._responded.add(node)
+        elif answer.result == "ok" and write and answer.value == write.value:
+            self._shown.add((node, key))
+            self._vanished.pop(key, None)
+        elif answer.result == "ok" and answer.value is None and (node, key) in self._shown:
+            self._vanished.setdefault(key, ended)
+        return ended, answer
 
     def _value(self, writer: str) -> str:
         return f"check.{self._number}.{writer}"
 
-    def _use_relay(self) -> Problem | None:
-        """The nodes talk to each other at the addresses of the relay, so that it can part them."""
+    def _check_proxy(self) -> None:
+        """Network faults need nodes that talk to each other at the addresses of the proxy."""
+        self.uses_proxy = True
         if not self._cluster.has_relay:
-            return None
+            return
         if len(self._nodes) > 1 and not self._cluster.relay.traffic():
-            return Problem(
-                "The nodes do not use the addresses that they get in {peers}, so no partition can reach them. "
-                "Remove addresses from the source code or from other files."
-            )
-        self.steps.append("the nodes talk to each other through the lab's relay")
+            self.uses_proxy = False
+            self.notes.append(NO_PROXY)
+            return
+        self.steps.append("the nodes talk to each other through the lab's proxy")
         self.notes += [str(one) for one in self._cluster.shortcuts()[:1]]
-        return None
 
 
 def some_lines(path: Path) -> list[str]:

@@ -34,6 +34,7 @@ class Client:
         self.rng = random.Random(f"{world.seed}/{client_id}")
         self.history: list[Operation] = []
         self.idle = True  # no request in progress
+        self.stray_share = STRAY
         self._session_id = 0
         self._number = 0
         self._target = ""  # the leader, if it is known
@@ -103,7 +104,7 @@ class Client:
         deadline_s = self.world.now_s + OPERATION_S
         may_have_happened = False
         while self.world.now_s < deadline_s:
-            stray = self.rng.random() < STRAY and not self.world.clients_stopped  # may find a leader that was replaced
+            stray = self.rng.random() < self.stray_share and not self.world.clients_stopped  # may find a deposed leader
             target = self.rng.choice(list(self.world.servers)) if stray or not self._target else self._target
             responses: list[wire.Response] = []
             self.world.client_asks(target, payload, is_read, responses.append)

@@ -84,7 +84,9 @@ def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     (tmp_path / "short.yaml").write_text(SHORT)
     code, output = run_experiment(tmp_path, "short.yaml")
     assert code == 1, output
-    assert re.search(r"inconclusive faults partition: .* n\d is connected to n\d at \S+ past the lab's relay", output)
+    assert re.search(
+        r"inconclusive faults partition: .* n\d is connected to n\d at \S+ bypassing the lab's proxy", output
+    )
     assert "Let them tell {advertise} instead" in output
     assert "INCONCLUSIVE" in output
 
@@ -123,7 +125,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     text = issue.read_text()
     assert "A node acknowledges writes without a majority: in 1 of 1 run" in text  # a loss also needs an election
     assert "with `status 200`" in text
-    assert re.search(r"Lab in this run: .*relay \d", text)
+    assert re.search(r"Lab in this run: .*proxy \d", text)
     assert str(tmp_path) not in text
     elsewhere = tmp_path / "elsewhere"
     shutil.unpack_archive(issue.parent.with_suffix(".zip"), elsewhere)
@@ -140,7 +142,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
         text=True,
     )
     assert done.returncode == 1, done.stderr
-    assert "while no majority could be reached" in " ".join(done.stdout.split())
+    assert "without a quorum" in " ".join(done.stdout.split())
 
 
 def test_good_server_passes(tmp_path):
@@ -167,7 +169,7 @@ def test_lab_that_stands_still_is_named_first(tmp_path):
     first = re.search(r"(?:passed|failed|inconclusive) .*?\)", output)[0]
     late_s = {part: float(time_s) for part, time_s in re.findall(r"(\w+) ([\d.]+) s", first)}
     assert first.startswith("inconclusive lab too slow"), output
-    assert [part for part, time_s in late_s.items() if time_s > 2] == ["relay", "clients", "control"]
+    assert [part for part, time_s in late_s.items() if time_s > 2] == ["proxy", "clients", "control"]
     assert "INCONCLUSIVE short" in output
 
 

@@ -15,7 +15,7 @@ client:
 
 # By mistake of small_raft.py: the experiment that finds it, and what the output says.
 MISTAKES = {
-    "acknowledges-alone": ("leader-isolated", "while no majority could be reached"),
+    "acknowledges-alone": ("leader-isolated", "without a quorum"),
     "forgets": ("power-failure", "lost-write"),
     "never-syncs": ("power-failure", "lost-write"),
     "ignores-failed-syncs": ("failing-disk", "lost-write"),

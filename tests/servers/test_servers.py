@@ -102,7 +102,7 @@ def test_isolated_master_of_redis_acknowledges_writes(tmp_path):
     raftlab(tmp_path, "server", "new", "--like", "redis")
     code, output = run_experiment(tmp_path, "leader-isolated")
     assert code == 1, output
-    assert "while no majority could be reached" in output
+    assert "without a quorum" in output
 
 
 @pytest.mark.go

@@ -15,7 +15,8 @@ from raftlab.experiments.injectors import NetworkFaults
 from raftlab.experiments.json_output import json_output
 from raftlab.experiments.leaders import find_leader
 from raftlab.experiments.majority import check_majority
-from raftlab.experiments.runner import NOT_RUN, Row, Runner, exit_code, show_table
+from raftlab.experiments.runner import Runner
+from raftlab.experiments.summary import NOT_RUN, Row, exit_code, show_table
 from raftlab.experiments.targets import Effect, Fault, links
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
@@ -91,7 +92,7 @@ def test_connection_past_the_relay_makes_a_partition_ineffective():
     past = network_effect(STEP, met, Shortcut("n3", "n1", "127.0.0.1:6001", "Use {advertise}."))
     assert (past.state, past.what) == (
         "skipped",
-        "n3 is connected to n1 at 127.0.0.1:6001, past the lab's relay. Use {advertise}.",
+        "n3 is connected to n1 at 127.0.0.1:6001, bypassing the lab's proxy. Use {advertise}.",
     )
     assert network_effect(STEP, met, Shortcut("n3", "n2", "127.0.0.1:6002", "")).state == "installed"
 
@@ -116,9 +117,9 @@ def test_stop_that_has_just_ended_counts_as_late():
 
 
 def test_isolated_leader_must_not_acknowledge_writes():
-    status, detail = check_majority(writes("n1", 0.5, 2, 3, 4, 6), [isolate("n1")], NODES)
+    status, _, (found,) = check_majority(writes("n1", 0.5, 2, 3, 4, 6), [isolate("n1")], NODES)
     assert status == "failed"
-    assert detail == "n1 acknowledged 3 writes while no majority could be reached, first c#1 at 00:00:02.000"
+    assert (found.id, found.nodes, found.count, found.first.name) == ("write-without-quorum", ("n1",), 3, "c#1")
 
 
 @pytest.mark.parametrize(
@@ -237,7 +238,7 @@ def test_connection_past_the_relay_is_named():
         connections["n1"].append(Connection(*ends, accepted=False))
         connections["n2"].append(Connection(*reversed(ends), accepted=True))
     own, other = find_shortcuts(nodes, connections)
-    assert str(own).startswith("n1 is connected to n2 at 127.0.0.1:6001, past the lab's relay.")
+    assert str(own).startswith("n1 is connected to n2 at 127.0.0.1:6001, bypassing the lab's proxy.")
     assert "{advertise}" in own.advice
     assert (other.address, "{listen2}" in other.advice) == ("127.0.0.1:9999", True)
 

@@ -37,8 +37,9 @@ def test_data_that_a_node_lost_is_named(tmp_path, more, action, detail):
 @pytest.mark.parametrize(("stops_s", "status"), [(6.5, "failed"), (7.5, "failed"), (99, "passed")])
 def test_node_that_stops_soon_after_the_fault_fails(tmp_path, monkeypatch, stops_s, status):
     """The leader of openraft does so when it notices that a follower has forgotten its log. The last reads take 2 s."""
-    monkeypatch.setattr(foreign, "wait", lambda is_done, _: is_done())
+    monkeypatch.setattr(foreign, "wait", lambda is_done, *_: is_done())
     platform, times_s = describe(tmp_path), [7.0]
+    platform._forwards = True
     recovery(platform, "kill", answering=NODES)
     platform.now_s = lambda: times_s[-1]
     platform._clients.answered = lambda: {"n1": min(stops_s, times_s[-1]), "n2": 9.0, "n3": 9.0}
@@ -99,7 +100,7 @@ def test_leader_is_unknown_if_nodes_connect_past_the_relay(tmp_path):
     platform._relay = SimpleNamespace(traffic=lambda: {"n2>n1": 40, "n2>n3": 80})
     platform.leader()
     assert platform._led.state == "unknown"
-    assert "past the lab's relay" in platform._led.what
+    assert "bypassing the lab's proxy" in platform._led.what
 
 
 @pytest.mark.parametrize("target", ["minority", "majority"])

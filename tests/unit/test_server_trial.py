@@ -8,7 +8,7 @@ import pytest
 from raftlab.foreign import trial
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.answers import REFUSED
-from raftlab.foreign.contract import HttpClient, Read, Request
+from raftlab.foreign.contract import Behavior, HttpClient, Read, Request
 from raftlab.foreign.meaning import Answer, Response, understand
 from raftlab.foreign.trial import Trial
 
@@ -44,6 +44,8 @@ def run_trial(folder, answer):
             ask=lambda node, op, key, value, _: msgspec.structs.asdict(answer(node, op, key, value))
         ),
         control=SimpleNamespace(ended=dict),
+        behavior=Behavior(),
+        start_s=0.0,
         has_relay=True,
         address_fix="Check the placeholders.",
         relay=SimpleNamespace(traffic=lambda: {"n1>n2": 1}),

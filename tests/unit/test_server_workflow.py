@@ -10,7 +10,7 @@ import yaml
 
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.json_output import json_output
-from raftlab.experiments.runner import NOT_RUN, Row
+from raftlab.experiments.summary import NOT_RUN, Row
 from raftlab.foreign.workflow import TEMPLATE
 
 WARNING = "::warning title=Not checked::"

@@ -117,6 +117,7 @@ export const ENGLISH = {
   verdict_failed: "The experiment failed",
   verdict_inconclusive: "The experiment is inconclusive",
   expect_raft_rules: "No rule of Raft was broken.",
+  expect_reach: "The run reached the situation that it tests.",
   expect_faults: "Each fault had an effect.",
   expect_writes_need_majority: "No server committed without a majority.",
   expect_new_leader_within: "The others soon elected a new leader.",

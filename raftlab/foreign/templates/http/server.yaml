@@ -12,6 +12,10 @@ between: ","      # the text between two addresses
 client:
   put: {method: PUT, url: "http://{node}/kv/{key}", body: "{value}"}
   get: {url: "http://{node}/kv/{key}"}
+  # cas: {method: PUT, url: "http://{node}/kv/{key}?prev={expected}", body: "{value}", mismatch: [412]}
+  # append: {url: "http://{node}/kv/{key}/append", body: "{value}"}
+  # incr: {method: POST, url: "http://{node}/kv/{key}/incr"}
+  # headers: {Authorization: Bearer TOKEN}
   not_done: [421]    # status codes or texts that mean: certainly not done, ask another node. Redirects mean it too.
   # For responses in JSON: `read: data.value` in get is the place of the value, and `done: ok` in both is what only the
   # response to a done operation has, whatever its status. `raftlab server check` names the lines that are missing.

@@ -5,6 +5,9 @@ import socket
 import sys
 
 NOT_DONE = ("-READONLY", "-LOADING", "-MASTERDOWN", "-NOREPLICAS")  # another node must do it
+# A replica rejects GETEX, because this command can write. So only a master serves reads.
+CAS = """local old = redis.call('GETEX', KEYS[1], 'PERSIST')
+if old == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0"""
 
 
 def execute(node: str, *words: str) -> dict[str, object]:
@@ -17,19 +20,26 @@ def execute(node: str, *words: str) -> dict[str, object]:
     with connection, connection.makefile("r", newline="\r\n") as answers:
         connection.sendall("".join([f"*{len(words)}\r\n", *(f"${len(word)}\r\n{word}\r\n" for word in words)]).encode())
         line = answers.readline().strip()
-        if line.startswith(NOT_DONE):
+        if line.startswith(NOT_DONE) or "-READONLY " in line:  # before Redis 7, a script puts it in its own error
             return {"ok": False, "error": line}
         if line == "$-1":
             return {"ok": True, "value": None}
+        if line.startswith(":"):
+            return {"ok": True, "swapped": line == ":1"} if words[0] == "EVAL" else {"ok": True, "value": int(line[1:])}
         if line.startswith("$"):
             return {"ok": True, "value": answers.readline().strip()}
         return {"ok": True} if line == "+OK" else {"error": line}
 
 
 for request in map(json.loads, sys.stdin):
-    key = request["key"]
-    # A replica rejects GETEX, because this command can write. So only a master executes reads.
-    command = ("SET", key, request["value"]) if request["op"] == "put" else ("GETEX", key, "PERSIST")
+    key, value = request["key"], str(request.get("value"))
+    command = {
+        "get": ("GETEX", key, "PERSIST"),
+        "put": ("SET", key, value),
+        "cas": ("EVAL", CAS, "1", key, request.get("expected", ""), value),
+        "append": ("APPEND", key, value),
+        "incr": ("INCRBY", key, value),
+    }[request["op"]]
     try:
         answer = execute(request["node"], *command)
     except OSError as error:

@@ -1,0 +1,11 @@
+name: snapshot-catch-up
+lesson: A follower that missed entries which the leader has compacted catches up from a snapshot, and can then lead.
+nodes: 3
+workload: {clients: 4, keys: 20}
+steps:
+  - {action: pause, target: follower, duration: 1s, until: backlog}
+  # Only the first follower gets the next writes, so only it can win the election after that.
+  - {action: kill, target: other_follower, at: 2s, duration: 4s}
+  - {action: kill, target: leader, at: 5s, duration: 2s, until: failover}
+reach: [snapshot_catch_up]
+expect: {lost_writes: 0, linearizable: true}

@@ -1,0 +1,77 @@
+"""Whether a run could have failed: it must have completed each phase, and reached each situation that it declares."""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from raftlab.actions import STOPS
+from raftlab.checker.words import counted, listed
+from raftlab.experiments.experiment import HOLDS, Experiment
+from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
+from raftlab.experiments.targets import Effect, Fault
+
+REACH = "reach"
+FAULTS = "faults"
+
+
+def as_observed(fault: Fault, seen: Seen) -> Fault:
+    """The fault, without effect if the history contradicts it: a stopped node executes nothing."""
+    begin_s, end_s = fault.acted_s
+    if fault.step.action not in STOPS:
+        return fault
+    executed = [
+        one
+        for one in seen.operations
+        if one.node in fault.nodes and one.result == "ok" and begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s
+    ]
+    if not executed:
+        return fault
+    what = (
+        f"{listed(sorted({one.node for one in executed}))} executed {counted(len(executed), 'operation')} during the "
+        "fault. The client program must ask only the given node, and the node's command must start all its processes"
+    )
+    return replace(fault, effect=Effect("skipped", what))
+
+
+def without_effect(faults: Sequence[Fault]) -> list[str]:
+    """Describe the kinds of steps that never had their effect. Of several equal steps, one is enough."""
+    acted = {(one.step.action, one.step.target) for one in faults if one.effect.state == "installed"}
+    missed = (one for one in faults if (one.step.action, one.step.target) not in acted)
+    return [*dict.fromkeys(f"{one.step.action}: {one.effect.what}" for one in missed)]
+
+
+def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
+    """For each situation of the experiment: its name, whether it was reached, and the proof or what to change."""
+    for name in experiment.situations:
+        found = proof(name, seen, faults)
+        yield name, bool(found), found or _why_not(name, experiment, seen, faults)
+
+
+def _why_not(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> str:
+    return f"Not reached: {SITUATIONS[name].meaning} {_fix(name, experiment, seen, faults)}".strip()
+
+
+def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> str:
+    if without_effect(faults):
+        return "A fault had no effect."
+    if name in HOLDS and all(step.until != name for step in experiment.steps):
+        return f"Add `until: {name}` to the step."
+    if seen.elections is None:
+        return SITUATIONS[name].setting
+    return "Increase the `duration` of the step." if name in HOLDS else ""
+
+
+def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool) -> Iterator[tuple[str, str]]:
+    """The phases that ended with their timeout, and why. `forwards`: each node of the server accepts writes."""
+    is_foreign = seen.elections is None
+    warm_up = [*seen.acknowledged(end_s=began_s)]
+    if len(warm_up) < seen.limits.warm_up_writes:
+        fix = " If the server is slow, increase `start_timeout_s` in server.yaml." * is_foreign
+        yield "warm_up", f"only {len(warm_up)} of {seen.limits.warm_up_writes} writes before the first step.{fix}"
+    if not forwards and len(several := primaries(seen, ended_s)) > 1:
+        fix = "If the server needs longer, increase `failover_timeout_s` in server.yaml."
+        yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"
+    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok" and one.call / 1e9 >= ended_s)
+    written = {one.key for one in seen.acknowledged()}
+    if unread := written - {one.key for one in reads}:
+        yield "final_reads", f"{len(unread):,} of {counted(len(written), 'written key')} could not be read at the end."

@@ -1,0 +1,234 @@
+"""The situations that experiments exist for, such as a failover. A run that has not reached them cannot pass.
+
+Each one is a function of recorded evidence. The same function ends a step during the run and decides the verdict
+afterwards. It returns a sentence with its proof, or "" if the evidence does not show the situation.
+"""
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple
+
+import msgspec
+
+from raftlab.actions import ENDS_PROCESS, STOPS
+from raftlab.checker.words import counted, listed
+from raftlab.experiments.targets import Fault
+from raftlab.history import SERVICE, Operation
+
+PROBE = "probe-"  # begins the name of a client that reads from one node only, whose name follows
+PENDING_S = 1.0  # no client gives up on a request sooner
+SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time
+BACKLOG_WRITES_PER_S_MIN = 25.0
+
+
+class Election(NamedTuple):
+    """A node became leader."""
+
+    at_s: float
+    node_id: str
+    term: int
+
+
+class Install(NamedTuple):
+    """A node installed a snapshot. `line` is its output that shows this, if it logs no events."""
+
+    at_s: float
+    node_id: str
+    line: str = ""
+
+
+class Limits(msgspec.Struct, frozen=True, kw_only=True):
+    """What the phases of a run wait for on a platform, and for how long."""
+
+    warm_up_writes: int = 1
+    warm_up_s: float = 30.0
+    hold_s: float = 10.0  # beyond the duration of a step
+    backlog_writes: int = 60  # after which the nodes have compacted their logs
+
+    def timeout_s(self, situation: str) -> float:
+        """How long a step waits for the situation."""
+        return self.hold_s + (self.backlog_writes / BACKLOG_WRITES_PER_S_MIN if situation == "backlog" else 0.0)
+
+
+class Seen(NamedTuple):
+    """The evidence of a run, or its latest part. `elections` is None if the nodes do not log them."""
+
+    operations: Sequence[Operation]
+    elections: Sequence[Election] | None
+    installs: Sequence[Install] = ()
+    limits: Limits = Limits()
+
+    def acknowledged(self, begin_s: float = -math.inf, end_s: float = math.inf) -> Iterator[Operation]:
+        """The successful writes that began and ended in this time."""
+        writes = (one for one in self.operations if one.result == "ok" and not one.changed_nothing)
+        return (one for one in writes if begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s)
+
+
+def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str] | None:
+    """The first write that proves a failover, and the node that was elected or has acknowledged it."""
+    begin_s, end_s = fault.window_s
+    if not fault.unseats or fault.stops_majority or fault.effect.state != "installed":
+        return None
+    if seen.elections is not None:
+        won = (one for one in seen.elections if fault.at_s < one.at_s <= end_s and one.node_id not in fault.nodes)
+        proofs = (
+            (write, election.node_id)
+            for election in won
+            for write in seen.acknowledged(begin_s)
+            if write.end / 1e9 >= election.at_s
+        )
+    else:
+        if fault.step.action in ENDS_PROCESS:  # the old leader has lost its role, even if it is restarted at once
+            back = (one for one in seen.operations if one.node in fault.nodes and one.result == "ok")
+            end_s = min((one.call / 1e9 for one in back if one.call / 1e9 > begin_s), default=math.inf)
+        others = (one for one in seen.acknowledged(begin_s, end_s) if one.node not in fault.nodes)
+        proofs = ((one, one.node) for one in others if not one.node.startswith(SERVICE))
+    return min(proofs, key=lambda proof: proof[0].end, default=None)
+
+
+def _failover(seen: Seen, fault: Fault) -> str:
+    if not (found := _first_write_of_successor(seen, fault)):
+        return ""
+    write, node = found
+    return f"{node} acknowledged a write after {write.end / 1e9 - fault.at_s:.1f} s"
+
+
+def _old_leader_read(seen: Seen, fault: Fault) -> str:
+    """The read must be pending when the fault ends, because the old leader then soon learns of its successor."""
+    if not (found := _first_write_of_successor(seen, fault)):
+        return ""
+    end_s = fault.window_s[1]
+    asked = [
+        one.client
+        for one in seen.operations
+        if one.op == "get"
+        and (one.node or str(one.client).removeprefix(PROBE)) in fault.nodes
+        and found[0].end < one.call <= end_s * 1e9
+        and (one.result == "ok" or one.call / 1e9 > end_s - PENDING_S)
+    ]
+    return f"{listed(fault.nodes)} got {counted(len(asked), 'read')} after the failover" if asked else ""
+
+
+def _write_during_fault(seen: Seen, fault: Fault) -> str:
+    count = sum(1 for _ in seen.acknowledged(*fault.window_s))
+    return f"{counted(count, 'write')} acknowledged" if count else ""
+
+
+def _write_after_fault(seen: Seen, fault: Fault) -> str:
+    count = sum(1 for _ in seen.acknowledged(fault.window_s[1]))
+    return f"{counted(count, 'write')} acknowledged" if count else ""
+
+
+def _write_without_quorum(seen: Seen, fault: Fault) -> str:
+    """A write that began just before the fault counts if the fault has blocked it."""
+    begin_s, end_s = fault.window_s
+    if not fault.stops_majority or fault.step.action not in (*STOPS, "partition"):
+        return ""
+    count = sum(
+        one.is_write and begin_s - PENDING_S < one.call / 1e9 < end_s and one.end / 1e9 > begin_s
+        for one in seen.operations
+    )
+    return f"{counted(count, 'write')} attempted" if count else ""
+
+
+def _rollback(_: Seen, fault: Fault) -> str:
+    """Without unsynced data, recent syncs must show that the lab has watched the files which the nodes use."""
+    if fault.step.action != "power_failure" or fault.effect.state != "installed":
+        return ""
+    if fault.unsynced:
+        return f"{listed(sorted(fault.unsynced))} lost unsynced data"
+    is_watched = any(at_s > fault.at_s - SYNCED_S for at_s in fault.synced_s.values())
+    return f"{listed(fault.nodes)} had synced everything" if is_watched else ""
+
+
+def _backlog(seen: Seen, fault: Fault) -> str:
+    count = sum(1 for _ in seen.acknowledged(*fault.window_s))
+    return f"{listed(fault.nodes)} missed {counted(count, 'write')}" if count >= seen.limits.backlog_writes else ""
+
+
+def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
+    """Only reads of the node's own state can show what the snapshot contained."""
+    for install in seen.installs:
+        if install.node_id not in fault.nodes or install.at_s < fault.window_s[1]:
+            continue
+        if seen.elections is not None:
+            if any(one.node_id == install.node_id and one.at_s > install.at_s for one in seen.elections):
+                return f"{install.node_id} installed a snapshot, and then became leader"
+            continue
+        reads = (one for one in seen.operations if one.op == "get" and one.result == "ok")
+        if count := sum(one.node == install.node_id and one.call / 1e9 > install.at_s for one in reads):
+            return f"{install.node_id} printed `{install.line}`, and then served {counted(count, 'read')}"
+    return ""
+
+
+def _concurrent_writes(seen: Seen, _: Fault | None) -> str:
+    writes = sorted(seen.acknowledged(), key=lambda one: (one.key, one.call))
+    count = sum(first.key == second.key and second.call < first.end for first, second in pairwise(writes))
+    return f"{counted(count, 'pair')} of writes to one key overlapped" if count else ""
+
+
+def _read_after_write(seen: Seen, _: Fault | None) -> str:
+    written = {one.key: one.end for one in sorted(seen.acknowledged(), key=lambda one: -one.end)}
+    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok")
+    count = sum(one.call > written.get(one.key, math.inf) for one in reads)
+    return f"{counted(count, 'read')} of written keys" if count else ""
+
+
+class Situation(NamedTuple):
+    """`meaning` is a sentence about what happens, and `setting` what to change in server.yaml if it does not."""
+
+    proof: Callable[..., str]
+    meaning: str
+    setting: str = ""
+    needs_fault: bool = True
+
+
+_FAILOVER = (
+    "If the server needs longer, increase `failover_timeout_s` in server.yaml. If it never fails over, add "
+    "`lacks: [failover]`."
+)
+_SLOW = "If the server needs longer, increase `failover_timeout_s` in server.yaml."
+
+SITUATIONS = {
+    "failover": Situation(_failover, "Another node takes over from the leader.", _FAILOVER),
+    "old_leader_read": Situation(_old_leader_read, "The old leader gets a read after a failover.", _FAILOVER),
+    "write_during_fault": Situation(_write_during_fault, "A write is acknowledged during a fault.", _SLOW),
+    "backlog": Situation(
+        _backlog,
+        "A node misses more writes than the others keep in their logs.",
+        "Decrease the server's snapshot threshold, and `snapshot_writes` in server.yaml with it.",
+    ),
+    "write_after_fault": Situation(_write_after_fault, "A write is acknowledged after a fault.", _SLOW),
+    "write_without_quorum": Situation(_write_without_quorum, "A client tries to write without a quorum."),
+    "rollback": Situation(
+        _rollback,
+        "A power failure rolls back all data that was not synced.",
+        "The lab saw neither unsynced data nor a sync. Let the server store its data in {data}, or add "
+        "`in_memory: true` to server.yaml.",
+    ),
+    "snapshot_catch_up": Situation(
+        _snapshot_catch_up,
+        "A lagging node installs a snapshot, and then serves reads.",
+        "In server.yaml, set `snapshot_writes` above the server's snapshot threshold, and `snapshot_message` to what a "
+        "node prints when it installs one. If the server has no snapshots, add `lacks: [snapshots]`.",
+    ),
+    "concurrent_writes": Situation(_concurrent_writes, "Two writes to one key overlap in time.", needs_fault=False),
+    "read_after_write": Situation(_read_after_write, "A key is read after it was written.", needs_fault=False),
+}
+
+
+def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
+    """How the run has reached the situation, with any of these faults; "" if it has not."""
+    situation = SITUATIONS[name]
+    if not situation.needs_fault:
+        return situation.proof(seen, None)
+    acted = (fault for fault in faults if fault.nodes and fault.effect.state != "skipped")
+    return next(filter(None, (situation.proof(seen, fault) for fault in acted)), "")
+
+
+def primaries(seen: Seen, since_s: float) -> list[str]:
+    """The nodes that acknowledged the last write that they got, if they got it since then."""
+    writes = (one for one in seen.operations if one.is_write and one.call / 1e9 >= since_s)
+    last = {one.node: one for one in sorted(writes, key=lambda one: one.call) if not one.node.startswith(SERVICE)}
+    return sorted(node for node, one in last.items() if one.result == "ok")

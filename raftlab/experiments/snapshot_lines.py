@@ -1,0 +1,33 @@
+"""Finds the lines in which a node of a foreign server reports that it installed a snapshot. Clients cannot see it."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+
+from raftlab.actions import ENDS_PROCESS
+from raftlab.checker.gather import read_output
+from raftlab.checker.times import to_unix_s
+from raftlab.checker.words import shortened
+from raftlab.experiments.situations import Install
+from raftlab.experiments.targets import Fault
+
+INSTALLED = re.compile(
+    r"\b(install|restor|appl[iy]|receiv|gett)(ed|ing)( \w+){0,2} snapshot\b|\bsnapshot (install|restor|appli|receiv)ed",
+    re.IGNORECASE,
+)
+FAILED = re.compile(r"fail|error|reject|ignor|\bnot?\b", re.IGNORECASE)
+
+
+def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fault]) -> Iterator[Install]:
+    """The lines that contain the message, or else one of the usual phrases.
+
+    A node that is restarted with its data loads its own snapshot and prints the same, so its later lines do not count.
+    """
+    restarts = [one for one in faults if one.step.action in ENDS_PROCESS and one.step.action != "lose_disk"]
+    for node, path in outputs.items():
+        restart_s = min((one.at_s for one in restarts if node in one.nodes), default=float("inf"))
+        for line in read_output(path):
+            text = line["text"]
+            is_install = message in text if message else INSTALLED.search(text) and not FAILED.search(text)
+            if is_install and (at_s := to_unix_s(line["ts"])) < restart_s:
+                yield Install(at_s, node, shortened(text))

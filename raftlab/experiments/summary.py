@@ -1,0 +1,102 @@
+"""The result of each experiment in one row, and what all of them did and did not cover."""
+
+import textwrap
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+import click
+
+from raftlab.checker.table import RESULT_STYLES
+from raftlab.checker.words import counted
+
+NOT_RUN = "not run"
+WIDTH = 80
+
+
+class Row(NamedTuple):
+    """The result of one experiment, its folder, and the evidence of a failure as Markdown.
+
+    `findings` are those of raftlab/checker/findings.py. `reached` and `missed` are situations, or phases.
+    """
+
+    name: str
+    status: str
+    why: str = ""
+    folder: str = ""
+    evidence: str = ""
+    findings: Sequence[object] = ()
+    reached: Sequence[str] = ()
+    missed: Sequence[str] = ()
+
+
+class Coverage(NamedTuple):
+    """The situations that were reached, and a sentence for each thing that was not tested."""
+
+    covered: list[str]
+    not_covered: list[str]
+
+
+def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Sequence[str]) -> Coverage:
+    """`impossible` has the reason for each experiment that was left out. An inconclusive run covers nothing."""
+    covered = {name for row in rows if row.status in ("passed", "failed") for name in row.reached}
+    by_reason: dict[str, list[str]] = {}
+    for row in rows:
+        if row.status == NOT_RUN:
+            by_reason.setdefault(row.why, []).append(row.name)
+        elif row.status == "inconclusive":
+            reason = f"Not reached: {', '.join(row.missed)}." if row.missed else "Inconclusive."
+            by_reason.setdefault(reason, []).append(row.name)
+    for name, reason in impossible.items():
+        by_reason.setdefault(reason, []).append(name)
+    return Coverage(sorted(covered), [*(f"{', '.join(names)}: {why}" for why, names in by_reason.items()), *untested])
+
+
+def wrapped(head: str, text: str, indent: int) -> str:
+    """The text after its head if both fit one line, and otherwise below it."""
+    if len(head + text) <= WIDTH:
+        return (head + text).rstrip()
+    return f"{head.rstrip()}\n{_fill(text, ' ' * indent)}"
+
+
+def _fill(text: str, first: str) -> str:
+    rest = " " * len(first)
+    return textwrap.fill(
+        text, WIDTH, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
+    )
+
+
+def show_table(rows: Sequence[Row], place: str) -> None:
+    for row in rows:
+        click.echo(wrapped(f"{row.status:<13}{row.name:<32}", row.why, 15))
+    statuses = [row.status for row in rows]
+    counts = ", ".join(f"{statuses.count(status)} {status}" for status in (*RESULT_STYLES, NOT_RUN))
+    click.echo(f"{counted(len(rows), 'experiment')} on {place}: {counts}")
+    if _mostly_not_run(rows):
+        click.echo("Most experiments did not run. Give them more time: --time-limit 20m")
+
+
+def show_coverage(found: Coverage) -> None:
+    click.echo(f"\n{_fill(', '.join(found.covered) or 'nothing', 'Covered: ')}")
+    if found.not_covered:
+        click.echo("Not covered:")
+    for text in found.not_covered:
+        click.echo(_fill(text, "  - "))
+
+
+def overall(rows: Sequence[Row]) -> str:
+    """The result of all experiments. They pass if at least half of them ran, and all of these passed."""
+    found = {row.status for row in rows}
+    if "failed" in found:
+        return "failed"
+    return (
+        "passed" if "passed" in found and found <= {"passed", NOT_RUN} and not _mostly_not_run(rows) else "inconclusive"
+    )
+
+
+def exit_code(rows: Sequence[Row]) -> int:
+    """0 if the experiments passed."""
+    return 0 if overall(rows) == "passed" else 1
+
+
+def _mostly_not_run(rows: Sequence[Row]) -> bool:
+    return 2 * sum(row.status == NOT_RUN for row in rows) > len(rows)

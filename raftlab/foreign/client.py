@@ -1,0 +1,161 @@
+"""One client of a foreign server, and the history in which all clients record their operations."""
+
+import threading
+import time
+from collections import deque
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq.wire.invocations import Invocation, OperationName
+from raftlab.foreign.answers import REFUSED, Asker, Http, Program
+from raftlab.foreign.contract import Behavior, HttpClient, Request
+from raftlab.foreign.meaning import Answer
+from raftlab.history import Operation, Output, begin, to_line
+
+HOME_S = 5.0  # timeout at the home node: longer than those of most servers, so that their responses are seen
+AWAY_S = 1.0  # timeout at another node, which may be an isolated leader
+RETRY_S = 0.05  # after all nodes have rejected an operation
+ANSWER_MAX = 200  # characters recorded of a response
+WRITES_MAX = 1000  # the latest ones, which show who leads
+
+
+class Setup(msgspec.Struct):
+    """The nodes with their addresses, and how to ask them: the words of a command, or HTTP requests.
+
+    At the addresses of `services`, an unknown node responds. `tidy` is a command that deletes everything that the
+    clients have written, through one of the addresses after it. The other fields are those of server.yaml.
+    """
+
+    nodes: dict[str, str]
+    client: list[str] | HttpClient
+    services: dict[str, str] = {}
+    tidy: list[str] = []
+    operations: tuple[OperationName, ...] = ()
+    rate: float = Behavior().rate
+    ready: list[str] | Request | None = None
+
+    def asker(self, folder: Path) -> Asker:
+        """A new connection to the nodes. A client program runs in the folder."""
+        return Http(self.client) if isinstance(self.client, HttpClient) else Program(self.client, folder)
+
+
+class History:
+    """Writes each operation to the file at its end, and remembers which nodes respond."""
+
+    def __init__(self, path: Path, written: set[str]) -> None:
+        self.path, self.folder = path, path.parent
+        self._written = written  # the keys of all histories
+        self._file = path.open("ab", buffering=0)
+        self._lock = threading.Lock()
+        self._offset_ns = time.time_ns() - time.monotonic_ns()  # Unix time that never goes back
+        self.answered_s: dict[str, float] = {}  # when each node last responded
+        self.acknowledged_s: dict[str, float] = {}  # when it last acknowledged a write
+        self.writes: deque[tuple[str, float, float]] = deque(maxlen=WRITES_MAX)  # the node, the start and the duration
+        self.values: dict[str, str] = {}  # the argument of the last acknowledged write, by key
+        self.last_key = ""  # of an acknowledged write
+
+    def now_ns(self) -> int:
+        """Unix time."""
+        return time.monotonic_ns() + self._offset_ns
+
+    def close(self) -> None:
+        self._file.close()
+
+    def note(self, node: str, answer: Answer) -> None:
+        """Remember that the node has responded now, unless the response is an error."""
+        if answer.result != "unknown" and answer.text != REFUSED:
+            self.answered_s[node] = self.now_ns() / 1e9
+
+    def add(self, begun: Operation, node: str, answer: Answer) -> None:
+        """Record an operation that ends now."""
+        ended = finish(begun, node, answer, self.now_ns())
+        with self._lock:
+            self._file.write(to_line(ended))
+            if ended.is_write:
+                self._written.add(ended.key)
+            self.note(node, answer)
+            if ended.result == "ok" and not ended.changed_nothing:
+                self.acknowledged_s[node] = ended.end / 1e9
+                self.values[ended.key], self.last_key = str(ended.value), ended.key
+                self.writes.append((node, ended.call / 1e9, (ended.end - ended.call) / 1e9))
+
+
+def finish(begun: Operation, node: str, answer: Answer, end_ns: int) -> Operation:
+    """The operation with this response of the node."""
+    return msgspec.structs.replace(
+        begun,
+        return_=None if answer.result == "unknown" else end_ns,
+        result=answer.result,
+        output=_output(begun.op, answer) if answer.result == "ok" else None,
+        node=node,
+        answer="" if begun.op == "get" and answer.value is not None else answer.said[:ANSWER_MAX],
+    )
+
+
+def _output(op: OperationName, answer: Answer) -> Output:
+    """UNSET if the server need not return what this project's store returns."""
+    match op:
+        case "get":
+            return answer.value
+        case "cas":
+            return answer.swapped
+        case "incr" if answer.value is not None:
+            return int(answer.value)
+        case "incr" | "append":
+            return msgspec.UNSET
+    return None
+
+
+class Client:
+    """One client: it sends its next operation after the response to the last one.
+
+    Like an application, a client of a service knows no other address. No client asks the nodes in `without`.
+    """
+
+    def __init__(self, name: str, home: str, setup: Setup, history: History, without: Sequence[str] = ()) -> None:
+        self._name, self._home, self._history, self._without = name, home, history, without
+        self._addresses = {home: setup.services[home]} if home in setup.services else setup.nodes
+        self._asker = setup.asker(history.folder)
+        self._number = 0
+        self._accepting = home  # the node that executed the last operation
+        self._avoided: str | None = None  # a node that did not respond gets no operation for one turn
+
+    def execute(self, op: OperationName, key: str) -> Answer:
+        """Ask the home node, and then the others until one accepts it. Each attempt is an operation of its own."""
+        answer = Answer("fail")
+        nodes = (self._home, self._accepting, *self._addresses)
+        order = [node for node in dict.fromkeys(nodes) if node not in self._without]
+        avoided, self._avoided = self._avoided, None
+        for node in [one for one in order if one != avoided] or order:
+            answer = self.ask(node, op, key)
+            if answer.result == "ok":
+                self._accepting = node
+            elif answer.result == "unknown":
+                self._avoided = node
+            if answer.result != "fail":
+                return answer
+        time.sleep(RETRY_S)
+        return answer
+
+    def agree(self, key: str) -> bool:
+        """Read the key from every node. Returns whether those that serve reads have the same value."""
+        answers = [self.ask(node, "get", key) for node in self._addresses]
+        return len({answer.value for answer in answers if answer.result == "ok"}) < 2
+
+    def ask(self, node: str, op: OperationName, key: str) -> Answer:
+        """Send an operation to one node. Each written value is unique, and a cas expects the last one."""
+        self._number += 1
+        unique = f"{self._name}.{self._number}"
+        value = {"get": None, "incr": 1, "append": f"{unique}_"}.get(op, unique)
+        assert value is None or isinstance(value, str | int)
+        expected = self._history.values[key] if op == "cas" else None
+        begun = begin(self._name, self._number, Invocation(op, key, value, expected), self._history.now_ns())
+        timeout_s = HOME_S if node == self._home else AWAY_S
+        answer = self._asker.ask(self._addresses[node], op, key, str(value or ""), timeout_s, expected or "")
+        self._history.add(begun, node, answer)
+        return answer
+
+    def close(self) -> None:
+        self._asker.close()

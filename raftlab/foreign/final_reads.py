@@ -1,0 +1,68 @@
+"""The last phase of a run: read every written key from every node that serves reads."""
+
+import time
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from raftlab.foreign.client import Client
+
+STALLED_S = 15.0  # without a successful read, after which a reader gives up
+ERRORS_MAX = 3  # in a row, after which a node counts as one that serves no reads
+KEYS_PER_READER, READERS_MAX = 500, 4  # of one node
+SETTLED_S = 1.0  # a node that only lags has all writes after this time …
+AGREE_S = 10.0  # … and nodes with different values agree within this one
+MISSING_MAX = 20  # keys without their value for which one reader asks all nodes
+
+NewClient = Callable[[str, str], Client]  # with this name and home node
+
+
+def read_everything(
+    new_client: NewClient, nodes: Sequence[str], keys: Sequence[str], expected: Mapping[str, str]
+) -> None:
+    """Read the keys at each node. Ask again for those that no node served, or that lack their `expected` value."""
+    count = min(READERS_MAX, 1 + len(keys) // KEYS_PER_READER)
+    served: set[str] = set()
+    wrong: set[str] = set()
+
+    def read_at(node: str, part: int) -> None:
+        client, errors = new_client(f"reader-{node}-{part + 1}", node), 0
+        for key in keys[part::count]:
+            answer = client.ask(node, "get", key)
+            errors = 0 if answer.result == "ok" else errors + 1
+            if errors == ERRORS_MAX:
+                break
+            if answer.result == "ok":
+                served.add(key)
+                wrong.update([key] if answer.value != expected.get(key, answer.value) else [])
+        client.close()
+
+    def read_again(number: int, rest: Sequence[str]) -> None:
+        client = new_client(f"reader{number + 1}", nodes[number])
+        _wait_for_agreement(client, _read_anywhere(client, rest, expected))
+        client.close()
+
+    with ThreadPoolExecutor(max(1, count * len(nodes))) as pool:
+        [*pool.map(read_at, [*nodes] * count, sorted([*range(count)] * len(nodes)))]
+        rest = [key for key in keys if key in wrong or key not in served]
+        [*pool.map(read_again, range(len(nodes)), (rest[number :: len(nodes)] for number in range(len(nodes))))]
+
+
+def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, str]) -> list[str]:
+    """Returns the keys that lack their expected value."""
+    missing = []
+    for key in keys:
+        until_s = time.monotonic() + STALLED_S
+        while (answer := client.execute("get", key)).result != "ok":
+            if time.monotonic() > until_s:
+                return []
+        if answer.value != expected.get(key, answer.value):
+            missing.append(key)
+    return missing
+
+
+def _wait_for_agreement(client: Client, missing: Sequence[str]) -> None:
+    """Only later reads show whether a node was lagging, or the write is lost."""
+    until_s = time.monotonic() + AGREE_S
+    while missing and time.monotonic() < until_s:
+        time.sleep(SETTLED_S)
+        missing = [key for key in missing[:MISSING_MAX] if not client.agree(key)]

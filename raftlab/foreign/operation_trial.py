@@ -1,0 +1,45 @@
+"""Tries cas, append and incr once before the experiments, so that a wrong description is not blamed on the server."""
+
+from collections.abc import Callable, Iterator, Sequence
+
+from raftlab.foreign.first_answers import SAID_MAX, WRONG_S, Problem
+from raftlab.foreign.meaning import Answer
+
+Ask = Callable[[str, str, str, str], Answer]  # an operation, its key, its value, and the expected value of a cas
+Read = Callable[[str, str], str | None]  # waits for a key to have this value, and returns the last one
+
+FIXES = {
+    "cas": 'Correct `swapped` or `mismatch` of `cas` in server.yaml, or "swapped" in the client program.',
+    "append": "Correct `append` in server.yaml or in the client program.",
+    "incr": "Correct `incr` in server.yaml or in the client program.",
+}
+
+
+def try_operations(operations: Sequence[str], key: str, ask: Ask, read: Read) -> Problem | None:
+    """The first operation that does not behave as described. Each one gets a key that begins with `key`."""
+    for op in operations:
+        if wrong := next(_mistakes(op, f"{key}{op}", ask, read), ""):
+            return Problem(f"{op} does not work as described: {wrong}. {FIXES[op]}", WRONG_S)
+    return None
+
+
+def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
+    # Each request has its value, the value that a cas expects, and the output.
+    requests: list[tuple[str, str, bool | str | None]]
+    if op == "cas":
+        requests, final = [("b1", "a1", True), ("c1", "a1", False)], "b1"
+        if (answer := ask("put", key, "a1", "")).result != "ok":
+            yield f"the put before it got `{answer.said[:SAID_MAX]}`"
+    elif op == "append":
+        requests, final = [("a1_", "", None), ("b1_", "", None)], "a1_b1_"
+    else:
+        requests, final = [("1", "", "1"), ("1", "", "2")], "2"
+    for value, expected, output in requests:
+        answer = ask(op, key, value, expected)
+        found = answer.swapped if op == "cas" else answer.value if op == "incr" else None
+        if answer.result != "ok":
+            yield f"the node responded `{answer.said[:SAID_MAX]}`, which does not count as executed"
+        if found not in (output, None):
+            yield f"the result must be {output}, but the response `{answer.said[:SAID_MAX]}` counts as {found}"
+    if (stored := read(key, final)) != final:
+        yield f"the key must then have the value {final!r}, but has {stored!r}"

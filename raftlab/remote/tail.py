@@ -1,0 +1,13 @@
+"""Reads a growing file in parts, for a process that follows it from elsewhere."""
+
+from pathlib import Path
+
+
+def lines_since(path: Path, offset_bytes: int) -> str:
+    """The complete lines after the offset; "" if the file does not exist yet."""
+    if not path.exists():
+        return ""
+    with path.open("rb") as file:
+        file.seek(offset_bytes)
+        data = file.read()
+    return data[: data.rfind(b"\n") + 1].decode()
