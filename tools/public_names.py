@@ -4,6 +4,7 @@
 """
 
 import inspect
+import re
 from collections.abc import Iterator
 from enum import Enum
 from importlib import import_module
@@ -47,7 +48,7 @@ def _parameters(value: Any) -> str:
         return ""
     parameters = inspect.signature(value).parameters.values()
     found = [str(one.replace(annotation=one.empty)) for one in parameters if one.name != "self"]
-    return "" if found == ["*args", "**kwargs"] else f"({', '.join(found)})"
+    return "" if found == ["*args", "**kwargs"] else re.sub(" at 0x[0-9a-f]+", "", f"({', '.join(found)})")
 
 
 if __name__ == "__main__":

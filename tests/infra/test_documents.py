@@ -81,7 +81,7 @@ def unknown_word(line: str) -> str:
     program, *words = shlex.split(line)
     command = PROGRAMS[program]
     options = {name: option for option in command.params for name in option.opts}
-    remaining = iter(words)
+    remaining = iter(words[: words.index("--")] if "--" in words else words)
     for word in remaining:
         if word.startswith("--") and word not in ("--help", "--version"):
             if word not in options:
