@@ -17,6 +17,8 @@ import msgspec
 
 MOVED = {  # functions, classes and constants, with the present name of the module that had them
     "raft_zmq.client.client.RefusedError": "raft_zmq.errors.RejectedError",
+    "raft_zmq.core.sending.active": "raft_zmq.core.rules.active",
+    "raft_zmq.core.sending.needed_full_disks": "raft_zmq.core.backpressure.needed_full_disks",
     "raft_zmq.local.cont": "raft_zmq.local.cluster.resume",
     "raft_zmq.local.stop": "raft_zmq.local.cluster.pause",
     "raft_zmq.local.HOST": "raft_zmq.local.ports.HOST",

@@ -1,17 +1,16 @@
 """Work on the data directory of a stopped node: `raft-node --check-data DIR` and `raft-node --recover DIR`."""
 
 from collections.abc import Iterable
-from functools import partial
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.core.membership import Member, Membership, encode
-from raft_zmq.core.messages import Entry, EntryKind
+from raft_zmq.core.messages import Entry, EntryKind, HardState
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
 from raft_zmq.settings import Settings, parse_members
-from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.backup import BACKUP_FILE
@@ -22,6 +21,13 @@ from raft_zmq.storage.snapshot_file import SnapshotReader, verify
 from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.storage import DISCARDED_FILE, OUTDATED_FILE, Storage, check_complete
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
+
+
+def new_replica(settings: Settings) -> Replica:
+    """An empty replica with the state machine of these settings. Raises SettingsError."""
+    replica = Replica(new_machine(settings.state_machine), survives_errors=settings.on_apply_error == "continue")
+    replica.history.bytes_max = 0  # nobody watches it
+    return replica
 
 
 def check_data(directory: Path, disk: Disk = REAL_DISK) -> str:
@@ -39,35 +45,36 @@ def check_data(directory: Path, disk: Disk = REAL_DISK) -> str:
         snapshots = SnapshotStore(directory, disk)
         if snapshots.newest.index:
             verify(snapshots.path_of(snapshots.newest), disk)
-        replay = read_log(directory, disk)
+        replay = read_log(directory, disk, lambda so_far: so_far.forget_up_to(snapshots.newest.index))
         check_complete(directory, identities.read(directory, disk), replay, snapshots.newest.index)
     finally:
         disk.close_file(descriptor)
     return f"No damage found. The last entry has index {replay.last[0]} and term {replay.last[1]}."
 
 
-def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> str:
+def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, replica: Replica | None = None) -> str:
     """Continue a cluster that lost half or more of its disks with the data of one node, and describe the result.
 
     The node becomes the only voter. The other members become learners without data, which it promotes when they have
     caught up. A new bootstrap ID keeps nodes with data of the old cluster away. The command deletes the log, as its
-    configurations have the old ID. Raises DataDirectoryError if there is no data or a node uses it, and CorruptionError
-    for damage.
+    configurations have the old ID. `replica` is an empty one with the node's state machine, by default the key-value
+    store. Raises DataDirectoryError if there is no data or a node uses it, and CorruptionError for damage.
     """
     check_data(directory, disk)
     identity = identities.read(directory, disk)
     if identity is None:
         raise DataDirectoryError(f"{directory} holds no data of a node. Choose the data directory of a stopped node.")
-    open_storage = partial(Storage, directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk)
-    with open_storage() as storage:
+    replica = replica or new_replica(Settings())
+    with Storage(
+        directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk, replica=replica
+    ) as storage:
         _, old = storage.stored.memberships()[-1]
         voters = (msgspec.structs.replace(member, auto_promote=True) for member in (*old.outgoing, *old.voters))
         new = _led_by(identity, (*old.learners, *voters), host, (*old.predecessors, old.bootstrap_id))
-        replica = _state(storage)
+        replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])  # uncommitted
         last_index = replica.last_applied
         _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new)
     disk.unlink(directory / OUTDATED_FILE)
-    open_storage().close()  # drops the log, which does not match the snapshot
     names = ", ".join(member.node_id for member in new.learners) or "no other node"
     return (
         f"{identity.node_id} continues the cluster with its data up to entry {last_index}. "
@@ -75,42 +82,44 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> 
     )
 
 
-def use_backup(settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOST) -> None:
+def use_backup(
+    settings: Settings, disk: Disk = REAL_DISK, host: Host = REAL_HOST, replica: Replica | None = None
+) -> None:
     """If the node has received a backup, make it the only voter of a new cluster with this data.
 
-    The other initial members become learners without data, as after `recover`.
+    The other initial members become learners without data, as after `recover`, which also explains `replica`.
     """
     directory = Path(settings.data_dir)
     backup = directory / BACKUP_FILE
     if not disk.exists(backup):
         return
-    open_storage = partial(Storage, directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk)
-    with open_storage() as storage:
+    with Storage(directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk) as storage:
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
-            replica, last_term = read_backup(backup, disk)
+            replica, last_term = read_backup(backup, disk, replica or new_replica(settings))
             _write_snapshot(
                 storage, replica, last_term + 1, _led_by(storage.identity, parse_members(settings.members), host)
             )
-    open_storage().close()  # drops the log, which does not match the snapshot
     disk.unlink(backup)
 
 
-def read_backup(file: Path, disk: Disk = REAL_DISK) -> tuple[Replica, int]:
+def read_backup(file: Path, disk: Disk = REAL_DISK, replica: Replica | None = None) -> tuple[Replica, int]:
     """Restore the state in a backup. Returns it with the term of its last entry. Raises CorruptionError."""
-    replica = Replica(KeyValueStore())
+    replica = replica or new_replica(Settings())
     with SnapshotReader(file, disk) as reader:
         replica.restore(reader.chunks(), reader.meta.membership)
         return replica, reader.meta.term
 
 
 def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Membership) -> None:
-    """Add a configuration to the state, and make it the newest snapshot."""
+    """Add a configuration to the state, make it the newest snapshot, and restart the log after it."""
     index = replica.last_applied + 1
     replica.apply([Entry(index, term, EntryKind.CONFIGURATION, encode(members))])
     with storage.snapshot_writer(index, term, members) as writer:
         for chunk in replica.snapshot():
             writer.write(chunk)
         writer.finish()
+    before = storage.stored.hard_state
+    storage.wal.write(before if before.current_term >= term else HardState(term), reset_to=(index, term))
 
 
 def _led_by(
@@ -125,14 +134,3 @@ def _led_by(
     learners = tuple(others[node_id] for node_id in sorted(others))
     bootstrap_id = host.random_bytes(BOOTSTRAP_ID_BYTES).hex()
     return Membership((voter,), (), learners, bootstrap_id, NODE_PROTOCOL_VERSION, predecessors)
-
-
-def _state(storage: Storage) -> Replica:
-    """The state after the last entry of the log, committed or not."""
-    replica = Replica(KeyValueStore())
-    reader = storage.snapshots.open_newest()
-    if reader is not None:
-        with reader:
-            replica.restore(reader.chunks(), reader.meta.membership)
-    replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])
-    return replica

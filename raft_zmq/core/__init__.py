@@ -12,7 +12,9 @@ The caller (a node or the simulator) repeats these steps:
    `ready.reads` whose index is applied.
 7. Call `raft.advance()`. From now on the leader counts its own copy. Step a Tick no later than `raft.wake_at_s()`.
 8. Write `ready.snapshot_chunks` to a temporary file. After the chunk with `done`, check, sync and rename the file,
-   restore the state machine from it, and step `SnapshotInstalled` or `SnapshotFailed` before any other input.
+   restore the state machine from it, and step `SnapshotInstalled` or `SnapshotFailed`. Rounds may continue meanwhile.
+
+A leader's caller also limits its proposals by `ready.credit_bytes` and `ready.full_memory` (backpressure.py).
 
 The same inputs to Raft(config, uniform=rng.uniform, …) always give the same outputs.
 """

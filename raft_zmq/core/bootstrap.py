@@ -35,7 +35,7 @@ ATTEMPT_S = 60.0  # a later start needs a new request, as nodes may have lost th
 
 def request(state: State, asked: Bootstrap) -> None:
     """Start to create a cluster, or reject the request if there is one already."""
-    if state.membership.voters or state.bootstrap:
+    if state.membership.voters or state.bootstrap or state.is_installing:
         detail = "this node is creating a cluster" if state.bootstrap else "this node belongs to a cluster"
         state.reject(asked.ticket, "already_formed", detail)
     elif not any(state.is_self(member) for member in state.config.initial_members):

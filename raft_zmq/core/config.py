@@ -4,8 +4,8 @@ import msgspec
 
 from raft_zmq.core.membership import Member
 
-# Times `snapshot_log_bytes`: maximum size of the log that is kept for followers that receive a snapshot. While one is
-# sent, the leader writes about as much; more would only use the leader's memory.
+# Times `snapshot_log_bytes`: maximum size of the log that is kept for followers that receive a snapshot. For a follower
+# that makes progress, it is times the size of the snapshot if that is larger.
 KEPT_LOGS = 3
 
 
@@ -27,6 +27,6 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
     inflight_messages_max: int = 64  # maximum number of AppendEntries without a reply, for each follower
     inflight_bytes_max: int = 16 << 20
     uncommitted_bytes_max: int = 64 << 20  # the leader rejects further proposals as busy
-    snapshot_log_bytes: int = 64 << 20  # size of the log between two snapshots
+    snapshot_log_bytes: int = 64 << 20  # minimum size of the log between two snapshots
     trailing_entries: int = 5_000  # maximum number of entries kept before a snapshot, for slow followers …
     trailing_bytes: int = 8 << 20  # … and their maximum size

@@ -106,7 +106,7 @@ def _lacks_majority(voters: tuple[Member, ...], silent: list[str]) -> bool:
 
 def _not_responding(state: State, voters: tuple[Member, ...], read_token: int = 0) -> list[str]:
     """The voters that have lost their disk, or have not replied lately or with this `read_token` (rule 33)."""
-    active = sending.active(state)
+    active = rules.active(state)
     responding = {
         node_id
         for node_id, progress in state.progress.items()
@@ -183,7 +183,7 @@ def _stop_tracking_removed(state: State) -> None:
     """Stop sending to removed servers that have the committed configuration, or that do not reply (rule 27)."""
     if state.membership_index > state.commit_index:
         return
-    active = sending.active(state)
+    active = rules.active(state)
     for node_id in sorted(state.progress.keys() - set(state.membership.node_ids())):
         if state.progress[node_id].match_index >= state.membership_index:
             sending.send_heartbeats(state, [node_id])  # with the commit index
@@ -208,7 +208,7 @@ def _apply_automatic_changes(state: State) -> None:
     """
     if _must_wait(state):
         return
-    membership, active = state.membership, sending.active(state)
+    membership, active = state.membership, rules.active(state)
     demoted = [member for member in membership.voters if _has_new_disk(state, member)]
     promoted = [
         member

@@ -10,9 +10,9 @@ from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, V
 
 
 def election_timed_out(state: State) -> None:
-    """Start an election if this server is a voter (§5.2)."""
+    """Start an election if this server is a voter, and has a state machine to lead with (§5.2)."""
     rules.reset_election_timer(state)
-    if not (state.may_vote() or _must_commit_own_removal(state)):
+    if state.is_installing or not (state.may_vote() or _must_commit_own_removal(state)):
         state.leader_id = ""
         return
     if state.config.pre_vote:

@@ -20,7 +20,9 @@ def handle_append_entries(state: State, sender: str, request: AppendEntries) -> 
     follow_leader(state, sender)
     state.leader_sync_s = request.sync_ms / 1000
     state.leader_commit_index = request.leader_commit
-    if _is_installing(state):
+    if state.is_installing:  # the log must not change, but the leader needs to know that this server is alive
+        if not request.entries:
+            _reply(state, sender, request, ok=True)
         return
     # Skip the entries that are committed here already, and compare the one before the rest.
     skipped = min(max(0, state.commit_index - request.prev_log_index), len(request.entries))
@@ -72,6 +74,8 @@ def _reply(
         read_token=request.read_token,
         disk_full=state.disk_full,
         sync_ms=round(state.sync_s * 1000),
+        memory=state.memory,
+        installing=state.is_installing,
     )
     state.send_after_sync(sender, reply)
 
@@ -79,7 +83,7 @@ def _reply(
 def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -> None:
     """Receive one chunk of a snapshot, unless the log already has its last entry (Figure 13; rule 20)."""
     follow_leader(state, sender)
-    if _is_installing(state):
+    if state.is_installing:
         return
     last = (chunk.last_index, chunk.last_term)
     if chunk.last_index <= state.commit_index or state.log.term_at(chunk.last_index) == chunk.last_term:
@@ -96,11 +100,6 @@ def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -
         state.outbox.snapshot_chunks.append(chunk)
     if not incoming.complete:
         _snapshot_reply(state, sender, last, next_offset=incoming.next_offset, read_token=chunk.read_token)
-
-
-def _is_installing(state: State) -> bool:
-    """Whether the caller is installing a complete snapshot, which will replace the log. The log must not change."""
-    return state.snapshot_in is not None and state.snapshot_in.complete
 
 
 def _snapshot_reply(

@@ -6,7 +6,7 @@ The caller chooses the `ticket` of a request, and finds the result in `Ready` un
 import msgspec
 
 from raft_zmq.core.membership import Member
-from raft_zmq.core.messages import BootstrapId, PeerMessage, ProtocolVersion
+from raft_zmq.core.messages import BootstrapId, MemoryLevel, PeerMessage, ProtocolVersion
 
 
 class Input(msgspec.Struct, frozen=True):
@@ -81,12 +81,13 @@ class SnapshotWritten(Input, frozen=True):
     index: int
     term: int
     log_bytes: int  # size of the log on disk before the compaction
+    snapshot_bytes: int = 0  # size of the snapshot
 
 
 class SnapshotInstalled(Input, frozen=True):
     """The caller has synced a received snapshot and restored the state machine from it.
 
-    After the last chunk, step this or SnapshotFailed before any other input.
+    After the last chunk, the server applies nothing and starts no election until this or SnapshotFailed is stepped.
     """
 
     last_index: int
@@ -108,6 +109,12 @@ class DiskChanged(Input, frozen=True):
     """The server's own disk became full, or has space again."""
 
     full: bool
+
+
+class MemoryChanged(Input, frozen=True):
+    """The server's own memory has reached another level."""
+
+    level: MemoryLevel
 
 
 class ReportUnreachable(Input, frozen=True):

@@ -1,6 +1,6 @@
 """Handle commands and the replies of followers on the leader (Figure 2, Leaders; §5.3)."""
 
-from raft_zmq.core import configuration, quorum, reads, rules, sending, transfer
+from raft_zmq.core import backpressure, configuration, quorum, reads, rules, sending, transfer
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendReply, EntryKind, MatchCheck, SnapshotReply
 from raft_zmq.core.progress import Progress, ProgressState
@@ -22,12 +22,15 @@ def propose(state: State, ticket: int, commands: list[bytes]) -> None:
         state.reject(ticket, "disk_full", detail)
     else:
         first_index = rules.append(state, EntryKind.COMMAND, commands)
+        backpressure.spend(state, commands)
         state.outbox.accepted.append(Accepted(ticket, first_index, state.current_term))
 
 
 def _full_disks(state: State) -> str:
     """The servers whose full disks prevent commits, as text; "" if there are none."""
-    return f"the leader, {state.config.node_id}" if state.disk_full else ", ".join(sending.needed_full_disks(state))
+    if state.disk_full:
+        return f"the leader, {state.config.node_id}"
+    return ", ".join(backpressure.needed_full_disks(state))
 
 
 def snapshot_gone(state: State, node_id: str) -> None:
@@ -74,10 +77,11 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
     if progress is None:
         return
     progress.disk_full, progress.sync_s = reply.disk_full, reply.sync_ms / 1000
+    progress.memory, progress.installing = reply.memory, reply.installing
     if not reply.ok:
         _step_back(state, sender, progress, reply)
         return
-    moved = progress.matched(reply.match_index)
+    moved = _record_match(state, progress, reply.match_index)
     if progress.state is ProgressState.PROBE:
         # The reply to a heartbeat with prev_log_index 0 does not show where the logs match.
         if reply.match_index >= progress.next_index - 1:
@@ -90,6 +94,19 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
         progress.catching_up = False
     if moved:
         follower_advanced(state, sender)
+
+
+def _record_match(state: State, progress: Progress, match_index: int) -> bool:
+    """Update matchIndex, and the credit of a follower that catches up. Returns whether matchIndex increased."""
+    in_flight_bytes = progress.in_flight_bytes
+    moved = progress.matched(match_index)
+    if progress.installing:
+        progress.takes_chunks = True
+        backpressure.still_installing(state, progress)
+    elif moved and progress.catching_up:
+        acknowledged_bytes = in_flight_bytes - progress.in_flight_bytes
+        backpressure.advanced(state, progress, backpressure.ENTRIES_SHARE * acknowledged_bytes)
+    return moved
 
 
 def _can_continue_with_entries(state: State, progress: Progress) -> bool:
@@ -124,8 +141,9 @@ def handle_snapshot_reply(state: State, sender: str, incarnation: str, reply: Sn
     progress = _record_reply(state, sender, incarnation, reply.read_token)
     if progress is None:
         return
+    progress.installing = False
     if reply.installed:
-        moved = progress.matched(reply.last_index)
+        moved = _record_match(state, progress, reply.last_index)
         if progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):
             state.report(SnapshotSent(term=state.current_term, to=sender, index=reply.last_index))
             progress.become_replicate()
@@ -134,13 +152,18 @@ def handle_snapshot_reply(state: State, sender: str, incarnation: str, reply: Sn
         return
     if progress.state is not ProgressState.SNAPSHOT:
         return
+    progress.takes_chunks |= reply.next_offset > 0
     if (reply.last_index, reply.last_term) != (progress.snapshot_index, progress.snapshot_term):
+        if reply.next_offset:  # on a slow link, newer snapshots could otherwise replace each one before its first reply
+            backpressure.advanced(state, progress, 0)
         return
     if progress.waiting and reply.next_offset == progress.snapshot_offset:
         return  # a duplicate reply: sending the chunk again would cause duplicate replies forever
     if reply.next_offset == 0 and progress.snapshot_index < state.log.snapshot_index:
         sending.begin_snapshot(state, sender, progress)  # the old snapshot may be damaged
         return
+    if (acknowledged_bytes := reply.next_offset - progress.snapshot_offset) > 0:
+        backpressure.advanced(state, progress, backpressure.SNAPSHOT_SHARE * acknowledged_bytes)
     progress.snapshot_offset = reply.next_offset
     progress.waiting = False
 
@@ -164,7 +187,7 @@ def check_quorum(state: State) -> None:
         for node_id, progress in state.progress.items()
         if progress.incarnation and not state.membership.is_voter(node_id, progress.incarnation)
     }
-    if not quorum.agreed(state.membership, sending.active(state) - new_disks):
+    if not quorum.agreed(state.membership, rules.active(state) - new_disks):
         rules.become_follower(state, state.current_term, "", reason="no_quorum")
 
 

@@ -27,6 +27,14 @@ class EntryKind(enum.IntEnum):
     CONFIGURATION = 2  # an encoded `membership.Membership` (§6)
 
 
+class MemoryLevel(enum.IntEnum):
+    """How close a server is to its memory limit (backpressure.py)."""
+
+    GOOD = 0
+    FULL = 1  # its data must not grow, but it takes the entries that the leader has accepted
+    EXHAUSTED = 2  # it takes entries only if a majority needs it, as with a full disk
+
+
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """One entry of the log (§5.3)."""
 
@@ -111,7 +119,7 @@ class AppendReply(Message, frozen=True, kw_only=True):
 
     If `ok`, the logs match up to `match_index`. Otherwise they differ at `prev_log_index`, and match at (hint_index,
     hint_term) or earlier (§5.3). `read_token` is that of the request. `disk_full`: the follower has no space for more
-    entries.
+    entries. `installing`: it is restoring its state from a snapshot, and takes no entries until that is done.
     """
 
     ok: bool
@@ -122,6 +130,8 @@ class AppendReply(Message, frozen=True, kw_only=True):
     read_token: Token = 0
     disk_full: bool = False
     sync_ms: SyncMs = 0
+    memory: MemoryLevel = MemoryLevel.GOOD
+    installing: bool = False
 
 
 class MatchCheck(Message, frozen=True, kw_only=True):

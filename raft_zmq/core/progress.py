@@ -3,6 +3,8 @@
 import enum
 from collections import deque
 
+from raft_zmq.core.messages import MemoryLevel
+
 
 class ProgressState(enum.Enum):
     """How the leader sends to a follower."""
@@ -26,6 +28,8 @@ class Progress:
         self.waiting_since_s = 0.0
         self.read_token = 0  # the newest round of reads that it has confirmed
         self.disk_full = False  # from its last reply
+        self.memory = MemoryLevel.GOOD  # from its last reply
+        self.installing = False  # from its last reply
         self.sync_s = 0.0  # duration of its syncs, from its last reply
         self.sent_read_token = 0  # the newest round of reads sent to it
         self.confirms_reads = True  # whether the leader sends it the next round of reads at once
@@ -33,14 +37,22 @@ class Progress:
         self.snapshot_term = 0
         self.snapshot_membership = b""  # the encoded configuration at snapshot_index
         self.snapshot_offset = 0
+        self.takes_chunks = False  # it has acknowledged a chunk since this transfer began
         self.catching_up = False  # True from the start of a snapshot transfer until the follower has caught up
+        self.credit_bytes = 0.0  # meanwhile, clients may write this much before it acknowledges more (backpressure.py)
+        self.advanced_s = now_s  # when it last made progress in catching up
+        self.gap_s = 0.0  # the longest recent time without such progress
         self._in_flight: deque[tuple[int, int]] = deque()  # (last index, bytes) of each AppendEntries without a reply
-        self._in_flight_bytes = 0
+        self.in_flight_bytes = 0
+
+    @property
+    def out_of_space(self) -> bool:
+        return self.disk_full or self.memory is MemoryLevel.EXHAUSTED
 
     def can_send(self, messages_max: int, bytes_max: int) -> bool:
         """Whether the limits allow another message now."""
         if self.state is ProgressState.REPLICATE:
-            return len(self._in_flight) < messages_max and self._in_flight_bytes < bytes_max
+            return len(self._in_flight) < messages_max and self.in_flight_bytes < bytes_max
         return not self.waiting
 
     def sent_entries(self, last_index: int, size_bytes: int, now_s: float) -> None:
@@ -48,14 +60,14 @@ class Progress:
         if self.state is ProgressState.REPLICATE:
             self.next_index = last_index + 1
             self._in_flight.append((last_index, size_bytes))
-            self._in_flight_bytes += size_bytes
+            self.in_flight_bytes += size_bytes
         else:
             self.waiting, self.waiting_since_s = True, now_s
 
     def matched(self, match_index: int) -> bool:
         """Record that the logs match up to match_index, which never decreases (rule 8). True if it increased."""
         while self._in_flight and self._in_flight[0][0] <= match_index:
-            self._in_flight_bytes -= self._in_flight.popleft()[1]
+            self.in_flight_bytes -= self._in_flight.popleft()[1]
         moved = match_index > self.match_index
         self.match_index = max(self.match_index, match_index)
         self.next_index = max(self.next_index, match_index + 1)
@@ -67,7 +79,7 @@ class Progress:
         self.next_index = max(next_index, self.match_index + 1)
         self.waiting = False
         self._in_flight.clear()
-        self._in_flight_bytes = 0
+        self.in_flight_bytes = 0
 
     def become_replicate(self) -> None:
         """Send entries continuously from matchIndex + 1 on."""
@@ -79,11 +91,11 @@ class Progress:
         self.become_probe(self.next_index)
         self.state = ProgressState.SNAPSHOT
         self.snapshot_index, self.snapshot_term, self.snapshot_offset = index, term, 0
-        self.snapshot_membership = membership
+        self.snapshot_membership, self.takes_chunks = membership, False
         self.catching_up = True
 
     def first_index_needed(self) -> int:
-        """The first entry to keep for this follower. 0 if there is none, or if it has no chunk of its snapshot yet."""
+        """The first entry to keep for this follower. 0 if there is none, or if it has taken no chunk yet."""
         if self.state is ProgressState.SNAPSHOT:
-            return self.snapshot_index + 1 if self.snapshot_offset else 0
+            return self.snapshot_index + 1 if self.takes_chunks else 0
         return self.match_index + 1 if self.catching_up else 0

@@ -5,6 +5,7 @@ from collections.abc import Callable
 import msgspec
 
 from raft_zmq.core import (
+    backpressure,
     bootstrap,
     configuration,
     elections,
@@ -27,6 +28,7 @@ from raft_zmq.core.messages import (
     InstallSnapshot,
     JoinRequest,
     MatchCheck,
+    MemoryLevel,
     PeerMessage,
     SnapshotReply,
     TimeoutNow,
@@ -87,6 +89,8 @@ class Raft:
                 leading.snapshot_gone(state, node_id)
             case inputs.DiskChanged(full):
                 state.disk_full = full
+            case inputs.MemoryChanged(level):
+                state.memory = level
             case inputs.ReportUnreachable(node_id):
                 leading.lost_connection(state, node_id)
 
@@ -97,7 +101,7 @@ class Raft:
         return bool(
             any(msgspec.structs.astuple(state.outbox))
             or state.log.has_to_write()
-            or state.commit_index > state.last_applied
+            or (state.commit_index > state.last_applied and not state.is_installing)
             or self._vote_changed()
             or (state.role is Role.LEADER and (reads.can_begin_round(state) or sending.can_send(state)))
         )
@@ -112,6 +116,10 @@ class Raft:
             sending.send_appends(state)
             if state.read_rounds:
                 sending.confirm_reads(state)
+            state.outbox.credit_bytes = backpressure.credit_bytes(state)
+            state.outbox.full_memory = backpressure.needed_full_memory(state)
+        if state.memory is not MemoryLevel.GOOD and state.log.first_index < state.trailing_from:
+            self._compact(state.log.snapshot_index, state.log.snapshot_term)  # followers may have caught up since
         ready, state.outbox = state.outbox, Ready()
         ready.entries = state.log.begin_write()
         vote_changed = self._vote_changed()
@@ -120,7 +128,8 @@ class Raft:
             ready.messages = []
         if vote_changed or ready.entries:  # a new commit index alone can wait
             ready.hard_state = state.written_hard_state = state.hard_state()
-        self._applying_up_to = min(state.commit_index, state.last_applied + COMMITTED_ENTRIES_MAX)
+        entries_max = 0 if state.is_installing else COMMITTED_ENTRIES_MAX
+        self._applying_up_to = min(state.commit_index, state.last_applied + entries_max)
         ready.committed = state.log.entries(state.last_applied + 1, self._applying_up_to)
         return ready
 
@@ -251,7 +260,7 @@ class Raft:
                 leading.handle_snapshot_reply(state, sender, incarnation, message)
             case MatchCheck():
                 following.check_match(state, message)
-            case TimeoutNow() if state.role is not Role.LEADER and state.may_vote():
+            case TimeoutNow() if state.role is not Role.LEADER and state.may_vote() and not state.is_installing:
                 elections.become_candidate(state, transfer=True)
 
     def _snapshot_written(self, written: inputs.SnapshotWritten) -> None:
@@ -259,12 +268,16 @@ class Raft:
         state = self.state
         if written.index <= state.log.snapshot_index:
             return
-        keep_from = state.log.trailing_from(written.index, state.config.trailing_entries, state.config.trailing_bytes)
-        awaited = sending.first_index_for_snapshot_receivers(state, written.log_bytes)
-        state.log.compact(written.index, written.term, min(keep_from, awaited))
+        config = state.config
+        state.trailing_from = state.log.trailing_from(written.index, config.trailing_entries, config.trailing_bytes)
+        self._compact(written.index, written.term, written.log_bytes, written.snapshot_bytes)
         if state.role is Role.LEADER:
             sending.offer_newer_snapshot(state)
         rules.forget_before(state, written.index)
+
+    def _compact(self, index: int, term: int, log_bytes: int = 0, snapshot_bytes: int = 0) -> None:
+        awaited = sending.first_index_for_snapshot_receivers(self.state, log_bytes, snapshot_bytes)
+        self.state.log.compact(index, term, min(self.state.trailing_from, awaited))
 
     def _vote_changed(self) -> bool:
         state, written = self.state, self.state.written_hard_state

@@ -62,3 +62,6 @@ class Ready(msgspec.Struct, kw_only=True):
     reads: list[ReadGranted] = []
     transfers: list[TransferDone] = []
     events: list[CoreEvent] = []
+    # Backpressure of a leader, valid until the next Ready (backpressure.py):
+    credit_bytes: float | None = None  # propose only while this is positive, and not much more; None: no limit
+    full_memory: list[str] = []  # followers because of which only commands that free memory may be proposed

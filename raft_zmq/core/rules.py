@@ -9,7 +9,7 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.ready import TransferDone
-from raft_zmq.core.state import State
+from raft_zmq.core.state import SYNCS_IN_A_ROW, State
 from raft_zmq.events import BecameFollower, LeaderElected, LogTruncated, MembershipChanged, SteppedDown
 
 DOUBLINGS_MAX = 3  # of the election timeout, which limits it to 4 seconds with the default settings
@@ -182,3 +182,14 @@ def advance_commit_index(state: State) -> bool:
 def committed_in_own_term(state: State) -> bool:
     """Whether the leader has committed an entry of its term, and so knows which entries are committed (§8)."""
     return state.commit_index >= state.term_start_index
+
+
+def active(state: State) -> set[str]:
+    """This server and those that sent a message within the last election timeout. Slow disks extend the timeout."""
+    since_s = state.now_s - state.config.election_timeout_s_max
+    heard = {
+        node_id
+        for node_id, progress in state.progress.items()
+        if progress.last_heard_s >= since_s - SYNCS_IN_A_ROW * max(state.sync_s, progress.sync_s)
+    }
+    return heard | {state.config.node_id}

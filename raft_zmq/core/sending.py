@@ -11,13 +11,13 @@ Heartbeats do not count. They show that a follower replies again, and only then 
 
 from collections.abc import Iterable, Iterator
 
+from raft_zmq.core import backpressure, reads, rules
 from raft_zmq.core import membership as memberships
-from raft_zmq.core import quorum, reads, rules
 from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.interface import Follower
-from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot
+from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, MemoryLevel
 from raft_zmq.core.progress import Progress, ProgressState
-from raft_zmq.core.state import SYNCS_IN_A_ROW, State
+from raft_zmq.core.state import State
 from raft_zmq.events import SnapshotSendStarted
 
 
@@ -29,7 +29,7 @@ def send_appends(state: State) -> None:
     made: dict[int, AppendEntries] = {}  # by the index of the first entry
     last_index = state.log.last_index
     for node_id, progress in state.progress.items():
-        while progress.next_index <= last_index and _can_send_to(state, progress):
+        while progress.next_index <= last_index and _can_send_to(state, node_id, progress):
             _send_next(state, node_id, progress, made)
 
 
@@ -37,23 +37,14 @@ def can_send(state: State) -> bool:
     """Whether `send_appends` would send anything."""
     last_index = state.log.last_index
     return any(
-        progress.next_index <= last_index and _can_send_to(state, progress) for progress in state.progress.values()
+        progress.next_index <= last_index and _can_send_to(state, node_id, progress)
+        for node_id, progress in state.progress.items()
     )
 
 
-def _can_send_to(state: State, progress: Progress) -> bool:
-    if progress.disk_full and not needed_full_disks(state):
-        return False  # reserve the rest of its disk for elections, and for entries that need it for a majority
-    return progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
-
-
-def needed_full_disks(state: State) -> list[str]:
-    """The followers with full disks, if the others that reply are no majority."""
-    full = [node_id for node_id, progress in state.progress.items() if progress.disk_full]
-    if not full:
-        return []
-    silent = state.progress.keys() - active(state)
-    return full if quorum.lost(state.membership, silent.union(full)) else []
+def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
+    has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
+    return has_window and backpressure.may_send_to(state, node_id, progress)
 
 
 def confirm_reads(state: State) -> None:
@@ -78,7 +69,8 @@ def send_due_heartbeats(state: State) -> None:
     state.caught_up_index, state.commit_index_at_heartbeat = state.commit_index_at_heartbeat, state.commit_index
     for progress in state.progress.values():
         retry_s = state.config.election_timeout_s_max if progress.state is ProgressState.SNAPSHOT else interval_s
-        if progress.last_heard_s > progress.waiting_since_s and state.now_s - progress.waiting_since_s >= retry_s:
+        is_overdue = state.now_s - progress.waiting_since_s >= retry_s and not progress.installing
+        if is_overdue and progress.last_heard_s > progress.waiting_since_s:
             progress.waiting = False  # the follower replies to heartbeats, so the message or its reply was lost
     send_heartbeats(state, state.progress)
 
@@ -140,6 +132,7 @@ def begin_snapshot(state: State, node_id: str, progress: Progress) -> None:
     """Start to send the newest snapshot to a follower (Figure 13)."""
     membership = rules.membership_at(state, state.log.snapshot_index)
     progress.become_snapshot(state.log.snapshot_index, state.log.snapshot_term, memberships.encode(membership))
+    backpressure.begin_catch_up(state, progress)
     state.report(SnapshotSendStarted(term=state.current_term, to=node_id, index=progress.snapshot_index))
 
 
@@ -151,7 +144,7 @@ def offer_newer_snapshot(state: State) -> None:
     """
     for node_id, progress in state.progress.items():
         if progress.state is ProgressState.SNAPSHOT and (
-            progress.snapshot_offset == 0 or state.log.term_at(progress.snapshot_index) is None
+            not progress.first_index_needed() or state.log.term_at(progress.snapshot_index) is None
         ):
             begin_snapshot(state, node_id, progress)
 
@@ -169,23 +162,27 @@ def _send_chunk(state: State, node_id: str, progress: Progress) -> None:
     state.outbox.snapshot_sends.append((node_id, chunk))
 
 
-def first_index_for_snapshot_receivers(state: State, log_bytes: int) -> int:
+def first_index_for_snapshot_receivers(state: State, log_bytes: int, snapshot_bytes: int = 0) -> int:
     """The first entry to keep for followers that receive a snapshot or catch up after one; last_index + 1 if none.
 
-    This includes followers that do not reply, because they may be restoring the snapshot. The limit on the size of the
-    log stops this for a follower that never returns. A leader with a full disk keeps no entries for followers, as it
-    cannot accept writes before it has compacted its log.
+    A follower that makes progress slows the clients, so the log grows by a part of the snapshot's size at most. One
+    that does not may still return, and gets a smaller allowance unless memory is full. A leader with a full disk keeps
+    no entries for followers, as it cannot accept writes before it has compacted its log.
     """
-    none = state.log.last_index + 1
-    if log_bytes > KEPT_LOGS * state.config.snapshot_log_bytes or state.disk_full:
-        return none
-    wanted = (progress.first_index_needed() for progress in state.progress.values())
-    return min((index for index in wanted if index >= state.log.first_index), default=none)
+    usual_bytes = KEPT_LOGS * state.config.snapshot_log_bytes
+
+    def is_awaited(progress: Progress) -> bool:
+        if backpressure.sets_the_pace(state, progress):
+            return log_bytes <= max(usual_bytes, KEPT_LOGS * snapshot_bytes)
+        return log_bytes <= usual_bytes and state.memory is MemoryLevel.GOOD
+
+    wanted = [each.first_index_needed() for each in state.progress.values() if is_awaited(each) and not state.disk_full]
+    return min((index for index in wanted if index >= state.log.first_index), default=state.log.last_index + 1)
 
 
 def followers(state: State) -> Iterator[Follower]:
     """The leader's information about each follower, for `status`."""
-    active_ids = active(state)
+    active_ids = rules.active(state)
     voters = {(member.node_id, member.incarnation) for member in state.membership.voters}
     for node_id, progress in state.progress.items():
         yield Follower(
@@ -198,14 +195,3 @@ def followers(state: State) -> Iterator[Follower]:
             disk_full=progress.disk_full,
             sync_s=progress.sync_s,
         )
-
-
-def active(state: State) -> set[str]:
-    """This server and those that sent a message within the last election timeout. Slow disks extend the timeout."""
-    since_s = state.now_s - state.config.election_timeout_s_max
-    heard = {
-        node_id
-        for node_id, progress in state.progress.items()
-        if progress.last_heard_s >= since_s - SYNCS_IN_A_ROW * max(state.sync_s, progress.sync_s)
-    }
-    return heard | {state.config.node_id}

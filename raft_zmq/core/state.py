@@ -9,7 +9,7 @@ from raft_zmq.core.inputs import ChangeMembership
 from raft_zmq.core.interface import Role
 from raft_zmq.core.log import RaftLog
 from raft_zmq.core.membership import Member, Membership
-from raft_zmq.core.messages import HardState, PeerMessage
+from raft_zmq.core.messages import HardState, MemoryLevel, PeerMessage
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.ready import Ready, Rejected
 from raft_zmq.core.stored import Stored
@@ -80,7 +80,7 @@ class State:
 
         # volatile on all servers (Figure 2)
         self.commit_index = min(max(stored.hard_state.commit_index, stored.snapshot_index), self.log.last_index)
-        self.last_applied = stored.snapshot_index
+        self.last_applied = max(stored.snapshot_index, stored.applied_index)
         self.role = Role.FOLLOWER
         self.leader_id = ""
         # (index, configuration), newest last
@@ -93,6 +93,8 @@ class State:
         self.hello_due_s = now_s
 
         self.disk_full = False
+        self.memory = MemoryLevel.GOOD
+        self.trailing_from = 0  # earlier entries are kept only for followers that catch up
         self.sync_s = 0.0  # maximum duration of the latest syncs, during which the server sends no messages
         self.leader_sync_s = 0.0  # the same for the leader, from its last message
 
@@ -155,6 +157,11 @@ class State:
     def is_new(self) -> bool:
         """Whether this server has no log and belongs to no cluster yet."""
         return not self.log.last_index and (self.bootstrap is not None or not self.membership.voters)
+
+    @property
+    def is_installing(self) -> bool:
+        """Whether the caller is installing a complete snapshot, which will replace the log and the state machine."""
+        return self.snapshot_in is not None and self.snapshot_in.complete
 
     def hard_state(self) -> HardState:
         return HardState(self.current_term, self.voted_for, self.commit_index)

@@ -18,6 +18,7 @@ class Stored(msgspec.Struct, frozen=True, kw_only=True):
     snapshot_membership: Membership = Membership()  # at snapshot_index; empty on a disk without a snapshot
     entries: tuple[Entry, ...] = ()
     start_term: int = 0  # the term of the entry before entries[0]
+    applied_index: int = 0  # the caller has already applied the committed entries up to this one
 
     def memberships(self) -> list[tuple[int, Membership]]:
         """The configuration of the snapshot and the later ones, each with the index of its entry (§6)."""

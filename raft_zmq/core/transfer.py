@@ -1,6 +1,6 @@
 """Leadership transfer (thesis 3.10): send the target all entries, then ask it to start an election."""
 
-from raft_zmq.core import reads, sending
+from raft_zmq.core import reads, rules
 from raft_zmq.core.inputs import TransferLeadership
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import TimeoutNow
@@ -34,10 +34,10 @@ def request(state: State, request_: TransferLeadership) -> None:
 
 
 def most_up_to_date(state: State) -> str:
-    """The other voter that replies and has the longest log, preferably one whose disk is not full."""
-    active = sending.active(state)
+    """The other voter that replies and has the longest log, preferably one that has space."""
+    active = rules.active(state)
     candidates = [
-        (not progress.disk_full, progress.match_index, member.node_id)
+        (not (progress.disk_full or progress.memory), progress.match_index, member.node_id)
         for member in state.membership.voters
         if not state.is_self(member) and member.node_id in active
         if (progress := state.progress[member.node_id]).incarnation == member.incarnation

@@ -12,6 +12,7 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.measures import Measures
 from raft_zmq.node.host import NodeHost
+from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
@@ -36,7 +37,8 @@ class Backups(msgspec.Struct, eq=False):
     mailbox: Mailbox
     responses: Responses
     measures: Measures
-    host: NodeHost = msgspec.field(default_factory=NodeHost)
+    host: NodeHost
+    installation: Installation
     # By index, with the time of the last read: several clients can save backups at the same time.
     _readers: dict[int, tuple[SnapshotReader, float]] = {}
     _copying: list[Pending] = []  # requests that wait for the copy in progress
@@ -46,6 +48,9 @@ class Backups(msgspec.Struct, eq=False):
     def copy(self, pending: Pending) -> None:
         """Write the state after the last entry of the log to a file of its own, in a thread."""
         log, replica = self.raft.log, self.replica
+        if self.installation.running:
+            self.responses.reject(pending, "not_ready", INSTALLING)
+            return
         if not log.last_index:
             self.responses.reject(pending, "invalid", "this node has no data of a cluster. Choose another one")
             return

@@ -8,17 +8,20 @@ run: perhaps no other node has the data.
 """
 
 from collections import deque
+from collections.abc import Container
 from typing import Final
 
 from raft_zmq import events
 from raft_zmq.core import inputs
-from raft_zmq.core.interface import RaftCore, Status
+from raft_zmq.core.interface import RaftCore, Role, Status
 from raft_zmq.node.faults import Faults
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.wal import Wal
 
 SLOW_SYNCS = 3  # of the last RECENT_SYNCS, to make the disk slow
 RECENT_SYNCS = 5
+FASTER = 2.0  # how much faster the slowest recent sync of a follower must be than the leader's usual one
+PEAK_HALF_LIFE_S = 10.0  # of a follower's slowest sync: on a shared disk, the nodes take turns at being slow
 RETRY_S = 1.0  # between two attempts to find space
 SNAPSHOT_RETRY_S = 10.0  # after a snapshot that found no space
 TRANSFER_RETRY_S = 10.0  # between two transfers
@@ -35,7 +38,9 @@ class DiskWatch:
         self._log = log
         self._faults = faults
         self._slow_s = slow_s
-        self._slow_syncs: deque[bool] = deque(maxlen=RECENT_SYNCS)
+        self._syncs_s: deque[float] = deque(maxlen=RECENT_SYNCS)
+        self._peaks_s: dict[str, float] = {}  # the slowest recent sync of each follower
+        self._observed_s = 0.0
         self._retry_at_s = 0.0
         self._deleted = False
         self._snapshot_at_s = 0.0
@@ -43,9 +48,20 @@ class DiskWatch:
 
     def synced(self, seconds: float) -> None:
         """Count one sync, and report it if it was slow."""
-        self._slow_syncs.append(seconds > self._slow_s)
+        self._syncs_s.append(seconds)
         if seconds > self._slow_s:
             self._log.emit(events.SlowDisk(sync_s=seconds, limit_s=self._slow_s))
+
+    def observe(self, now_s: float, core: Status) -> None:
+        """Remember the slow syncs of the followers. Call it several times a second."""
+        decay = 0.5 ** (max(0.0, now_s - self._observed_s) / PEAK_HALF_LIFE_S)
+        self._observed_s = now_s
+        self._peaks_s = {
+            follower.node_id: max(follower.sync_s, decay * self._peaks_s.get(follower.node_id, 0.0))
+            for follower in core.followers
+        }
+        if core.role is not Role.LEADER:  # only syncs at the same time can be compared
+            self._syncs_s.clear()
 
     def check(self, now_s: float) -> None:
         """Call it after each sync, and several times a second."""
@@ -60,7 +76,8 @@ class DiskWatch:
             self.state = state
             self._log.emit(_EVENTS[state](free_bytes=self._wal.free_bytes))
             self._raft.step(now_s, inputs.DiskChanged(self.full))
-        if (self.full or sum(self._slow_syncs) >= SLOW_SYNCS) and now_s >= self._transfer_at_s:
+        is_slow = sum(seconds > self._slow_s for seconds in self._syncs_s) >= SLOW_SYNCS
+        if (self.full or is_slow) and now_s >= self._transfer_at_s:
             self._transfer_leadership(now_s)
 
     @property
@@ -77,14 +94,20 @@ class DiskWatch:
         return self.state != "deleted" and now_s >= self._snapshot_at_s
 
     def _transfer_leadership(self, now_s: float) -> None:
-        target = server_with_better_disk(self._raft.status(), self.full, self._slow_s)
+        core = self._raft.status()
+        self.observe(now_s, core)
+        if core.role is not Role.LEADER:
+            return
+        fast_s = 0.0 if self.full else min(self._slow_s, sorted(self._syncs_s)[len(self._syncs_s) // 2] / FASTER)
+        were_slow = {node_id for node_id, peak_s in self._peaks_s.items() if peak_s > fast_s}
+        target = server_with_better_disk(core, self.full, self._slow_s, were_slow)
         if target:
             self._transfer_at_s = now_s + TRANSFER_RETRY_S
             self._log.emit(events.DiskTransferStarted(target=target, disk=self.state if self.full else "slow"))
             self._raft.step(now_s, inputs.TransferLeadership(0, target))
 
 
-def server_with_better_disk(core: Status, full: bool, slow_s: float) -> str:
+def server_with_better_disk(core: Status, full: bool, slow_s: float, were_slow: Container[str] = ()) -> str:
     """The voter with the newest log and a good disk. A slow disk is accepted only if the leader's disk is `full`.
 
     Returns "" if there is none, and on a node that does not lead.
@@ -93,6 +116,6 @@ def server_with_better_disk(core: Status, full: bool, slow_s: float) -> str:
         (follower.match_index, follower.node_id)
         for follower in core.followers
         if follower.can_lead and follower.state == "replicate" and not follower.disk_full
-        if full or follower.sync_s <= slow_s
+        if full or (follower.sync_s <= slow_s and follower.node_id not in were_slow)
     ]
     return max(candidates, default=(0, ""))[1]

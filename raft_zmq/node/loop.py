@@ -30,8 +30,9 @@ from raft_zmq.node.compaction import Compaction
 from raft_zmq.node.disk_watch import RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.host import NodeHost
+from raft_zmq.node.installation import Installation
 from raft_zmq.node.mailbox import Mailbox
-from raft_zmq.node.memory_watch import MemoryWatch
+from raft_zmq.node.memory_watch import LEVELS_VERSION, MemoryWatch
 from raft_zmq.node.network import Arrivals, Network
 from raft_zmq.node.reports import Reports
 from raft_zmq.node.saved_addresses import SavedAddressBook
@@ -99,6 +100,9 @@ class Node:
     def _open_data(self, machine: StateMachine, disk: Disk | None, make_raft: RaftFactory) -> None:
         settings, host = self.settings, self._host
         disk = disk or (ForgetfulDisk() if settings.fault_injection else Disk())
+        self._memory = MemoryWatch(gauge=host.memory_gauge())
+        self._replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
+        self._replica.history.fit_into(self._memory.limit_bytes)
         self._storage = Storage(
             settings.data_dir,
             cluster_id=settings.cluster_id,
@@ -106,9 +110,11 @@ class Node:
             segment_bytes=settings.segment_bytes,
             disk=disk,
             random_bytes=host.random_bytes,
+            replica=None if settings.implementation else self._replica,  # a student's Raft may need the whole log
         )
         self._closers.callback(self._storage.close)
-        self._replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
+        if settings.implementation:
+            self._storage.snapshots.restore(self._replica)
         self._config = settings.core_config(self._storage.identity.incarnation)
         self._addresses = SavedAddressBook(self._config, settings.data_dir, disk)
         if self._storage.successor:
@@ -120,7 +126,6 @@ class Node:
         )
         self._faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
-        self._memory = MemoryWatch(gauge=host.memory_gauge())
         self._lag = status.Lag()
         self._clock = ClusterClock(settings.session_ttl_s)
 
@@ -142,6 +147,9 @@ class Node:
             random_bytes=host.random_bytes,
             replica=self._replica,
         )
+        self._installation = Installation(
+            self._raft, self._storage, self._replica, self._mailbox, self._disk, self._log, host
+        )
         self._compaction = Compaction(
             self._raft,
             self._storage,
@@ -153,10 +161,21 @@ class Node:
             self._measures.counters,
             settings.snapshot_log_bytes,
             host,
+            self._memory,
+            self._installation,
         )
-        self._compaction.restore()
+        log = self._raft.log
+        self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))
         self._backups = Backups(
-            self._config, self._raft, self._storage, self._replica, self._mailbox, self._responses, self._measures, host
+            self._config,
+            self._raft,
+            self._storage,
+            self._replica,
+            self._mailbox,
+            self._responses,
+            self._measures,
+            host,
+            self._installation,
         )
         self._closers.callback(self._backups.close)
         self._network = Network(
@@ -209,6 +228,7 @@ class Node:
     def start(self) -> None:
         """Do the work that is due before the first turn. Raises StorageError."""
         self._report_start()
+        self._report_checkpoints()
         self._run_rounds()
 
     def close(self) -> None:
@@ -293,8 +313,10 @@ class Node:
                 self._reports.receive(header.sender, message)
             elif self._stuck or (isinstance(message, InstallSnapshot) and not self._disk.may_snapshot(now_s)):
                 continue  # as if it was lost: the other node sends it again
-            else:
-                self._raft.step(now_s, inputs.Received(header.sender, header.incarnation, message, header.bootstrap_id))
+            elif admitted := self._memory.admit(header.sender, message, now_s):
+                self._raft.step(
+                    now_s, inputs.Received(header.sender, header.incarnation, admitted, header.bootstrap_id)
+                )
 
     def _receive_requests(self, batches: Sequence[wire.Batch]) -> None:
         for pending in self._requests.receive(batches, self._now_s(), self._memory.reject_reason):
@@ -323,17 +345,25 @@ class Node:
             self._log.emit(cleared)
         core = self._raft.status()
         self._lag.check(now_s, core)
-        if changed := self._memory.check(now_s, core.membership):
-            self._log.emit(changed)
-        if self._memory.full and core.role is Role.FOLLOWER:
+        self._disk.observe(now_s, core)
+        self._check_memory(now_s)
+        if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
-        self._compaction.check(now_s, self._memory.full)
+        self._compaction.check(now_s)
         if core.role is Role.LEADER:
             self._raise_protocol_version(core.membership)
             replica = self._replica
             advance = self._clock.due(now_s, replica.cluster_time_ms, replica.sessions, replica.locks.shortest_ttl_ms())
             if advance is not None:
                 self._step(inputs.Propose(0, [msgspec.msgpack.encode(advance)]))
+
+    def _check_memory(self, now_s: float) -> None:
+        before = self._memory.level
+        if changed := self._memory.check(now_s):
+            self._log.emit(changed)
+        self._replica.history.fit_into(self._memory.limit_bytes)
+        if self._memory.level is not before:
+            self._raft.step(now_s, inputs.MemoryChanged(self._memory.level))
 
     def _check_successor(self) -> None:
         """Leave a cluster that was recovered from the data of another node. Raises RestartError."""
@@ -371,6 +401,7 @@ class Node:
         for event in ready.events:
             self._log.emit(event)  # before the entries are applied that are committed because of it
         self._requests.decided(ready, self._replica.last_applied)
+        self._memory.full_followers = ready.full_memory
         if ready.committed:
             self._apply(ready.committed)
             self._send_responses()
@@ -378,7 +409,9 @@ class Node:
         for event in ready.events:
             self._react_to(event)
         for chunk in ready.snapshot_chunks:
-            self._compaction.receive(chunk)
+            self._installation.receive(chunk)
+        if self._memory.is_due_after(ready.entries):
+            self._check_memory(self._now_s())
         return sync_s
 
     def _send_snapshot_chunks(self, ready: Ready) -> None:
@@ -422,8 +455,14 @@ class Node:
 
     def _apply(self, committed: Sequence[Entry]) -> None:
         committed_s = self._now_s()
+        if committed[0].index <= self._replica.last_applied:  # another Raft may ignore `Stored.applied_index`
+            committed = committed[self._replica.last_applied + 1 - committed[0].index :]
         results = self._replica.apply(committed)
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
+        self._compaction.applied(committed)
+        self._report_checkpoints()
+
+    def _report_checkpoints(self) -> None:
         for checkpoint in self._replica.checkpoints:
             self._log.emit(checkpoint)
         self._replica.checkpoints.clear()

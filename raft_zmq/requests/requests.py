@@ -61,6 +61,7 @@ class Requests:
         self._lock_waits = LockWaits(replica, responses)
         self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # requests of administrators, for the next turn
+        self._credit_bytes = math.inf  # for proposals, as of the last Ready; each proposal leads to a new one
         self._tickets = itertools.count(1)
         self._asked: dict[int, list[Pending]] = {}  # by ticket, until the core decides
         self._in_log: dict[int, Pending] = {}  # by index, until applied, or until a change is complete …
@@ -121,9 +122,9 @@ class Requests:
     def begin_turn(self) -> list[Input]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
         asked: list[Input] = []
-        if self._writes:
+        if self._may_propose:
             ticket = next(self._tickets)
-            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX)
+            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX, self._credit_bytes)
             asked.append(Propose(ticket, [command_of(write) for write in writes]))
         if self._reads.waiting:
             ticket = next(self._tickets)
@@ -146,6 +147,7 @@ class Requests:
         return taken
 
     def decided(self, ready: Ready, last_applied: int) -> None:
+        self._credit_bytes = math.inf if ready.credit_bytes is None else ready.credit_bytes
         for accepted in ready.accepted:
             if requests := self._asked.pop(accepted.ticket, None):
                 self._term = accepted.term
@@ -206,9 +208,14 @@ class Requests:
             self._responses.reject(pending, kind, message)
 
     @property
+    def _may_propose(self) -> bool:
+        """Writes wait while a follower that catches up gives no credit (core/backpressure.py)."""
+        return self._credit_bytes > 0 and bool(self._writes)
+
+    @property
     def has_work(self) -> bool:
         """Whether the next turn has something to do at once."""
-        return bool(self._writes or self._reads or self._administration or self._watches)
+        return bool(self._may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests and uncommitted writes. Any thread may call this."""

@@ -1,5 +1,7 @@
 """Writes that wait to be proposed."""
 
+import itertools
+import math
 from collections import deque
 from collections.abc import Callable
 
@@ -63,8 +65,11 @@ class Writes:
             self._waiting.append(pending)
             self._waiting_bytes += len(command)
 
-    def take(self, count: int) -> list[Pending]:
-        """Remove the oldest writes, at most `count`."""
+    def take(self, count: int, credit_bytes: float = math.inf) -> list[Pending]:
+        """Remove the oldest writes, at most `count`. Only the last one may exceed the credit."""
+        if credit_bytes < self._waiting_bytes:
+            ends = itertools.accumulate(len(command_of(write)) for write in itertools.islice(self._waiting, count))
+            count = min(count, 1 + sum(end < credit_bytes for end in ends))
         taken = [self._waiting.popleft() for _ in range(min(count, len(self._waiting)))]
         self._waiting_bytes -= sum(len(command_of(write)) for write in taken)
         return taken

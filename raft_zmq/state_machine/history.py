@@ -10,6 +10,7 @@ from itertools import takewhile
 from raft_zmq.wire.commands import Change
 
 HISTORY_BYTES = 16 << 20
+LIMIT_RATIO = 32  # the history takes at most this part of the memory limit
 CHANGE_BYTES = 200  # memory of a change apart from its key and value
 
 
@@ -28,7 +29,7 @@ class Feed:
 
 
 class History:
-    """The newest changes up to HISTORY_BYTES, indexed by the prefixes that clients watch.
+    """The newest changes up to `bytes_max`, indexed by the prefixes that clients watch.
 
     `revision` is the index of the last applied entry. `changed` has the watched prefixes with new changes; its reader
     clears it.
@@ -36,6 +37,7 @@ class History:
 
     def __init__(self) -> None:
         self.revision = 0
+        self.bytes_max = HISTORY_BYTES
         self.changed: set[bytes] = set()
         self.recorded_bytes = 0  # in total, including dropped changes
         self._since = 0
@@ -55,7 +57,7 @@ class History:
             for prefix, feed in self._feeds_of(key):
                 feed.changes.append(change)
                 self.changed.add(prefix)
-        while self._size_bytes > HISTORY_BYTES and self._changes[0].revision < self.revision:
+        while self._size_bytes > self.bytes_max and self._changes[0].revision < self.revision:
             self._drop_oldest()
 
     def feed(self, prefix: bytes, after: int) -> Feed:
@@ -73,6 +75,10 @@ class History:
         """Remove the feeds of all other prefixes."""
         self._feeds = {prefix: feed for prefix, feed in self._feeds.items() if prefix in prefixes}
         self._lengths = Counter(map(len, self._feeds))
+
+    def fit_into(self, memory_limit_bytes: int) -> None:
+        """Keep less under a small limit (0: none), because the changes hold on to deleted values."""
+        self.bytes_max = min(HISTORY_BYTES, memory_limit_bytes // LIMIT_RATIO or HISTORY_BYTES)
 
     def clear(self) -> None:
         """Drop all changes to free their memory."""

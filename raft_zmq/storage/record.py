@@ -72,18 +72,19 @@ def seal(frame: bytearray, body_bytes: int, segment: int, offset: int, sequence:
     _END_MARK.pack_into(frame, mark_at, _end_mark(segment, offset + mark_at))
 
 
-def read_frame(data: memoryview, offset: int, segment: int) -> Frame | None:
-    """The record at this offset of a segment, or None if there is no valid one."""
-    if offset + HEADER.size > len(data):
+def read_frame(data: memoryview, offset: int, segment: int, data_offset: int = 0) -> Frame | None:
+    """The record at this offset of a segment, or None if there is no valid one. `data` begins at `data_offset`."""
+    start = offset - data_offset
+    if start + HEADER.size > len(data):
         return None
-    magic, crc, body_bytes, at_segment, at_offset, sequence, _ = HEADER.unpack_from(data, offset)
+    magic, crc, body_bytes, at_segment, at_offset, sequence, _ = HEADER.unpack_from(data, start)
     if magic != MAGIC or at_segment != segment or at_offset != offset:
         return None
     end = frame_end(offset, body_bytes)
-    body_end = offset + HEADER.size + body_bytes
-    if end > len(data) or crc32(data[offset + CHECKED_FROM : body_end]) != crc:
+    body_end = start + HEADER.size + body_bytes
+    if end - data_offset > len(data) or crc32(data[start + CHECKED_FROM : body_end]) != crc:
         return None
-    return Frame(data[offset + HEADER.size : body_end], sequence, end)
+    return Frame(data[start + HEADER.size : body_end], sequence, end)
 
 
 def frame_end(offset: int, body_bytes: int) -> int:

@@ -1,7 +1,7 @@
 """Read and check all records of the log, without changing it, and rebuild the state that they describe."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import msgspec
@@ -9,10 +9,10 @@ import msgspec
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.events import StorageRepaired
-from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, storage_errors
+from raft_zmq.storage.disk import REAL_DISK, Disk, opened, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
-from raft_zmq.storage.record import MAGIC, UNREADABLE, Record, decode, is_newer, read_frame
-from raft_zmq.storage.tail import check_tail
+from raft_zmq.storage.record import MAGIC, UNREADABLE, Frame, Record, decode, is_newer
+from raft_zmq.storage.segment_reader import SegmentReader
 
 _SEGMENT_NAME = re.compile(r"wal-(\d{10})\.log")
 
@@ -68,6 +68,12 @@ class Replay:
         self.start_index, self.start_term = start
         self.entries.clear()
 
+    def forget_up_to(self, index: int) -> None:
+        """Drop the entries up to this index, which a snapshot must cover."""
+        if dropped := self.entries[: max(0, index - self.start_index)]:
+            self.start_index, self.start_term = dropped[-1].index, dropped[-1].term
+            del self.entries[: len(dropped)]
+
     def begin_segment(self, number: int, path: Path, record: Record) -> None:
         """Add a segment, given its first record. Raises ValueError if that does not continue the log."""
         if not self.segments:
@@ -100,48 +106,59 @@ class Replay:
             self.entries += entries
 
 
-def read_log(directory: Path, disk: Disk = REAL_DISK) -> Replay:
-    """Read all segments; the result is empty if there are none. Raises CorruptionError, StorageError and OSError."""
+def read_log(directory: Path, disk: Disk = REAL_DISK, after_record: Callable[[Replay], None] | None = None) -> Replay:
+    """Read all segments; the result is empty if there are none. Raises CorruptionError, StorageError and OSError.
+
+    `after_record` sees the state after each record.
+    """
     replay = Replay()
     names = [_SEGMENT_NAME.fullmatch(path.name) for path in disk.files(directory)]
     numbers = [int(name[1]) for name in names if name]
-    if numbers:
-        last = max(numbers)
-        for number in range(min(numbers), last + 1):
-            _read_segment(replay, number, segment_path(directory, number), disk, is_last=number == last)
+    for number in range(min(numbers, default=1), max(numbers, default=0) + 1):
+        path = segment_path(directory, number)
+        with storage_errors(path):
+            if not disk.exists(path):
+                raise CorruptionError(path, 0, "the segment is missing")
+            with opened(disk, path) as descriptor:
+                reader = SegmentReader(disk, descriptor, path, number)
+                start, end = _read_segment(replay, reader, number, path, after_record)
+                if number == max(numbers):
+                    replay.last_record = reader.read(start, end)
+                    replay.torn = reader.torn_record(end, replay.segments[-1].size_bytes)
     return replay
 
 
-def _read_segment(replay: Replay, number: int, path: Path, disk: Disk, *, is_last: bool) -> None:
-    with storage_errors(path):
-        if not disk.exists(path):
-            raise CorruptionError(path, 0, "the segment is missing")
-        data = read_file(disk, path)
+def _read_segment(
+    replay: Replay, reader: SegmentReader, number: int, path: Path, after_record: Callable[[Replay], None] | None
+) -> tuple[int, int]:
+    """Add the records of one segment. Returns the start and the end of the last one."""
     start = end = 0
-    with memoryview(data) as view:
-        while (frame := read_frame(view, end, number)) is not None:
-            if replay.segments and frame.sequence != replay.next_sequence:
-                before = replay.segments[-1]
-                reason = f"expected record {replay.next_sequence}, found {frame.sequence}"
-                raise CorruptionError(before.path, before.used_bytes, reason)
-            try:
-                if end == 0:
-                    replay.begin_segment(number, path, decode(frame.body))
-                else:
-                    replay.feed(decode(frame.body))
-            except UNREADABLE as error:  # the checksum is valid
-                raise NewerFormatError(path, end, f"cannot decode the record: {error}") from error
-            except ValueError as error:
-                raise CorruptionError(path, end, f"the record is invalid: {error}") from error
-            replay.next_sequence = frame.sequence + 1
-            start, end = end, frame.end
-            replay.segments[-1].used_bytes = end
-        if is_newer(data[end : end + len(MAGIC)], MAGIC):
-            raise NewerFormatError(path, end, f"expected {MAGIC!r}, found {data[end : end + len(MAGIC)]!r}")
+    for frame in reader.frames():
+        _add_record(replay, frame, number, path, end)
+        start, end = end, frame.end
+        if after_record:
+            after_record(replay)
+    if is_newer(magic := reader.read(end, end + len(MAGIC)), MAGIC):
+        raise NewerFormatError(path, end, f"expected {MAGIC!r}, found {magic!r}")
     if end == 0:
         # A segment gets its name after the sync of its first record, so this is damage and no incomplete write.
         raise CorruptionError(path, 0, "the segment's first record is damaged")
-    if is_last:
-        size_bytes = replay.segments[-1].size_bytes
-        replay.last_record = data[start:end]
-        replay.torn = check_tail(path, data[:size_bytes], end, number, size_bytes)
+    return start, end
+
+
+def _add_record(replay: Replay, frame: Frame, number: int, path: Path, offset: int) -> None:
+    if replay.segments and frame.sequence != replay.next_sequence:
+        before = replay.segments[-1]
+        reason = f"expected record {replay.next_sequence}, found {frame.sequence}"
+        raise CorruptionError(before.path, before.used_bytes, reason)
+    try:
+        if offset == 0:
+            replay.begin_segment(number, path, decode(frame.body))
+        else:
+            replay.feed(decode(frame.body))
+    except UNREADABLE as error:  # the checksum is valid
+        raise NewerFormatError(path, offset, f"cannot decode the record: {error}") from error
+    except ValueError as error:
+        raise CorruptionError(path, offset, f"the record is invalid: {error}") from error
+    replay.next_sequence = frame.sequence + 1
+    replay.segments[-1].used_bytes = frame.end

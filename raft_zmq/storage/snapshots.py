@@ -18,6 +18,7 @@ from raft_zmq.core.messages import InstallSnapshot
 from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.storage.disk import SLICE_BYTES, Disk, rename_durably, storage_errors, write_all
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
+from raft_zmq.storage.loading import Loadable
 from raft_zmq.storage.snapshot_file import (
     CHUNK,
     CHUNK_BYTES_MAX,
@@ -35,7 +36,10 @@ TEMPORARY_NAME = re.compile(r"([a-z]+\.json|[A-Z]+|received|copy|snapshot-\d+-\d
 
 
 class SnapshotStore:
-    """Keeps only the newest snapshot; `newest` is its metadata. `publish` may be called from any thread."""
+    """Keeps only the newest snapshot; `newest` is its metadata, and `newest_bytes` its size.
+
+    `publish` and `restore` may be called from any thread.
+    """
 
     def __init__(self, directory: Path, disk: Disk) -> None:
         """Find the newest snapshot, without changing anything. Raises CorruptionError if it is damaged."""
@@ -43,11 +47,12 @@ class SnapshotStore:
         self.disk = disk
         self._lock = threading.Lock()  # also keeps a reader from opening a file that is being deleted
         self.newest = SnapshotMeta()
+        self.newest_bytes = 0
         names = [SNAPSHOT_NAME.fullmatch(path.name) for path in disk.files(directory)]
         if found := [(int(name[1]), int(name[2]), name[0]) for name in names if name]:
             path = directory / max(found)[2]
             with SnapshotReader(path, disk) as reader:
-                self.newest = reader.meta
+                self.newest, self.newest_bytes = reader.meta, reader.total_bytes
             if path != self.path_of(self.newest):
                 raise CorruptionError(path, 0, f"the content is that of {self.path_of(self.newest).name}")
 
@@ -61,7 +66,7 @@ class SnapshotStore:
     def path_of(self, meta: SnapshotMeta) -> Path:
         return self.directory / f"snapshot-{meta.index}-{meta.term}.snap"
 
-    def publish(self, temporary: Path, meta: SnapshotMeta) -> None:
+    def publish(self, temporary: Path, meta: SnapshotMeta, total_bytes: int = 0) -> None:
         """Make a synced temporary file the newest snapshot, or delete it if a newer one exists. Raises OSError."""
         with self._lock:
             previous = self.newest
@@ -69,7 +74,7 @@ class SnapshotStore:
                 self.disk.unlink(temporary)
                 return
             rename_durably(self.disk, temporary, self.path_of(meta))
-            self.newest = meta
+            self.newest, self.newest_bytes = meta, total_bytes
             self.disk.unlink(self.path_of(previous))  # an open reader can continue to read it
 
     def open_newest(self, entry: tuple[int, int] | None = None) -> SnapshotReader | None:
@@ -82,6 +87,12 @@ class SnapshotStore:
             if newest.index == 0 or entry not in (None, (newest.index, newest.term)):
                 return None
             return SnapshotReader(self.path_of(newest), self.disk)
+
+    def restore(self, replica: Loadable) -> None:
+        """Restore the state from the newest snapshot, if there is one. Raises StorageError."""
+        if (reader := self.open_newest()) is not None:
+            with reader:
+                replica.restore(reader.chunks(), reader.meta.membership)
 
 
 class TemporaryFile:
@@ -110,7 +121,7 @@ class TemporaryFile:
     def publish(self, store: SnapshotStore, meta: SnapshotMeta) -> None:
         self.sync()
         with storage_errors(self.path):
-            store.publish(self.path, meta)
+            store.publish(self.path, meta, self.total_bytes)
         self._close()
 
     def remove(self) -> None:
@@ -222,6 +233,12 @@ class SnapshotReceiver(Receiver):
         entry = message.last_index, message.last_term
         self.add(message.offset, message.data, partial(self._install, entry) if message.done else None)
         return message.done
+
+    def hand_over(self) -> "SnapshotReceiver":
+        """A receiver that owns the chunks so far, for another thread."""
+        other = SnapshotReceiver(self._store)
+        other._file, self._file = self._file, None
+        return other
 
     def _install(self, entry: tuple[int, int], file: TemporaryFile) -> None:
         try:

@@ -4,6 +4,7 @@ import contextlib
 import os
 import re
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -17,12 +18,13 @@ from raft_zmq.storage.backup import BACKUP_FILE
 from raft_zmq.storage.disk import Disk, read_file, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
+from raft_zmq.storage.loading import Loadable, apply_committed
 from raft_zmq.storage.replay import Replay, read_log, segment_path
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.storage.snapshots import TEMPORARY_NAME, Receiver, SnapshotReceiver, SnapshotStore, SnapshotWriter
 from raft_zmq.storage.wal import Wal
 
-SENT_CHUNK_BYTES = 256 << 10  # of a snapshot, in one message to a follower
+SENT_CHUNK_BYTES = 1 << 20  # of a snapshot, in one message to a follower
 OUTDATED_FILE = "OUTDATED"  # the ID of the cluster that was recovered from the data of another node
 COPY_FILE = "copy.tmp"
 DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all files with data
@@ -48,9 +50,11 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         segment_bytes: int = 16 << 20,
         disk: Disk | None = None,
         random_bytes: Callable[[int], bytes] = os.urandom,
+        replica: Loadable | None = None,
     ) -> None:
         """Lock the directory, check its owner, read the data and cut a torn record. Creates missing files.
 
+        A `replica` gets the snapshot and the committed entries, and `stored` then has no entries before the snapshot.
         Raises DataDirectoryError if the node cannot use the directory and CorruptionError if data is damaged; both
         leave the directory unchanged. Also raises DiskFullError and StorageError.
         """
@@ -64,7 +68,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
                     _empty(directory, disk)
                 identity = identities.load(directory, cluster_id, node_id, disk)
                 self.snapshots = SnapshotStore(directory, disk)
-                replay = read_log(directory, disk)
+                replay = self._read(replica)
                 check_complete(directory, identity, replay, self.snapshots.newest.index)
                 self.snapshots.remove_leftovers()
                 self.wal = Wal(directory, replay, segment_bytes, disk)
@@ -75,7 +79,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self.successor = read_file(disk, outdated).decode() if disk.exists(outdated) else ""
             self.repairs = [] if replay.torn is None else [replay.torn]
             self._match_log_to_snapshot(replay)
-            self.stored = self._describe(replay)
+            self.stored = self._describe(replay, replica.last_applied if replica else 0)
             self.receiver = SnapshotReceiver(self.snapshots)
             resources.callback(self.receiver.abort)
             self.backup_receiver = Receiver(directory / f"{BACKUP_FILE}.tmp", disk)
@@ -150,6 +154,12 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self._sending.close()
             self._sending = None
 
+    def _read(self, replica: Loadable | None) -> Replay:
+        if replica is None:
+            return read_log(self._directory, self._disk)
+        self.snapshots.restore(replica)
+        return read_log(self._directory, self._disk, partial(apply_committed, replica, self.snapshots.newest))
+
     def _match_log_to_snapshot(self, replay: Replay) -> None:
         """Finish the installation of a received snapshot that a crash interrupted (rule 20).
 
@@ -166,7 +176,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         replay.reset((meta.index, meta.term))
         self.wal.write(replay.hard_state, reset_to=replay.last)
 
-    def _describe(self, replay: Replay) -> Stored:
+    def _describe(self, replay: Replay, applied_index: int) -> Stored:
         meta = self.snapshots.newest
         return Stored(
             hard_state=replay.hard_state,
@@ -175,6 +185,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             snapshot_membership=meta.membership if meta.index else replay.first_membership,
             entries=tuple(replay.entries),
             start_term=replay.start_term,
+            applied_index=applied_index,
         )
 
 

@@ -2,12 +2,13 @@
 
 from types import SimpleNamespace
 
+import msgspec
 import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.node.disk_watch import RETRY_S, SNAPSHOT_RETRY_S, TRANSFER_RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
-from tests.unit.raft_server import leader
+from tests.unit.raft_server import append_reply, leader
 
 FAST_S, LIMIT_S, SLOW_S = 0.01, 0.1, 0.2
 
@@ -22,12 +23,19 @@ class World:
         self.retries = 0
         self.events: list[str] = []
         self.stepped: list[inputs.Input] = []
-        raft = SimpleNamespace(status=leader().raft.status, step=lambda _, item: self.stepped.append(item))
+        self.server = leader()
+        raft = SimpleNamespace(status=self.server.raft.status, step=lambda _, item: self.stepped.append(item))
         log = SimpleNamespace(emit=lambda event: self.events.append(type(event).__name__))
         self.watch = DiskWatch(self.wal, raft, log, Faults(lambda fault: None), LIMIT_S)
 
     def _retry(self) -> None:
         self.retries += 1
+
+    def followers_sync(self, now_s: float, seconds: float) -> None:
+        reply = append_reply(self.server.term, self.server.raft.log.last_index)
+        for name in ("n2", "n3"):
+            self.server.receive(name, msgspec.structs.replace(reply, sync_ms=round(seconds * 1000)))
+        self.watch.observe(now_s, self.server.raft.status())
 
     def sync(self, *seconds: float) -> None:
         for each in seconds:
@@ -60,6 +68,17 @@ def test_three_slow_syncs_of_five_transfer_leadership(world):
     assert len(world.stepped) == 1, "not at once again"
     world.watch.check(TRANSFER_RETRY_S)
     assert len(world.stepped) == 2
+
+
+@pytest.mark.parametrize("syncs_s", [(SLOW_S, FAST_S), (0.09,)], ids=["slow a moment ago", "hardly faster"])
+def test_no_transfer_to_a_disk_that_is_no_better(world, syncs_s):
+    for seconds in syncs_s:
+        world.followers_sync(0.0, seconds)
+    world.sync(0.15, 0.15, 0.15)
+    assert world.stepped == []
+    world.followers_sync(30.0, FAST_S)
+    world.watch.check(30.0)
+    assert world.stepped == [inputs.TransferLeadership(0, "n3")]
 
 
 def test_node_checks_for_space_once_a_second(world):

@@ -4,12 +4,12 @@ from pathlib import Path
 
 import pytest
 
-from raft_zmq.core.membership import Member, Membership
+from raft_zmq.core.messages import AppendReply, Entry, EntryKind, InstallSnapshot, MemoryLevel
 from raft_zmq.node.memory_gauge import MemoryGauge, limit_files
-from raft_zmq.node.memory_watch import LIMIT_S, MemoryWatch
+from raft_zmq.node.memory_watch import COUNT_S, LIMIT_S, PEER_FULL_S, SNAPSHOT_RETRY_S, MemoryWatch
+from tests.unit.raft_server import append
 
 MIB = 1 << 20
-MEMBERS = Membership(voters=(Member("n1"), Member("n2"), Member("n3")))
 
 
 @pytest.fixture
@@ -34,7 +34,7 @@ def test_memory_is_full_near_its_limit(limit, use):
     states = []
     for mebibytes in (50, 74, 75, 72, 69, 72, 80):
         use(mebibytes)
-        memory.check(0.0, MEMBERS)
+        memory.check(0.0)
         states.append(memory.state)
     assert states == ["good", "good", "full", "full", "good", "good", "full"]
 
@@ -42,21 +42,72 @@ def test_memory_is_full_near_its_limit(limit, use):
 def test_raised_limit_counts_after_a_second(limit, use):
     memory = MemoryWatch([limit])
     use(90)
-    assert memory.check(0.0, MEMBERS)
+    assert memory.check(0.0)
     limit.write_text(f"{200 * MIB}\n")
-    assert memory.check(LIMIT_S, MEMBERS)
+    assert memory.check(LIMIT_S)
     assert (memory.state, memory.used_bytes, memory.limit_bytes) == ("good", 90 * MIB, 200 * MIB)
 
 
-def test_leader_respects_a_majority_with_full_memory():
-    memory = MemoryWatch([])
-    reasons = []
-    for now_s, full in ((1.0, ("n2",)), (2.0, ("n2", "n3")), (3.0, ()), (5.0, ("n3",))):
-        for peer in full:
-            memory.peer_is_full(peer, now_s)
-        assert not memory.check(now_s, MEMBERS)
-        reasons.append(memory.reject_reason.partition(",")[0])
-    assert reasons == ["", "the memory of n2 and n3 is full", "the memory of n2 and n3 is full", ""]
+class Gauge:
+    """Memory of which the C library holds `freed_mib` until it is asked to return it."""
+
+    def __init__(self, used_mib: int) -> None:
+        self.used_mib, self.freed_mib, self.blocks = used_mib, 0, 1000
+
+    def limit_bytes(self) -> int:
+        return 100 * MIB
+
+    def used_bytes(self) -> int:
+        return (self.used_mib + self.freed_mib) * MIB
+
+    def allocated_blocks(self) -> int:
+        return self.blocks
+
+    def return_freed(self) -> None:
+        self.freed_mib = 0
+
+
+def test_full_memory_clears_when_freed_memory_is_returned():
+    memory = MemoryWatch(gauge=(gauge := Gauge(92)))
+    memory.check(0.0)
+    assert memory.level is MemoryLevel.EXHAUSTED
+    gauge.used_mib, gauge.freed_mib = 40, 52
+    assert memory.check(COUNT_S).memory == "good"
+
+
+def test_memory_of_deleted_small_values_counts_as_free():
+    memory = MemoryWatch(gauge=(gauge := Gauge(80)))
+    levels = []
+    for now_s, (gauge.used_mib, gauge.blocks) in enumerate([(80, 1000), (87, 990), (87, 500), (87, 1001), (90, 500)]):
+        memory.check(now_s * COUNT_S)
+        levels.append(memory.level.name)
+    assert levels == ["FULL", "EXHAUSTED", "GOOD", "EXHAUSTED", "EXHAUSTED"]
+
+
+def test_follower_drops_entries_that_do_not_fit():
+    memory = MemoryWatch(gauge=Gauge(90))
+    memory.check(0.0)
+    entries, heartbeat = append(1, entries=[Entry(1, 1, EntryKind.COMMAND, bytes(MIB))]), append(1)
+    admitted = [memory.admit("n1", message, 0.0) for message in (entries, entries, entries, heartbeat)]
+    assert admitted == [entries, entries, None, heartbeat]
+
+
+def test_follower_reports_a_snapshot_that_does_not_fit():
+    memory = MemoryWatch(gauge=Gauge(40))
+    fits, too_large = (
+        InstallSnapshot(term=1, last_index=9, last_term=1, membership=b"", offset=0, total_bytes=size_mib * MIB)
+        for size_mib in (50, 60)
+    )
+    assert [memory.admit("n1", chunk, 0.0) for chunk in (fits, too_large)] == [fits, None]
+    assert [memory.check(now_s).memory for now_s in (0.0, SNAPSHOT_RETRY_S)] == ["full", "good"]
+
+
+def test_report_of_an_older_follower_counts_for_a_while():
+    memory, reply = MemoryWatch([]), AppendReply(term=1, ok=True)
+    memory.peer_is_full("n2", 0.0)
+    levels = [memory.admit(*arguments).memory.name for arguments in [("n2", reply, 1.0), ("n3", reply, 1.0)]]
+    assert levels == ["FULL", "GOOD"]
+    assert memory.admit("n2", reply, PEER_FULL_S) == reply
 
 
 @pytest.mark.parametrize("text", ["max", str((1 << 63) - 4096)])
@@ -64,7 +115,7 @@ def test_without_a_limit_memory_is_never_full(limit, use, text):
     limit.write_text(text)
     memory = MemoryWatch([limit])
     use(1 << 20)
-    assert not memory.check(0.0, MEMBERS)
+    assert not memory.check(0.0)
     assert memory.limit_bytes == 0
 
 
@@ -73,7 +124,7 @@ def test_lowest_limit_around_the_process_counts(tmp_path, use):
         (tmp_path / name).write_text(str(mebibytes * MIB))
     memory = MemoryWatch([tmp_path / "container", tmp_path / "pod"])
     use(1)
-    memory.check(0.0, MEMBERS)
+    memory.check(0.0)
     assert memory.limit_bytes == 300 * MIB
 
 

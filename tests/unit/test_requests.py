@@ -1,7 +1,5 @@
 """Requests wait for the log, the read index or the leadership, and then get a response."""
 
-from types import SimpleNamespace
-
 import msgspec
 import pytest
 
@@ -10,7 +8,7 @@ from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import Entry, EntryKind
-from raft_zmq.core.ready import Accepted, ReadGranted, Rejected
+from raft_zmq.core.ready import Accepted, ReadGranted, Ready, Rejected
 from raft_zmq.measures import Measures
 from raft_zmq.node.forwarding import Forwarding
 from raft_zmq.requests import requests
@@ -76,8 +74,7 @@ class World:
 
     def decide(self, last_applied=0, **decisions):
         """The core's decisions: accepted, rejected, reads."""
-        lists = dict.fromkeys(("accepted", "rejected", "reads", "transfers"), ())
-        self.requests.decided(SimpleNamespace(**{**lists, **decisions}), last_applied)
+        self.requests.decided(Ready(**decisions), last_applied)
 
     def accept(self, ticket, first_index, term=1):
         self.decide(accepted=[Accepted(ticket, first_index, term)])
@@ -118,6 +115,16 @@ def test_writes_get_responses_after_they_are_applied(world):
     assert (done, third) == (Done(1, b"one"), Done(3, b"three"))
     assert isinstance(expired, RejectedResponse)
     assert (expired.request_id, expired.kind) == (2, "session_expired")
+
+
+def test_writes_wait_for_credit_while_a_follower_catches_up(world):
+    proposed = []
+    world.receive(*(Write(number, COMMAND) for number in range(1, 6)))
+    for credit_bytes in (0, 1, len(COMMAND) + 1, -1, None):
+        world.decide(credit_bytes=credit_bytes)
+        assert world.requests.has_work is (credit_bytes not in (0, -1))
+        proposed.append(sum(len(item.commands) for item in world.requests.begin_turn()))
+    assert proposed == [0, 1, 2, 0, 2]
 
 
 def command(operation: Operation) -> bytes:

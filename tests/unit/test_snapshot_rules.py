@@ -4,8 +4,9 @@ import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core import membership as memberships
+from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply
+from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, MemoryLevel, SnapshotReply, TimeoutNow
 from raft_zmq.core.progress import ProgressState
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
@@ -125,6 +126,21 @@ def test_no_appends_during_a_snapshot_installation():
     server.raft.step(0.0, inputs.Received("n2", incarnation("n2"), append(3, entries=log(1, 1))))
     ready = server.raft.ready()
     assert (ready.entries, ready.messages_after_sync) == ([], [])
+
+
+def test_installing_server_replies_to_heartbeats_and_does_nothing_else():
+    """The caller restores the state machine in the background."""
+    server = Server(term=3, entries=log(1, 1))
+    raft = server.raft
+    for message in (append(3, prev=(2, 1), commit=2), chunk(0, b"all", done=True), append(3), TimeoutNow(term=3)):
+        raft.step(0.0, inputs.Received("n2", incarnation("n2"), message))
+    raft.step(60.0, inputs.Tick())
+    ready = raft.ready()
+    raft.advance()
+    assert [(reply.match_index, reply.installing) for _, reply in ready.messages_after_sync] == [(2, False), (0, True)]
+    assert (ready.committed, ready.messages, server.role, raft.has_ready()) == ([], [], Role.FOLLOWER, False)
+    server.step(inputs.SnapshotFailed(5))
+    assert [entry.index for entry in server.applied] == [1, 2]
 
 
 # the leader's end
@@ -292,6 +308,26 @@ def test_log_is_kept_for_a_follower_catching_up():
     server.acknowledge("n3")
     index = write_and_compact(server, log_bytes=100)
     assert server.raft.state.log.first_index == index + 1
+
+
+def test_late_reply_on_a_slow_link_keeps_the_next_snapshot():
+    """Otherwise, each snapshot would be replaced before the reply to its first chunk."""
+    server = leader(entries=20)
+    behind(server)
+    index = write_and_compact(server, log_bytes=100)
+    server.receive("n3", wants(300, last=(8, 1), term=2))
+    write_and_compact(server, log_bytes=100)
+    assert server.raft.state.progress["n3"].snapshot_index == index == server.raft.log.first_index - 1
+
+
+def test_full_memory_frees_the_entries_of_a_follower_that_makes_no_progress():
+    server = receiving()
+    index = write_and_compact(server, log_bytes=100)
+    server.step(inputs.MemoryChanged(MemoryLevel.FULL))
+    server.wait(ELECTION_TIMEOUT_S[1])
+    assert server.raft.log.first_index == 9
+    server.wait(2 * ELECTION_TIMEOUT_S[1])
+    assert server.raft.log.first_index == index + 1
 
 
 def test_trailing_entries_avoid_a_snapshot():

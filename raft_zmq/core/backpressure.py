@@ -1,0 +1,88 @@
+"""Backpressure: the leader slows or rejects writes, so that every server can hold the log and catch up with it.
+
+Full disks and full memory follow the same two rules:
+
+1. A follower that is out of space gets no entries, unless a majority needs it.
+2. Writes are rejected if the leader is full, or if the servers with space that reply are no majority. Deleting keys
+   frees memory but not the log, so full memory still admits deletes; the caller tells them from other writes.
+
+A follower that needs a snapshot catches up only if it receives data faster than clients write. Each byte that it
+acknowledges therefore earns the clients a fraction of a byte of credit, and the caller proposes writes only while there
+is credit. A follower that stops making progress no longer slows the clients.
+"""
+
+from collections.abc import Iterable
+
+from raft_zmq.core import quorum, rules
+from raft_zmq.core.messages import MemoryLevel
+from raft_zmq.core.progress import Progress
+from raft_zmq.core.state import State
+
+SNAPSHOT_SHARE = 0.25  # credit for a byte of a snapshot; the leader keeps that much log in memory meanwhile
+ENTRIES_SHARE = 0.5  # credit for a byte of entries; below 1, so that the follower's backlog shrinks
+INITIAL_SHARE = 0.25  # of `snapshot_log_bytes`: credit at the start, so that a light load is never slowed
+INSTALLING_BYTES_PER_S = 1 << 20  # credit while the follower restores its state and acknowledges nothing
+GAP_DECAY = 0.9  # factor for the longest time between two acknowledgements, after each one
+GAP_S_MAX = 15.0
+
+
+def may_send_to(state: State, node_id: str, progress: Progress) -> bool:
+    """Rule 1: the rest of the follower's space is reserved for elections, and for entries that cannot do without it."""
+    if not progress.out_of_space:
+        return True
+    stopped = [name for name, other in state.progress.items() if other.out_of_space]
+    return node_id in rules.progress_of_voters(state) and _are_needed(state, stopped)
+
+
+def needed_full_disks(state: State) -> list[str]:
+    """The followers with full disks, if the others that reply are no majority."""
+    full = [node_id for node_id, progress in state.progress.items() if progress.disk_full]
+    return full if full and _are_needed(state, full) else []
+
+
+def needed_full_memory(state: State) -> list[str]:
+    """The followers with full memory, if those with space that reply are no majority."""
+    full = [node_id for node_id, progress in state.progress.items() if progress.memory is not MemoryLevel.GOOD]
+    full_disks = (node_id for node_id, progress in state.progress.items() if progress.disk_full)
+    return full if full and _are_needed(state, [*full, *full_disks]) else []
+
+
+def _are_needed(state: State, node_ids: Iterable[str]) -> bool:
+    silent = state.progress.keys() - rules.active(state)
+    return quorum.lost(state.membership, silent.union(node_ids))
+
+
+def begin_catch_up(state: State, progress: Progress) -> None:
+    progress.credit_bytes = INITIAL_SHARE * state.config.snapshot_log_bytes
+    progress.advanced_s = state.now_s
+
+
+def advanced(state: State, progress: Progress, earned_bytes: float) -> None:
+    """Record that a follower has come closer to catching up."""
+    gap_s = state.now_s - progress.advanced_s
+    progress.gap_s = min(max(gap_s, GAP_DECAY * progress.gap_s), GAP_S_MAX)
+    progress.advanced_s = state.now_s
+    progress.credit_bytes += earned_bytes
+
+
+def still_installing(state: State, progress: Progress) -> None:
+    advanced(state, progress, INSTALLING_BYTES_PER_S * min(state.now_s - progress.advanced_s, GAP_S_MAX))
+
+
+def sets_the_pace(state: State, progress: Progress) -> bool:
+    """Whether the follower is catching up and makes progress. On a slow link, its replies may be seconds apart."""
+    if not progress.catching_up or progress.out_of_space or progress.first_index_needed() < state.log.first_index:
+        return False
+    return state.now_s - progress.advanced_s < 2 * (state.config.election_timeout_s_max + progress.gap_s)
+
+
+def credit_bytes(state: State) -> float | None:
+    """How many bytes of commands the caller may propose now; None if there is no limit."""
+    credits = [each.credit_bytes for each in state.progress.values() if each.catching_up and sets_the_pace(state, each)]
+    return min(credits) if credits else None
+
+
+def spend(state: State, commands: list[bytes]) -> None:
+    for progress in state.progress.values():
+        if progress.catching_up and sets_the_pace(state, progress):
+            progress.credit_bytes -= sum(map(len, commands))

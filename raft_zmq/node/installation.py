@@ -1,0 +1,85 @@
+"""Receive the snapshot of a leader, and replace the state machine with it (Figure 13).
+
+Checking and restoring a large snapshot takes many seconds. A thread does that, while the loop continues to reply to the
+leader, to candidates and to probes. Meanwhile, the core returns no entries to apply, and starts no election.
+"""
+
+from collections.abc import Callable
+from functools import partial
+
+import msgspec
+
+from raft_zmq import events
+from raft_zmq.core import inputs
+from raft_zmq.core.interface import RaftCore
+from raft_zmq.core.messages import InstallSnapshot
+from raft_zmq.errors import PeerError
+from raft_zmq.node.disk_watch import DiskWatch
+from raft_zmq.node.host import NodeHost
+from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.observability.log import EventLog
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.errors import DiskFullError
+from raft_zmq.storage.snapshots import SnapshotReceiver
+from raft_zmq.storage.storage import Storage
+
+INSTALLING = "this node is installing a snapshot of the leader. Try again later"
+
+
+class Installation(msgspec.Struct, eq=False):
+    """Installs the snapshots that one node receives. While `running`, only its thread may change the replica."""
+
+    raft: RaftCore
+    storage: Storage
+    replica: Replica
+    mailbox: Mailbox
+    disk: DiskWatch
+    log: EventLog
+    host: NodeHost
+    running: bool = False
+
+    def receive(self, chunk: InstallSnapshot) -> None:
+        """Store a chunk. The last one starts the installation."""
+        if chunk.done:
+            self.running = True
+            self.host.start_thread("install", partial(self._install, self.storage.receiver.hand_over(), chunk))
+            return
+        try:
+            self.storage.receiver.receive(chunk)
+        except (PeerError, DiskFullError) as error:
+            self._rejected(chunk, error)
+
+    def _install(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
+        try:
+            ended = self._check_and_restore(receiver, last)
+        except Exception as error:  # noqa: BLE001  # the old state may be gone, so the loop stops the node
+            ended = partial(_raise, error)
+        self.mailbox.post(ended)
+
+    def _check_and_restore(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> Callable[[], None]:
+        try:
+            receiver.receive(last)
+        except (PeerError, DiskFullError) as error:
+            return partial(self._rejected, last, error)
+        self.storage.snapshots.restore(self.replica)
+        return partial(self._installed, last)
+
+    def _installed(self, last: InstallSnapshot) -> None:
+        self.running = False
+        self.raft.step(self.host.now_s(), inputs.SnapshotInstalled(last.last_index))
+        installed = events.SnapshotInstalled(
+            index=last.last_index, entry_term=last.last_term, digest=self.replica.digest, total_bytes=last.total_bytes
+        )
+        self.log.emit(installed)
+
+    def _rejected(self, chunk: InstallSnapshot, error: PeerError | DiskFullError) -> None:
+        """Nothing has changed, and the leader must send the snapshot again."""
+        self.running = False
+        if isinstance(error, DiskFullError):
+            self.disk.snapshot_found_no_space(self.host.now_s())
+        self.log.message("warning", str(error))
+        self.raft.step(self.host.now_s(), inputs.SnapshotFailed(chunk.last_index))
+
+
+def _raise(error: Exception) -> None:
+    raise error

@@ -1,0 +1,92 @@
+"""A follower that needs a snapshot catches up, however fast the clients write."""
+
+import pytest
+
+from raft_zmq import events
+from raft_zmq.state_machine.kv import KeyValueStore
+from raftlab.node_simulator.workloads import Writes
+
+KIB, MIB = 1 << 10, 1 << 20
+SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
+
+
+def fill(cluster, count: int, value_bytes: int = 256 * KIB) -> None:
+    with cluster.client() as client:
+        for number in range(count):
+            client.put(b"%d" % number, bytes(value_bytes))
+
+
+@pytest.fixture
+def returning(simulate):
+    """A cluster with 8 MiB of data, and a follower with an empty disk that is about to start."""
+
+    def new(**options):
+        cluster = simulate(**SMALL_LOG, **options)
+        follower = cluster[cluster.followers()[0]]
+        follower.wipe()
+        fill(cluster, 32)
+        cluster.run_for(1.0)
+        return cluster, follower
+
+    return new
+
+
+def test_follower_catches_up_although_clients_write_faster_than_it_can(returning):
+    cluster, follower = returning()
+    follower.disk.bytes_per_s = 16 * MIB
+    writes = cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4))
+    cluster.wait_for_steps(writes)
+    cluster.start(follower.name)
+    steps = writes.steps
+    cluster.wait_for_voters()
+    assert len(follower.logged(events.SnapshotInstalled)) == 1
+    assert writes.steps > steps + 10, "the clients are slowed, not stopped"
+
+
+def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
+    cluster, follower = returning()
+    follower.disk.bytes_per_s = 2 * MIB
+    cluster.start(follower.name)
+    cluster.run_for(1.0)
+    writes = cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4))
+    cluster.run_for(1.0)
+    assert 0 < writes.steps < 20
+    follower.kill()
+    cluster.wait_for_steps(writes, 40, within_s=3.0)
+
+
+def test_node_responds_and_clients_write_while_a_snapshot_is_installed(returning):
+    class SlowStore(KeyValueStore):
+        def restore(self, chunks):
+            if self is follower.state_machine:
+                restoring.append(True)
+                follower.host.sleep(8.0)
+            super().restore(chunks)
+
+    restoring = []
+    cluster, follower = returning(machine=SlowStore)
+    term = cluster[cluster.leader()].status.term
+    cluster.start(follower.name)
+    cluster.run_until(lambda: restoring)
+    writes = cluster.start_workload(Writes(clients=2, value_bytes=256 * KIB, keys=2))
+    cluster.run_for(3.0)
+    cluster.wait_for_steps(writes, 4, within_s=2.0)
+    with cluster.client(timeout_s=1.0) as client:
+        assert not client.status(follower.address).ready
+    assert all(peer.active for peer in cluster[cluster.leader()].status.peers)
+    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
+    cluster.check()
+    assert len(follower.logged(events.SnapshotInstalled)) == 1
+    assert follower.status.term == term
+
+
+def test_write_amplification_does_not_grow_with_the_data(simulate):
+    cluster = simulate(1, snapshot_log_bytes=128 * KIB, segment_bytes=256 * KIB)
+    fill(cluster, 32)
+    before = len(cluster["n1"].logged(events.SnapshotTaken))
+    with cluster.client() as client:
+        for _ in range(32):  # 8 MiB, with time for a snapshot after each write
+            client.put(b"0", bytes(256 * KIB))
+            cluster.run_for(0.2)
+    rewritten_bytes = sum(taken.total_bytes for taken in cluster["n1"].logged(events.SnapshotTaken)[before:])
+    assert 2 < rewritten_bytes / (8 * MIB) <= 5

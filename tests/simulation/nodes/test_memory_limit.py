@@ -1,0 +1,93 @@
+"""Nodes at their memory limit. The simulator fails a test as soon as a node exceeds it."""
+
+import pytest
+
+from raft_zmq import events
+from raft_zmq.errors import RejectedError
+
+KIB, MIB = 1 << 10, 1 << 20
+LIMIT_BYTES = 8 * MIB
+VALUE = bytes(64 * KIB)
+SIZES = {"snapshot_log_bytes": 4 * MIB, "segment_bytes": 256 * KIB}
+
+
+def fill(cluster) -> int:
+    """Write new keys until the memory stays full; returns their number."""
+    count = rejections = 0
+    with cluster.client() as client:
+        while rejections < 3:
+            try:
+                client.put(b"%d" % count, VALUE)
+                count, rejections = count + 1, 0
+            except RejectedError as error:
+                if error.kind != "memory_full":
+                    raise
+                rejections += 1
+                cluster.run_for(1.1)
+    return count
+
+
+def delete(cluster, count: int) -> None:
+    with cluster.client() as client:
+        for number in range(count):
+            client.delete(b"%d" % number)
+
+
+def limit_follower(cluster):
+    follower = cluster[cluster.followers()[0]]
+    follower.memory_limit_bytes = LIMIT_BYTES
+    cluster.run_for(1.1)
+    return follower
+
+
+def test_full_follower_gets_no_entries_until_its_limit_is_raised(simulate):
+    cluster = simulate(**SIZES)
+    follower = limit_follower(cluster)
+    with cluster.client() as client:
+        for number in range(150):  # 9.4 MiB
+            client.put(b"%d" % number, VALUE)
+            cluster.run_for(0.01)
+    cluster.run_for(2.0)
+    assert (follower.status.memory, follower.status.keys < 150) == ("full", True)
+    follower.memory_limit_bytes = 0
+    cluster.check()
+
+
+def test_leader_accepts_only_deletes_if_a_majority_needs_the_full_follower(simulate):
+    cluster = simulate(**SIZES)
+    follower = limit_follower(cluster)
+    cluster.kill(*(name for name in cluster.followers() if name != follower.name))
+    cluster.run_for(1.0)
+    count = fill(cluster)
+    with cluster.client() as client:
+        with pytest.raises(RejectedError, match=f"the memory of {follower.name} is full"):
+            client.put(b"more", VALUE)
+        delete(cluster, count)
+        cluster.run_until(lambda: follower.status.memory == "good")
+        cluster.run_for(0.2)
+        client.put(b"more", VALUE)
+
+
+def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
+    cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    count = fill(cluster)
+    assert count * len(VALUE) > 0.6 * LIMIT_BYTES
+    delete(cluster, count)
+    cluster.run_until(lambda: all(node.status.memory == "good" and not node.status.keys for node in cluster))
+
+
+@pytest.mark.parametrize("recovers", [False, True], ids=["restart", "recover"])
+def test_start_fits_although_the_snapshot_holds_deleted_data(simulate, recovers):
+    cluster = simulate(1, memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    node, count = cluster["n1"], fill(cluster)
+    with cluster.client() as client:
+        client.snapshot(node.address)
+        delete(cluster, count)
+        cluster.run_until(lambda: node.status.memory == "good")
+        for _ in range(56):  # 3.5 MiB of log beside 5.5 MiB of snapshot
+            client.put(b"one", VALUE)
+    assert node.logged(events.SnapshotTaken)[-1].total_bytes > 5 * MIB
+    node.kill()
+    node.start(recovers=recovers)
+    cluster.wait_for_voters()
+    assert node.status.keys == 1
