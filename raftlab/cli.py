@@ -10,7 +10,7 @@ COMMANDS = {  # title: {name: module}
     "Inject faults": {
         "experiment": "raftlab.experiments.command",
         "server": "raftlab.foreign.command",
-        "simulate": "raftlab.simulator.command",
+        "simulate": "raftlab.node_simulator.command",
         "kill": "raftlab.remote.release",
     },
     "Deploy": {"chart": "raftlab.remote.chart"},

@@ -1,7 +1,6 @@
 """The commands `raftctl backup` and `raftctl restore`."""
 
 import sys
-import time
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
@@ -136,14 +135,14 @@ def _choose_founder(client: RaftClient, timeout_s: float) -> str:
 
 def _wait_until_accepted(client: RaftClient, founder: str, timeout_s: float) -> None:
     """Send an empty part until the node knows that no other initial member has data, which takes a moment."""
-    until_s = time.monotonic() + timeout_s
+    until_s = client.host.now_s() + timeout_s
     while True:
         try:
             client.ask(partial(RestoreCluster, offset=0, data=b""), type(None), founder)
         except RejectedError as error:
-            if error.kind != "not_ready" or time.monotonic() > until_s:
+            if error.kind != "not_ready" or client.host.now_s() > until_s:
                 raise
-            time.sleep(POLL_S)
+            client.host.sleep(POLL_S)
         else:
             return
 

@@ -3,7 +3,6 @@
 import contextlib
 import os
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, TextIO
@@ -14,6 +13,7 @@ import msgspec
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
 from raft_zmq.client.config import load
 from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus
 
 if TYPE_CHECKING:  # importing rich takes as long as all other imports, and most commands print no table
@@ -26,7 +26,8 @@ _WIDTH_WITHOUT_TERMINAL = 160
 class Control:
     """Options before the command name."""
 
-    def __init__(self) -> None:
+    def __init__(self, host: Host = REAL_HOST) -> None:
+        self.host = host
         self.config: Path | None = None
         self.timeout_s = DEFAULT_TIMEOUT_S
         self.as_json = False
@@ -43,7 +44,7 @@ class Control:
             raise SettingsError(
                 "No client configuration given. Use `raftctl --config DIR/client.yaml …` or set RAFTCTL_CONFIG."
             )
-        client = RaftClient(config, timeout_s=self.timeout_s)
+        client = RaftClient(config, timeout_s=self.timeout_s, host=self.host)
         click.get_current_context().call_on_close(client.close)
         return client
 
@@ -72,12 +73,12 @@ def show_table(table: "Table") -> None:
 
 def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool], timeout_s: float) -> NodeStatus | None:
     """Return the state of the leader when it meets the condition, None after the timeout."""
-    until_s = time.monotonic() + timeout_s
-    while time.monotonic() < until_s:
+    until_s = client.host.now_s() + timeout_s
+    while client.host.now_s() < until_s:
         with contextlib.suppress(RaftLabError):
             if condition(leader := client.status(timeout_s=1.0)):
                 return leader
-        time.sleep(POLL_S)
+        client.host.sleep(POLL_S)
     return None
 
 

@@ -74,7 +74,7 @@ class Links:
 
     def drop(self, addresses: Sequence[str]) -> None:
         """Close these links. A new link to a Kubernetes Service may reach another pod."""
-        for address in self._links.keys() & set(addresses):
+        for address in sorted(self._links.keys() & set(addresses)):
             self._close(self._links.pop(address))
 
     def close(self) -> None:

@@ -108,7 +108,7 @@ class PeerTransport:
         self._away_since_s.clear()
         self._version, self._bootstrap_id, self._predecessors = protocol_version, bootstrap_id, predecessors
         self._usual_headers.clear()
-        for node_id in self._links.keys() - self._members:
+        for node_id in sorted(self._links.keys() - self._members):
             self._disconnect(node_id)
         self._follow_addresses()
 

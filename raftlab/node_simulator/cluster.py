@@ -11,9 +11,9 @@
 Time passes only while the caller waits: in a method of the cluster, or in a request of one of its clients.
 """
 
-import contextlib
 import itertools
 import math
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from random import Random
@@ -22,6 +22,7 @@ from typing import Any, Self, TypeVar
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
+from raft_zmq.core.membership import Membership
 from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.kv import KeyValueStore
@@ -74,7 +75,8 @@ class SimulatedCluster:
         self._settings = settings
         self._ips = (f"192.0.2.{number}" for number in itertools.count(1))  # reserved for documentation (RFC 5737)
         self._client_machine = Machine(CLIENTS)
-        self._client_hosts: list[SimulatedHost] = []
+        self.client_hosts: list[SimulatedHost] = []
+        self.client_errors: Counter[str] = Counter()  # of the workloads, by the name of the class
         self._workloads: list[Workload] = []
         self._working: list[SimulatedHost] = []
         self._stopping = False
@@ -99,7 +101,7 @@ class SimulatedCluster:
 
     def close(self) -> None:
         """End all threads, which frees their memory."""
-        for host in [*self._client_hosts, *(node.host for node in self if node.host is not None)]:
+        for host in [*self.client_hosts, *(node.host for node in self if node.host is not None)]:
             host.kill()
 
     def random(self, purpose: str) -> Random:
@@ -174,8 +176,8 @@ class SimulatedCluster:
 
     def client_host(self) -> SimulatedHost:
         """A new process for a client. `host.start_thread` runs code in it, and `host.kill` ends it."""
-        host = SimulatedHost(self.network, self._client_machine, self.random(f"client {len(self._client_hosts)}"))
-        self._client_hosts.append(host)
+        host = SimulatedHost(self.network, self._client_machine, self.random(f"client {len(self.client_hosts)}"))
+        self.client_hosts.append(host)
         return host
 
     def client_config(self, *names: str) -> ClientConfig:
@@ -210,12 +212,13 @@ class SimulatedCluster:
     def _work(self, workload: Workload, name: str, host: SimulatedHost) -> None:
         client = RaftClient(self.client_config(), timeout_s=workload.timeout_s, host=host)
         while not self._stopping:
-            pause_s = RETRY_S
-            with contextlib.suppress(*CLIENT_ERRORS):
+            try:
                 workload.step(client, name, host.rng)
                 workload.steps += 1
-                pause_s = 0.0
-            host.sleep(pause_s + host.uniform(0, 2 * workload.pause_s))
+            except CLIENT_ERRORS as error:
+                self.client_errors[type(error).__name__] += 1
+                host.sleep(RETRY_S)
+            host.sleep(host.uniform(0, 2 * workload.pause_s))
         client.close()
 
     # -- the state of the cluster --------------------------------------------------------------------------------------
@@ -237,26 +240,32 @@ class SimulatedCluster:
         leader = self.leader()
         return [name for name in self.nodes if name != leader]
 
+    def committed_members(self) -> Membership | None:
+        """The leader's configuration; None without a leader, or while it has entries of earlier terms or a change."""
+        leader = self.current_leader()
+        core = self[leader].core if leader else None
+        if core is None:
+            return None
+        status = core.status()
+        is_current = core.log.term_at(status.last_applied) == status.term
+        is_committed = is_current and core.membership_at(status.last_applied) == status.membership
+        return status.membership if is_committed and not status.membership.outgoing else None
+
+    def are_voters(self, *names: str) -> bool:
+        """Whether exactly these nodes (default: all) are voters with their current disks, know it, and are ready."""
+        members, statuses = self.committed_members(), self.statuses()
+        wanted = sorted(names or self.nodes)
+        if members is None or self.current_leader() not in wanted or not statuses.keys() >= set(wanted):
+            return False
+        term = statuses[self.current_leader()].term
+        return {(member.node_id, member.incarnation) for member in members.voters} == {
+            (name, status.incarnation)
+            for name in wanted
+            if (status := statuses[name]).ready and status.term == term and status.every_voter() == wanted
+        } and len(members.voters) == len(wanted)
+
     def wait_for_voters(self, *names: str, within_s: float = WAIT_S) -> None:
-        """Wait until exactly these nodes (default: all) are ready, and are voters with their current disks."""
-        wanted = tuple(sorted(names or self.nodes))
-
-        def are_voters() -> bool:
-            statuses = self.statuses()
-            leader = statuses.get(self.current_leader())
-            if leader is None or leader.node_id not in wanted or not statuses.keys() >= set(wanted):
-                return False
-            return all(self._is_voter(statuses[name], wanted, leader) for name in wanted)
-
-        self.run_until(are_voters, f"the voters {', '.join(wanted)}", within_s)
-
-    def _is_voter(self, status: NodeStatus, voters: tuple[str, ...], leader: NodeStatus) -> bool:
-        core = self[leader.node_id].core
-        assert core is not None
-        committed = core.membership_at(leader.last_applied)
-        member = committed.member(status.node_id)
-        agreed = not (status.outgoing or committed.outgoing) and status.voters == voters and status.term == leader.term
-        return agreed and status.ready and member in committed.voters and member.incarnation == status.incarnation
+        self.run_until(partial(self.are_voters, *names), f"the voters {', '.join(names or self.nodes)}", within_s)
 
     def wait_until_equal(self, *names: str, within_s: float = WAIT_S) -> None:
         """Wait until these nodes (default: all) have applied the whole log of the leader."""

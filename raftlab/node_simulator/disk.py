@@ -73,8 +73,8 @@ def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
 class SimulatedDisk:
     """The disk of one machine, with one directory.
 
-    `before_call` receives the name and the path of each call that changes the disk. It may raise OSError, or kill the
-    process.
+    The functions in `before_call` receive the name and the path of each call that changes the disk. They may raise
+    OSError, or kill the process.
     """
 
     def __init__(self, rng: Random, capacity_bytes: float = math.inf, bytes_per_s: float = 200 << 20) -> None:
@@ -82,7 +82,9 @@ class SimulatedDisk:
         self.capacity_bytes = capacity_bytes
         self.bytes_per_s = bytes_per_s
         self.sync_s = (0.0005, 0.002)  # minimum and maximum duration of a sync, without the time for its data
-        self.before_call: Callable[[str, Path], None] = lambda _call, _path: None
+        self.extra_sync_s = 0.0
+        self.before_call: list[Callable[[str, Path], None]] = []
+        self.is_filled = False
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
@@ -95,9 +97,16 @@ class SimulatedDisk:
     def used_bytes(self) -> int:
         return sum(file.size_bytes for file in {*self.files.values(), *(file for file, _ in self.opened.values())})
 
+    @property
+    def has_unsynced_log(self) -> bool:
+        return any(file.dirty for path, file in self.files.items() if path.suffix == ".log")
+
     def fill(self) -> None:
-        """Let another program take all free space."""
-        self.capacity_bytes = self.used_bytes
+        """Let another program take all free space, including what the node frees later, until `make_room`."""
+        self.is_filled = True
+
+    def make_room(self) -> None:
+        self.is_filled = False
 
     def lose_power(self) -> None:
         self.replace_files(self.rng.choice(self.journal))
@@ -178,7 +187,8 @@ class Mount(Disk):
         except OSError:
             file.dirty.clear()
             raise
-        self._transfer(sum(end - start for start, end in file.dirty), self._disk.rng.uniform(*self._disk.sync_s))
+        latency_s = self._disk.rng.uniform(*self._disk.sync_s) + self._disk.extra_sync_s
+        self._transfer(sum(end - start for start, end in file.dirty), latency_s)
         file.sync()
 
     def lose_unsynced(self) -> int:
@@ -216,7 +226,8 @@ class Mount(Disk):
         return self._disk
 
     def _begin(self, call: str, path: Path) -> SimulatedDisk:
-        self._alive().before_call(call, path)
+        for watch in self._alive().before_call:
+            watch(call, path)
         return self._alive()
 
     def _begin_on(self, call: str, descriptor: int) -> File:
@@ -230,8 +241,8 @@ class Mount(Disk):
         return self._disk.files[path]
 
     def _reserve(self, file: File, size_bytes: int) -> None:
-        growth_bytes = size_bytes - file.size_bytes
-        if growth_bytes > 0 and self._disk.used_bytes + growth_bytes > self._disk.capacity_bytes:
+        disk, growth_bytes = self._disk, size_bytes - file.size_bytes
+        if growth_bytes > 0 and (disk.is_filled or disk.used_bytes + growth_bytes > disk.capacity_bytes):
             raise os_error(errno.ENOSPC)
 
     def _transfer(self, size_bytes: int, latency_s: float) -> None:

@@ -20,6 +20,8 @@ from raftlab.node_simulator.network import Machine, Network
 from raftlab.node_simulator.processes import Process
 from raftlab.simulator.trace import BEGIN_S
 
+THREAD_START_S_MAX = 0.01
+
 
 class SimulatedHost(NodeHost):
     """One process on a machine. Its clock starts at `clock_offset_s`, and runs `clock_rate` times as fast as it should.
@@ -71,7 +73,7 @@ class SimulatedHost(NodeHost):
         return both_ends, both_ends
 
     def start_thread(self, name: str, work: Callable[[], object]) -> None:  # noqa: ARG002
-        self.process.start_thread(work)
+        self.process.start_thread(work, self.rng.uniform(0, THREAD_START_S_MAX))
 
     def yield_cpu(self) -> None:
         """Simulated sockets need no thread."""

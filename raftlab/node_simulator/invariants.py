@@ -11,13 +11,14 @@ class Invariants:
     def __init__(self) -> None:
         self._leaders: dict[tuple[str, int], str] = {}  # by bootstrap ID and term
         self._digests: dict[tuple[str, int], tuple[str, str]] = {}  # with the node, by bootstrap ID and index
-        self._votes: dict[tuple[str, int], str] = {}  # by incarnation and term
         self._incarnations: dict[str, str] = {}  # by node
+        self._last_votes: dict[str, tuple[int, str]] = {}  # term and candidate, by incarnation
 
     def observe(self, node: SimulatedNode, event: events.Event) -> None:
         match event:
             case events.NodeStarted():
                 self._incarnations[node.name] = event.incarnation
+                self._check_stored_vote(node, event.incarnation)
             case events.BecameLeader():
                 other = self._leaders.setdefault((_cluster_of(node), event.term), node.name)
                 if other != node.name:
@@ -35,9 +36,18 @@ class Invariants:
             raise InvariantError(f"State Machine Safety: {other} and {node.name} applied other entries up to {index}")
 
     def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
-        first = self._votes.setdefault((self._incarnations[node.name], term), candidate)
-        if first != candidate:
-            raise InvariantError(f"{node.name} voted for {first} and for {candidate} in term {term}")
+        incarnation = self._incarnations[node.name]
+        last_term, last = self._last_votes.get(incarnation, (0, ""))
+        if term == last_term and candidate != last:
+            raise InvariantError(f"{node.name} voted for {last} and for {candidate} in term {term}")
+        self._last_votes[incarnation] = term, candidate
+
+    def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
+        """A node logs a vote after its sync, so no crash may undo it (Figure 2)."""
+        assert node.core is not None
+        status, (term, candidate) = node.core.status(), self._last_votes.get(incarnation, (0, ""))
+        if status.term < term or (status.term == term and status.voted_for != candidate):
+            raise InvariantError(f"{node.name} has forgotten its vote for {candidate} in term {term}")
 
 
 def _cluster_of(node: SimulatedNode) -> str:

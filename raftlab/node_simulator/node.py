@@ -31,7 +31,7 @@ class SimulatedNode:
     """A machine with a disk, on which a node can be started again and again.
 
     `settings` apply from the next start on, and `memory_limit_bytes` (0: none) within a second. `error` is the reason
-    why the last process has ended by itself. `observers` receive each log event.
+    why the last process has ended by itself. `observers` receive each log event, and `before_start` each start.
     """
 
     def __init__(
@@ -52,6 +52,7 @@ class SimulatedNode:
         self.clock_rate = 1.0
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
+        self.before_start: list[Callable[[SimulatedNode], None]] = []
         self.host: SimulatedHost | None = None  # of the running process
         self.node: Node | None = None  # after the process has read its data
         self.core: RaftCore | None = None
@@ -93,6 +94,8 @@ class SimulatedNode:
         """Start `raft-node`, unless it runs. With `recovers`, run `raft-node --recover` first."""
         if self.host is not None:
             return
+        for inspect in self.before_start:
+            inspect(self)
         self.error = None
         self.machine.powered = True
         self.host = host = SimulatedHost(
@@ -106,7 +109,7 @@ class SimulatedNode:
             lambda: host.sockets.received_bytes + self.disk.read_bytes,
             host.now_s,
         )
-        host.process.start_thread(partial(self._run, host, recovers, after_s))
+        host.process.start_thread(partial(self._run, host, recovers), after_s)
 
     def stop(self) -> None:
         """Send SIGTERM: a leader transfers its leadership first."""
@@ -140,9 +143,8 @@ class SimulatedNode:
             self._note("continues")
             self.host.process.resume()
 
-    def _run(self, host: SimulatedHost, recovers: bool, after_s: float) -> None:
+    def _run(self, host: SimulatedHost, recovers: bool) -> None:
         """Do what `raft_zmq.cli.node.run` does."""
-        host.sleep(after_s)
         disk = Mount(self.disk, host.process, host.memory.used_bytes)
         try:
             settings = load(self.settings, {})

@@ -52,7 +52,7 @@ class Process:
         self.threads: dict[greenlet, Callable[[], object]] = {}  # with the work of each
         self._due: list[Wakeup] = []  # during a pause
 
-    def start_thread(self, work: Callable[[], object]) -> None:
+    def start_thread(self, work: Callable[[], object], delay_s: float = 0.0) -> None:
         def run() -> None:
             try:
                 work()
@@ -62,7 +62,7 @@ class Process:
         wakeup = Wakeup()
         wakeup.thread = greenlet(run, self.scheduler.main)
         self.threads[wakeup.thread] = work
-        self.wake(wakeup)
+        self.wake(wakeup, delay_s)
 
     def wake(self, wakeup: Wakeup, delay_s: float = 0.0) -> None:
         self.scheduler.at(delay_s, self._continue, wakeup)

@@ -1,4 +1,4 @@
-"""The command `raftlab simulate`."""
+"""The command `raftlab simulate --core`."""
 
 import time
 from collections import Counter
@@ -23,7 +23,7 @@ LARGE_BATCH = 2000  # with this many seeds, every kind of fault must happen
 @click.option("--first-seed", type=int, default=1, help="First seed.")
 @click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of processes.")
 def simulate(seeds: int, first_seed: int, jobs: int) -> None:
-    """Run simulated clusters with random faults.
+    """Run the Raft core in simulated clusters with random faults.
 
     The same seed gives the same run. The command prints the number of faults of each kind and, for a failed seed, the
     command to replay it. With `--seeds 1`, it prints every event and, for a failure, the shortest plan that also fails.
@@ -50,7 +50,7 @@ def simulate(seeds: int, first_seed: int, jobs: int) -> None:
         click.echo(f"\nfailed seeds: {' '.join(str(result.seed) for result in failed)}")
     missing = [kind for kind in (*KINDS, *CONSEQUENCES) if not counts[kind]] if seeds >= LARGE_BATCH else []
     if missing:
-        click.echo(f"\nVACUOUS: never happened in these {seeds} seeds: {', '.join(missing)}")
+        click.echo(f"\nInconclusive, because this never occurred in {seeds} seeds: {', '.join(missing)}")
     if failed or missing:
         raise SystemExit(1)
 
@@ -66,4 +66,4 @@ def _explain(result: Result, only_seed: bool) -> None:
         click.echo("\n".join(map(str, [*plan.faults, plan.options])))
     click.echo(f"the last {LAST_EVENTS} events:")
     click.echo("\n".join(as_text(run_plan(plan)[1].trace[-LAST_EVENTS:])))
-    click.echo(f"replay with: raftlab simulate --seeds 1 --first-seed {result.seed}")
+    click.echo(f"replay with: raftlab simulate --core --seeds 1 --first-seed {result.seed}")

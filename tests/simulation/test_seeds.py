@@ -1,4 +1,4 @@
-"""Random faults with a few fixed seeds. `make simulate` runs many others.
+"""Random faults with a few fixed seeds. `raftlab simulate --core` runs many others.
 
 RAFT_SEED=77 runs only that seed.
 """
@@ -32,7 +32,9 @@ def test_random_faults_keep_every_invariant(seeds):
         result, world = run_plan(draw(seed))
         if result.failure:
             events = "\n".join(as_text(world.trace[-40:]))
-            pytest.fail(f"{events}\n{result.failure}\nreplay with: raftlab simulate --seeds 1 --first-seed {seed}")
+            pytest.fail(
+                f"{events}\n{result.failure}\nreplay with: raftlab simulate --core --seeds 1 --first-seed {seed}"
+            )
 
 
 def test_seeds_plan_every_kind_of_fault():
@@ -53,4 +55,4 @@ def test_batch_prints_counts_and_replay_command(capsys, monkeypatch):
         simulate.main(["--seeds", "6", "--jobs", "1"], standalone_mode=False)
     printed = capsys.readouterr().out
     assert "core_step" in printed
-    assert "replay with: raftlab simulate --seeds 1 --first-seed " in printed
+    assert "replay with: raftlab simulate --core --seeds 1 --first-seed " in printed

@@ -1,0 +1,90 @@
+"""The command `raftlab simulate`."""
+
+import textwrap
+import time
+from collections import Counter
+from multiprocessing import Pool
+
+import click
+
+from raftlab.node_simulator.faults import KINDS
+from raftlab.node_simulator.run import Result, draw, run_plan, run_seed
+from raftlab.node_simulator.situations import SITUATIONS
+from raftlab.simulator import command as core_command
+from raftlab.simulator.trace import as_text
+
+LAST_EVENTS = 40  # printed for a failed seed
+FAILURES_SHOWN = 3
+LARGE_BATCH = 500  # with this many seeds, every fault and situation must occur
+COLUMNS = 80
+
+
+@click.command()
+@click.option("--seeds", type=click.IntRange(min=1), default=200, help="Number of seeds.")
+@click.option("--first-seed", type=int, default=1, help="First seed.")
+@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of processes.")
+@click.option("--core", is_flag=True, help="Simulate only the Raft core, and check its rules after every step.")
+@click.pass_context
+def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, core: bool) -> None:
+    """Run simulated clusters with random faults.
+
+    Real nodes and clients run on simulated clocks, disks and networks, so a seed always gives the same run. The
+    command prints how often each fault and situation occurred, and how to replay a failed seed. With `--seeds 1`, it
+    prints every event.
+
+    Exit code 1: a seed failed, or a fault or situation never occurred in 500 seeds or more (2,000 with --core).
+    """
+    if core:
+        context.invoke(core_command.simulate, seeds=seeds, first_seed=first_seed, jobs=jobs)
+        return
+    began_s = time.monotonic()
+    results = _replay(first_seed) if seeds == 1 else _run(range(first_seed, first_seed + seeds), jobs)
+    missing = _show_counts(sum((result.counts for result in results), Counter[str]()))
+    failed = [result for result in results if result.failure]
+    for result in failed[:FAILURES_SHOWN]:
+        _explain(result, shows_events=seeds > 1)
+    if len(failed) > FAILURES_SHOWN:
+        click.echo("\n" + textwrap.fill(f"Failed seeds: {' '.join(str(result.seed) for result in failed)}", COLUMNS))
+    simulated_s, real_s = sum(result.simulated_s for result in results), time.monotonic() - began_s
+    click.echo(f"\n{len(failed)} of {seeds} seeds failed. {simulated_s:,.0f} simulated seconds took {real_s:.1f} s.")
+    is_inconclusive = bool(missing) and seeds >= LARGE_BATCH
+    if is_inconclusive:
+        click.echo(textwrap.fill(f"Inconclusive, because this never occurred: {'; '.join(missing)}.", COLUMNS))
+    if failed or is_inconclusive:
+        raise SystemExit(1)
+
+
+def _run(seeds: range, jobs: int) -> list[Result]:
+    if jobs == 1:
+        return list(map(run_seed, seeds))
+    with Pool(jobs) as pool:
+        return pool.map(run_seed, seeds, chunksize=1)
+
+
+def _replay(seed: int) -> list[Result]:
+    result, trace = run_plan(plan := draw(seed))
+    click.echo("\n".join([str(plan), *as_text(trace), ""]))
+    return [result]
+
+
+def _show_counts(counts: Counter[str]) -> list[str]:
+    """Print the counts, and return what never occurred."""
+    tables = {
+        "Faults": {kind: counts[f"fault {kind}"] for kind in KINDS},
+        "Situations": {situation: counts[situation] for situation in SITUATIONS},
+    }
+    for title, table in tables.items():
+        click.echo(f"{title}:")
+        for name, count in table.items():
+            click.echo(f"  {name:<56} {f'{count:,}' if count else 'never':>9}")
+    return [name for table in tables.values() for name, count in table.items() if not count]
+
+
+def _explain(result: Result, shows_events: bool) -> None:
+    if shows_events:
+        click.echo(f"\nThe last events of seed {result.seed}:")
+        click.echo("\n".join(as_text(run_plan(draw(result.seed))[1][-LAST_EVENTS:])))
+    click.echo(f"\nSeed {result.seed} FAILED:")
+    for line in result.failure.splitlines():
+        click.echo(textwrap.fill(line, COLUMNS, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))
+    click.echo(f"Replay it with: raftlab simulate --seeds 1 --first-seed {result.seed}")

@@ -1,0 +1,272 @@
+"""Random faults for a simulated cluster. They overlap, and each one ends by itself.
+
+A fault is a generator that yields the seconds for which it lasts. Together they never destroy committed data, so the
+cluster must survive all of them.
+"""
+
+import contextlib
+import errno
+from collections.abc import Callable
+from pathlib import Path
+
+from raft_zmq import events
+from raft_zmq.client.client import RaftClient
+from raft_zmq.errors import InvariantError, NotLeaderError
+from raft_zmq.settings import parse_members
+from raft_zmq.storage.errors import DiskFullError
+from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
+from raftlab.node_simulator.disk import os_error
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.workloads import CLIENT_ERRORS
+from raftlab.simulator.simulation import Steps
+
+DURATION_S = (0.05, 2.0)  # of a fault: a part of an election timeout, or several
+SUPERVISE_S = 0.2  # between two attempts to start a node that has exited
+# Half of the faults wait for one of these events, and then hit its node.
+TRIGGERS = (events.BecameLeader, events.VoteGranted, events.NodeStarted, events.SnapshotSendStarted, events.DiskFull)
+
+Fault = Callable[["Faults", SimulatedNode], Steps]
+KINDS: dict[str, Fault] = {}
+
+
+def _fault(function: Fault) -> Fault:
+    KINDS[function.__name__] = function
+    return function
+
+
+class Faults:
+    """Injects faults, and starts nodes again that have exited for a good reason, as Kubernetes does."""
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self.cluster = cluster
+        self.rng = cluster.random("faults")
+        self.active = 0
+        self._waiting: list[str] = []  # for a trigger
+        self._failed_syncs: set[str] = set()  # nodes that must exit because of one
+        self._removing = False
+        for node in cluster:
+            node.observers.append(self._observe)
+        cluster.scheduler.play(self._supervise())
+
+    def inject(self, kind: str) -> None:
+        """Start a fault on a random node, often the leader, or at the next trigger."""
+        cluster = self.cluster
+        if self.rng.random() < 0.5 and not self._waiting:
+            self._waiting.append(kind)
+        else:
+            names = [*cluster.nodes, *filter(None, [cluster.current_leader()])]
+            self.begin(kind, cluster[self.rng.choice(names)])
+
+    def begin(self, kind: str, node: SimulatedNode) -> None:
+        def steps() -> Steps:
+            self.active += 1
+            self.cluster.scheduler.note(node.name, f"fault {kind}")
+            yield from KINDS[kind](self, node)
+            self.active -= 1
+
+        self.cluster.scheduler.play(steps())
+
+    def end(self) -> None:
+        """Wait until all faults have ended."""
+        self._waiting.clear()
+        self.cluster.run_until(lambda: not self.active, "the end of all faults", 60.0)
+
+    def _observe(self, node: SimulatedNode, event: events.Event) -> None:
+        if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):
+            raise InvariantError(f"{node.name} lacks entries that were acknowledged: {event}")
+        if self._waiting and isinstance(event, TRIGGERS):
+            self.cluster.scheduler.at(self.rng.choice((0.0, 0.003, 0.05)), self.begin, self._waiting.pop(), node)
+
+    def _supervise(self) -> Steps:
+        while True:
+            yield SUPERVISE_S
+            for node in self.cluster:
+                if node.error is not None:
+                    self._start(node)
+
+    def _start(self, node: SimulatedNode) -> None:
+        error = node.error
+        has_failed_sync = (
+            node.name in self._failed_syncs and getattr(error and error.__cause__, "errno", 0) == errno.EIO
+        )
+        if error is not None and not isinstance(error, DiskFullError) and not has_failed_sync:
+            raise InvariantError(f"{node.name} has exited: {error}")
+        node.start()
+
+    def _duration_s(self) -> float:
+        return self.rng.uniform(*DURATION_S)
+
+    def _as_administrator(self, request: Callable[[RaftClient], object]) -> Steps:
+        """Send a request from a client of its own, and wait until it has ended or failed."""
+        client, host = self.cluster.client(timeout_s=2.0), self.cluster.client_hosts[-1]
+
+        def send() -> None:
+            with client, contextlib.suppress(*CLIENT_ERRORS, NotLeaderError):
+                request(client)
+
+        host.start_thread("administrator", send)
+        while host.process.threads:
+            yield 0.05
+
+    def _has_spare_disk(self) -> bool:
+        """Whether one disk may be lost. Two disks in a row may hold the only copies of a write."""
+        return len(self.cluster.nodes) > 2 and not self._removing and self.cluster.are_voters()
+
+    # -- processes -----------------------------------------------------------------------------------------------------
+
+    def _crash(self, nodes: list[SimulatedNode], how: Callable[[SimulatedNode], None], down_s: float = 0.0) -> Steps:
+        for node in nodes:
+            how(node)
+        yield down_s or self._duration_s() * self.rng.choice((0.01, 1.0))
+        for node in nodes:
+            self._start(node)
+
+    @_fault
+    def kill(self, node: SimulatedNode) -> Steps:
+        return self._crash([node], SimulatedNode.kill)
+
+    @_fault
+    def power_failure(self, node: SimulatedNode) -> Steps:
+        """The power fails during the next sync, if there is one soon."""
+        until_s = self.cluster.now_s + 0.1
+        while not node.disk.has_unsynced_log and self.cluster.now_s < until_s:
+            yield node.disk.sync_s[1] / 2
+        yield from self._crash([node], SimulatedNode.cut_power)
+
+    @_fault
+    def blackout(self, _: SimulatedNode) -> Steps:
+        return self._crash(list(self.cluster), SimulatedNode.cut_power)
+
+    @_fault
+    def crash_at_disk_call(self, node: SimulatedNode) -> Steps:
+        """Crash between any two steps of writing, or during a sync."""
+        first = self.rng.choice(("wal-", "wal.spare", "snapshot", "received"))  # the calls count from this file on
+        calls, calls_max = 0, self.rng.randint(1, 8)
+        if first == "received":  # it gets a snapshot if it falls behind
+            yield from self._crash([node], SimulatedNode.kill, DURATION_S[1])
+        how = self.rng.choice((SimulatedNode.kill, SimulatedNode.cut_power, SimulatedNode.cut_power))
+
+        def count(call: str, path: Path) -> None:
+            nonlocal calls
+            calls += bool(calls) or path.name.startswith(first)
+            if calls == calls_max and call == "fdatasync":
+                self.cluster.scheduler.at(self.rng.uniform(0, node.disk.sync_s[1]), how, node)
+            elif calls == calls_max:
+                how(node)
+
+        yield from self._watch_disk(node, count, lambda: calls >= calls_max)
+        yield 0.3
+        self._start(node)
+
+    @_fault
+    def restart(self, node: SimulatedNode) -> Steps:
+        node.stop()
+        process = node.host
+        while process is not None and node.host is process:
+            yield 0.05
+        self._start(node)
+
+    @_fault
+    def pause(self, node: SimulatedNode) -> Steps:
+        node.pause()
+        yield self._duration_s()
+        node.resume()
+
+    # -- disks ---------------------------------------------------------------------------------------------------------
+
+    def _watch_disk(self, node: SimulatedNode, watch: Callable[[str, Path], None], done: Callable[[], bool]) -> Steps:
+        until_s = self.cluster.now_s + DURATION_S[1]
+        node.disk.before_call.append(watch)
+        while not done() and self.cluster.now_s < until_s:
+            yield 0.05
+        node.disk.before_call.remove(watch)
+
+    @_fault
+    def lose_disk(self, node: SimulatedNode) -> Steps:
+        if self._has_spare_disk():
+            yield from self._crash([node], SimulatedNode.wipe)
+
+    @_fault
+    def full_disk(self, node: SimulatedNode) -> Steps:
+        node.disk.fill()
+        yield 2 * self._duration_s()
+        node.disk.make_room()
+
+    @_fault
+    def slow_disk(self, node: SimulatedNode) -> Steps:
+        node.disk.extra_sync_s += (extra_s := self.rng.choice((0.02, 0.15, 0.6)))
+        yield self._duration_s()
+        node.disk.extra_sync_s = max(0.0, node.disk.extra_sync_s - extra_s)
+
+    @_fault
+    def failed_sync(self, node: SimulatedNode) -> Steps:
+        """One sync fails. Its data stays in the page cache, until a power failure takes it."""
+        failed: list[Path] = []
+
+        def fail(call: str, path: Path) -> None:
+            if call == "fdatasync" and not failed:
+                failed.append(path)
+                self._failed_syncs.add(node.name)
+                raise os_error(errno.EIO)
+
+        yield from self._watch_disk(node, fail, lambda: bool(failed))
+        yield self._duration_s() / 2
+        yield from self.power_failure(node)
+
+    # -- the network ---------------------------------------------------------------------------------------------------
+
+    def _block(self, links: set[tuple[str, str]]) -> Steps:
+        self.cluster.network.blocked |= links
+        yield self._duration_s() * self.rng.choice((1, 1, 3))  # sometimes until TCP gives up
+        self.cluster.network.blocked -= links
+
+    @_fault
+    def isolate(self, node: SimulatedNode) -> Steps:
+        """Clients still reach the node."""
+        others = [name for name in self.cluster.nodes if name != node.name]
+        return self._block({(node.name, name) for name in others} | {(name, node.name) for name in others})
+
+    @_fault
+    def block_one_direction(self, node: SimulatedNode) -> Steps:
+        other = self.rng.choice([name for name in (*self.cluster.nodes, CLIENTS, CLIENTS) if name != node.name])
+        return self._block({self.rng.choice([(node.name, other), (other, node.name)])})
+
+    @_fault
+    def reset_connections(self, node: SimulatedNode) -> Steps:
+        for _ in range(self.rng.randint(1, 20)):
+            self.cluster.network.reset_connections(node.name)
+            yield self.rng.uniform(0, 0.1)
+
+    @_fault
+    def unreliable_messages(self, node: SimulatedNode) -> Steps:
+        """TCP keeps the order of messages, so the node itself drops, delays or duplicates them."""
+        kind, duration_s = self.rng.choice(("drop", "delay", "duplicate")), self._duration_s()
+        yield from self._as_administrator(
+            lambda client: client.fault(node.address, kind, share=0.3, seconds=0.2, duration_s=duration_s)
+        )
+        yield duration_s
+
+    # -- administrators ------------------------------------------------------------------------------------------------
+
+    @_fault
+    def transfer(self, node: SimulatedNode) -> Steps:
+        return self._as_administrator(lambda client: client.transfer(node.name))
+
+    @_fault
+    def snapshot(self, node: SimulatedNode) -> Steps:
+        return self._as_administrator(lambda client: client.snapshot(node.address))
+
+    @_fault
+    def remove_member(self, node: SimulatedNode) -> Steps:
+        """Remove the node, and add it again with its disk."""
+        if not self._has_spare_disk():
+            return
+        self._removing = True
+        yield from self._change(lambda client: client.change_members(remove=[node.name]), node, is_member=False)
+        yield self._duration_s()
+        yield from self._change(lambda client: client.change_members(parse_members(node.member)), node, is_member=True)
+        self._removing = False
+
+    def _change(self, request: Callable[[RaftClient], object], node: SimulatedNode, *, is_member: bool) -> Steps:
+        while (members := self.cluster.committed_members()) is None or bool(members.member(node.name)) != is_member:
+            yield from self._as_administrator(request)

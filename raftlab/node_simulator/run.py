@@ -1,0 +1,139 @@
+"""Run one seed: inject faults while clients work, end the faults, and check liveness and the clients' results."""
+
+import traceback
+from collections import Counter
+from random import Random
+from typing import Any
+
+import msgspec
+
+from raft_zmq.errors import InvariantError
+from raftlab.node_simulator.cluster import WAIT_S, SimulatedCluster
+from raftlab.node_simulator.faults import KINDS, Faults
+from raftlab.node_simulator.situations import Situations
+from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
+from raftlab.simulator.simulation import TooSlowError
+from raftlab.simulator.trace import Line
+
+KIB, MIB = 1 << 10, 1 << 20
+FAULTS_S = 6.0  # duration of the faults
+CATCH_UP_S = 2 * WAIT_S  # after the faults; a node waits up to 10 s after a snapshot has found no space
+CLOCK_DRIFT_MAX = 0.02  # two clocks then differ by less than leases allow
+LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling")
+NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
+MEMORY_LIMIT_BYTES = 16 * MIB
+
+
+class Plan(msgspec.Struct, frozen=True):
+    """What a seed has chosen. `load` is one of:
+
+    - light: small writes, on tiny segments and snapshots;
+    - large: also enough data for snapshots of several chunks;
+    - heavy: also writes that saturate the network;
+    - filling: also more data than fits into the memory limit.
+    """
+
+    seed: int
+    nodes: int
+    load: str
+    faults: tuple[str, ...]  # the kinds; each seed leaves some out, so that the others meet more often
+    fault_interval_s: float
+    client_timeout_s: float
+    settings: dict[str, Any]
+
+
+class Result(msgspec.Struct):
+    """The result of a seed. `failure` is "" if it has passed."""
+
+    seed: int
+    failure: str = ""
+    counts: Counter[str] = msgspec.field(default_factory=Counter)  # of faults and situations
+    simulated_s: float = 0.0
+
+
+def draw(seed: int, load: str = "") -> Plan:
+    """The plan of a seed, optionally with this load."""
+    rng = Random(f"{seed}/plan")
+    load = rng.choice((load,) * len(LOADS) if load else LOADS)
+    scale = {"light": 4 * KIB, "large": 64 * KIB, "heavy": 256 * KIB, "filling": MIB}[load]
+    settings = {
+        "segment_bytes": scale * rng.choice((1, 2)),
+        "snapshot_log_bytes": scale * rng.choice((2, 4, 8)),
+        "trailing_entries": rng.choice((0, 10, 5000)),
+        "lease_reads": rng.random() < 0.3,
+        "session_ttl_s": rng.choice((2.0, 900.0)),
+        "fault_injection": True,
+    }
+    faults = tuple(rng.sample(sorted(KINDS), rng.randint(2, 8)))
+    nodes = rng.choice((1, 3, 3, 3, 3, 3, 3, 5))
+    return Plan(seed, nodes, load, faults, rng.choice((0.3, 0.6)), rng.choice((0.5, 5.0)), settings)
+
+
+def run_seed(seed: int) -> Result:
+    return run_plan(draw(seed))[0]
+
+
+def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
+    """Run the plan until its end or its first failure. Returns the result and all events."""
+    limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
+    options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
+    result = Result(plan.seed)
+    with SimulatedCluster(plan.seed, plan.nodes, start=False, **options) as cluster:
+        situations = Situations(cluster)
+        try:
+            _run(plan, cluster)
+        except (InvariantError, TooSlowError) as error:
+            result.failure = f"{type(error).__name__}: {error}"
+        except Exception as error:  # noqa: BLE001  # every exception of a node or client is a failure of the run
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
+        faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
+        result.counts, result.simulated_s = situations.counts() + Counter(faults), cluster.now_s
+        return result, cluster.scheduler.trace
+
+
+def _run(plan: Plan, cluster: SimulatedCluster) -> None:
+    faults = Faults(cluster)
+    for node in cluster:
+        node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
+    cluster.form()
+    workloads = [cluster.start_workload(workload) for workload in _workloads(plan)]
+    until_s = cluster.now_s + FAULTS_S
+    while cluster.now_s < until_s:
+        cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
+        faults.inject(faults.rng.choice(plan.faults))
+    faults.end()
+    _check_catch_up(cluster)
+    if plan.load == "heavy" and plan.nodes > 1:
+        faults.begin("lose_disk", cluster[cluster.followers()[0]])
+        _check_catch_up(cluster)
+    if plan.load != "filling":  # where a full memory may reject all writes
+        for workload in workloads:
+            cluster.wait_for_steps(workload, 5)
+    cluster.check()
+
+
+def _workloads(plan: Plan) -> list[Workload]:
+    workloads = [new() for new in WORKLOADS]
+    for workload in workloads:
+        workload.timeout_s = plan.client_timeout_s
+    match plan.load:
+        case "light":
+            workloads.append(Writes(clients=1, value_bytes=2 * KIB, keys=4, pause_s=0.1))  # records of several sectors
+        case "large":
+            workloads.append(Writes(clients=1, value_bytes=64 * KIB, keys=12, pause_s=0.05))
+        case "heavy":
+            workloads.append(Writes(clients=4, value_bytes=256 * KIB, keys=16))
+        case "filling":
+            workloads.append(Writes(clients=2, value_bytes=256 * KIB, keys=2 * MEMORY_LIMIT_BYTES // (256 * KIB)))
+    return workloads
+
+
+def _check_catch_up(cluster: SimulatedCluster) -> None:
+    """While the writes continue, every node becomes a voter and applies all that is committed by now."""
+    committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
+
+    def have_caught_up() -> bool:
+        return cluster.are_voters() and all(node.status.last_applied >= committed for node in cluster)
+
+    cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)

@@ -1,0 +1,82 @@
+"""Count the situations that a run has reached. A pass says nothing about a situation that never happened."""
+
+from collections import Counter
+
+from raft_zmq import events
+from raft_zmq.core.messages import EntryKind
+from raft_zmq.storage.storage import SENT_CHUNK_BYTES
+from raftlab.node_simulator.cluster import SimulatedCluster
+from raftlab.node_simulator.node import SimulatedNode
+
+SITUATIONS = (
+    TORN_RECORD := "a torn record cut at a restart",
+    FULL_RESTART := "a restart on a full disk",
+    CRASH_WRITING := "a crash while a snapshot is written",
+    CRASH_RECEIVING := "a crash while a snapshot is received",
+    CRASH_INSTALLING := "a crash between a received snapshot and the new log",
+    CHUNKS := "a snapshot installed from several chunks",
+    INTERRUPTED := "a snapshot transfer interrupted by an election",
+    TRUNCATED := "conflicting entries deleted",
+    NEW_DISK := "a member back with an empty disk",
+    FULL_DISK := "a full disk",
+    DISK_TRANSFER := "leadership transferred to a better disk",
+    FAILED_SYNC := "a node stopped by a failed sync",
+    FULL_MEMORY := "memory at its limit",
+    REPEATED := "a retried write twice in the log",
+    UNKNOWN := "a write with an unknown outcome",
+)
+_BY_EVENT: dict[type[events.Event], str] = {
+    events.LogTruncated: TRUNCATED,
+    events.PeerReincarnated: NEW_DISK,
+    events.DiskFull: FULL_DISK,
+    events.DiskTransferStarted: DISK_TRANSFER,
+}
+
+
+class Situations:
+    """Watches the nodes of a cluster."""
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+        self._counts: Counter[str] = Counter()
+        for node in cluster:
+            node.observers.append(self._observe)
+            node.before_start.append(self._inspect_disk)
+
+    def counts(self) -> Counter[str]:
+        return self._counts + Counter({UNKNOWN: self._cluster.client_errors["OutcomeUnknownError"]})
+
+    def _inspect_disk(self, node: SimulatedNode) -> None:
+        temporary = [path.name for path in node.disk.files if path.suffix == ".tmp"]
+        self._counts[CRASH_WRITING] += any(name.startswith("snapshot") for name in temporary)
+        self._counts[CRASH_RECEIVING] += "received.tmp" in temporary
+        self._counts[FULL_RESTART] += node.disk.is_filled
+
+    def _observe(self, node: SimulatedNode, event: events.Event) -> None:
+        counts = self._counts
+        match event:
+            case events.StorageRepaired():
+                counts[TORN_RECORD if event.bytes else CRASH_INSTALLING] += 1
+            case events.SnapshotInstalled():
+                counts[CHUNKS] += event.total_bytes > SENT_CHUNK_BYTES
+            case events.BecameLeader():
+                counts[INTERRUPTED] += any(_receives_snapshot(other) for other in self._cluster)
+            case events.NodeStopped():
+                counts[FAILED_SYNC] += "Input/output error" in event.reason
+            case events.MemoryStateChanged():
+                counts[FULL_MEMORY] += event.memory == "full"
+            case events.SnapshotTaken() | events.SteppedDown():
+                counts[REPEATED] += _has_repeated_write(node)
+            case _ if type(event) in _BY_EVENT:
+                counts[_BY_EVENT[type(event)]] += 1
+
+
+def _receives_snapshot(node: SimulatedNode) -> bool:
+    return any(path.name == "received.tmp" for _, path in node.disk.opened.values())
+
+
+def _has_repeated_write(node: SimulatedNode) -> bool:
+    assert node.core is not None
+    log = node.core.log
+    commands = [entry.data for entry in log.entries(log.first_index, log.last_index) if entry.kind == EntryKind.COMMAND]
+    return len(set(commands)) < len(commands)

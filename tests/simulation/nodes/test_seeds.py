@@ -1,0 +1,71 @@
+"""Random faults with a few fixed seeds. `make simulate` runs many others."""
+
+import itertools
+import os
+import subprocess
+import sys
+
+import pytest
+from click.testing import CliRunner
+
+from raftlab.node_simulator import command
+from raftlab.node_simulator.injected_bugs import BUGS
+from raftlab.node_simulator.run import draw, run_plan
+from raftlab.simulator.trace import as_text
+
+REPLAY = """
+from raftlab.node_simulator.run import draw, run_plan
+from raftlab.simulator.trace import as_text
+print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
+"""
+
+
+@pytest.mark.parametrize("load", ["light", "large"])
+def test_cluster_survives_random_faults(load):
+    result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
+    print(*as_text(trace[-80:]), sep="\n")
+    assert result.failure == ""
+    assert any(name.startswith("fault ") for name in result.counts)
+
+
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+def test_injected_bug_is_found(bug):
+    seed, failure = bug.find()
+    assert failure.startswith(("InvariantError", "TooSlowError")), "a check must find it, not a crash of the bug itself"
+    assert run_plan(bug.plan(seed))[0].failure == "", "the seed fails without the bug too"
+
+
+def test_seed_replays_exactly_with_any_order_of_hashes():
+    first, second = (
+        subprocess.run(
+            [sys.executable, "-c", REPLAY], env={**os.environ, "PYTHONHASHSEED": order}, capture_output=True, check=True
+        ).stdout.splitlines()
+        for order in ("1", "31337")
+    )
+    assert len(first) > 100
+    assert first == second
+
+
+def test_failed_seed_names_its_replay():
+    bug = next(bug for bug in BUGS if bug.name == "log_is_not_synced")
+    seed = next(
+        seed for seed in itertools.count() if draw(seed).load == "light" and draw(seed).faults == ("blackout", "kill")
+    )
+    with bug.injected():
+        result = CliRunner().invoke(command.simulate, ["--seeds=1", f"--first-seed={seed}"])
+    assert result.exit_code == 1
+    assert f"Replay it with: raftlab simulate --seeds 1 --first-seed {seed}\n" in result.output
+
+
+def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
+    monkeypatch.setattr(command, "LARGE_BATCH", 1)
+    seed = next(seed for seed in itertools.count() if (draw(seed).load, draw(seed).nodes) == ("light", 1))
+    result = CliRunner().invoke(command.simulate, ["--seeds=1", f"--first-seed={seed}"])
+    assert result.exit_code == 1
+    assert "0 of 1 seeds failed" in result.output
+    assert "a snapshot transfer interrupted by an election" in " ".join(result.output.split("Inconclusive")[1].split())
+
+
+def test_option_chooses_the_simulator_of_the_core():
+    result = CliRunner().invoke(command.simulate, ["--core", "--seeds=2", "--jobs=1"])
+    assert (result.exit_code, "core_step" in result.output) == (0, True)
