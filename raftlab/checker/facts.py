@@ -122,6 +122,17 @@ class Fault(msgspec.Struct, frozen=True):
     acted: tuple[str, str] | None = None
 
 
+class RaftLog(msgspec.Struct, frozen=True):
+    """The newest entries of a simulated node, from `first_index` on: index, term and command."""
+
+    node: str
+    role: str  # or "down"
+    term: int
+    commit_index: int
+    first_index: int
+    entries: tuple[tuple[int, int, str], ...]
+
+
 class Simulated(msgspec.Struct, frozen=True):
     """What the simulator found: it checks the rules after every step of a node, and stops at the first violation.
 
@@ -131,6 +142,7 @@ class Simulated(msgspec.Struct, frozen=True):
     steps: int
     violation: Violation | None = None
     smallest_faults: tuple[str, ...] | None = None
+    logs: tuple[RaftLog, ...] = ()  # at the violation
 
 
 class Expectation(msgspec.Struct, frozen=True):

@@ -16,7 +16,7 @@ from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import listed
-from raftlab.report import foreign, latency
+from raftlab.report import experiment, foreign, latency, logs
 from raftlab.report.timeline import build_timeline, seconds
 from raftlab.rules import ACKNOWLEDGED_WRITES
 
@@ -35,18 +35,21 @@ def write_report(folder: Path, run: Run, verdict: Verdict) -> None:
 
 def render(folder: Path, run: Run, verdict: Verdict) -> str:
     """Render the page of the run in `folder` as HTML."""
-    timeline = build_timeline(folder, run, verdict)
+    tried = experiment.read(folder)
+    timeline = build_timeline(folder, run, verdict, tried.zero_ts)
     script = join_scripts()
     return fill(
         SOURCES / "page.html",
         title=folder.resolve().name,
+        tried=tried,
         verdict=verdict,
+        raft_logs=logs.side_by_side(run.simulated.logs if run.simulated else ()),
         headline=headline(verdict, counts_losses=run.primary is not None),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
         by_rule=_by_rule(verdict),
         violation_counts={check.name: check.violations for check in verdict.checks},
         timeline=timeline,
-        seconds=seconds,
+        seconds=lambda at: seconds(at - timeline.zero),
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
         .replace("<", "\\u003c"),  # so that no text ends the script element
@@ -98,7 +101,6 @@ def headline(verdict: Verdict, counts_losses: bool = False) -> str:
         broken = f"{first.rule} ({first.section}) was violated." if "§" in first.section else f"{first.rule}: failed."
         return broken + more
     if verdict.result == "passed":
-        is_about_raft = any("§" in check.section for check in verdict.checks)
-        return f"All {count} checks found what Raft promises." if is_about_raft else f"All {count} checks passed."
+        return f"All {count} checks passed."
     lacking = [check.name for check in verdict.checks if check.status == "inconclusive"]
     return f"{len(lacking)} of {count} checks {'lack' if len(lacking) > 1 else 'lacks'} evidence: {', '.join(lacking)}."

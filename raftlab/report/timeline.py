@@ -1,7 +1,7 @@
 """Everything that the timeline of the page draws, in the form that its scripts read.
 
-All times are seconds since the millisecond in which the run logged its first line. Operations and messages
-are arrays, because there are many.
+All times are seconds since the millisecond in which the run logged its first line. The page displays them relative to
+`zero`, as the terminal does. Operations and messages are arrays, because there are many.
 """
 
 import math
@@ -79,7 +79,8 @@ class Moment(msgspec.Struct):
 class Timeline(msgspec.Struct, kw_only=True):
     """The data of the page. `clock_exact` is whether the times of operations are known exactly on this axis."""
 
-    unix_begin: float
+    unix_begin: float | None  # None in simulated time
+    zero: float
     end: float
     nodes: list[Node]
     events: list[Event]
@@ -94,17 +95,18 @@ class Timeline(msgspec.Struct, kw_only=True):
     messages: list[tuple[float, float | None, int, int, str, str]]  # sent, received, from, to, kind, text
 
 
-def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
-    """Put the facts of the checker and the messages on one time axis."""
+def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") -> Timeline:
+    """Put the facts of the checker and the messages on one time axis. `zero_ts` is displayed as 0 s."""
     covered = verdict.coverage
     begin = math.floor(to_unix_s(covered.begin or covered.clients_begin) * 1000 + ROUNDING_MS) / 1000
     # The simulator finds a violation after the last log line.
     end = to_unix_s(max(covered.end, covered.clients_end, *(one.ts for one in verdict.violations))) - begin
+    zero = round(to_unix_s(zero_ts) - begin, 3) if zero_ts else 0.0
     offset, exact = utc_offset_s(run)
     operations, every = choose(run.histories.operations, run.histories.explanations)
     evidence = {place for violation in verdict.violations for place in violation.evidence}
     proofs = {line.place: unix_s(line) for log in run.logs for line in log.events if line.place in evidence}
-    violations = [_moment(violation, begin, proofs) for violation in verdict.violations]
+    violations = [_moment(violation, begin, zero, proofs) for violation in verdict.violations]
     faults = faults_of(run)
     if run.outputs:
         lanes = [Node(name, foreign.states_of(run, name, begin)) for name in run.outputs]
@@ -116,11 +118,12 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict) -> Timeline:
     clients = _numbered(str(one.client) for one, _ in operations)
     keys = _numbered(one.key for one, _ in operations)
     return Timeline(
-        unix_begin=begin,
+        unix_begin=None if run.simulated else begin,
+        zero=zero,
         end=end,
         nodes=lanes,
         events=sorted(events, key=lambda event: event.at),
-        faults=[_period(fault, begin, end) for fault in faults],
+        faults=[_period(fault, begin, zero, end) for fault in faults],
         violations=violations,
         clients=list(clients),
         keys=list(keys),
@@ -181,19 +184,21 @@ def _messages(folder: Path, nodes: list[str]) -> Iterator[tuple[float, float | N
             yield one["sent"], one["received"], numbers[one["from"]], numbers[one["to"]], one["kind"], one["text"]
 
 
-def _period(fault: Fault, begin: float, run_end: float) -> Period:
+def _period(fault: Fault, begin: float, zero: float, run_end: float) -> Period:
     """A fault without an end lasts until the end of the run."""
     at = to_unix_s(fault.ts) - begin
     end = to_unix_s(fault.end_ts) - begin if fault.end_ts else run_end
     effect = f" Effect: {fault.effect}." if fault.effect else ""
-    return Period(at, end, fault.action, fault.nodes, with_run_times(describe_fault(fault), fault.ts, at) + effect)
+    text = with_run_times(describe_fault(fault), fault.ts, at - zero)
+    return Period(at, end, fault.action, fault.nodes, text + effect)
 
 
-def _moment(violation: Violation, begin: float, proofs: dict[str, float]) -> Moment:
+def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, float]) -> Moment:
     at = to_unix_s(violation.ts) - begin if violation.ts else None
     times = [proofs[place] for place in violation.evidence if place in proofs]
     spread = max(times) - min(times) if times else 0.0
-    what, *why = (with_run_times(text, violation.ts, at) for text in (violation.what, *violation.why))
+    shown_at = None if at is None else at - zero
+    what, *why = (with_run_times(text, violation.ts, shown_at) for text in (violation.what, *violation.why))
     return Moment(at, spread, violation.node, violation.rule, violation.section, what, tuple(why))
 
 

@@ -12,14 +12,20 @@ from typing import Any
 
 import msgspec
 
+from raft_zmq.core.messages import EntryKind
 from raft_zmq.events import EVENTS
+from raft_zmq.wire.commands import describe
+from raftlab.checker.facts import RaftLog
 from raftlab.checker.gather import MESSAGES_FILE, SIMULATOR_FILE
 from raftlab.checker.lines import write_lines
 from raftlab.checker.verdict import Violation
+from raftlab.simulator.server import Server
 from raftlab.simulator.trace import BEGIN_S, Line, own_fields, show, utc
 from raftlab.simulator.world import World
 
 Fields = dict[str, Any]
+
+COMMITTED_KEPT = 20  # entries of each node that the report can show before its commit index
 
 
 def write_run(
@@ -46,7 +52,19 @@ def write_run(
     )
     write_lines(folder / MESSAGES_FILE, _messages(world.trace))
     found = {"steps": world.counts["core_step"], "violation": violation, "smallest_faults": smallest_faults}
-    write_lines(folder / SIMULATOR_FILE, [found])
+    raft_logs = [_raft_log(server) for server in world.servers.values()] if violation else []
+    write_lines(folder / SIMULATOR_FILE, [found | {"logs": raft_logs}])
+
+
+def _raft_log(server: Server) -> RaftLog:
+    status, log = server.core.status(), server.core.log
+    first = max(log.first_index, min(status.commit_index, log.last_index) - COMMITTED_KEPT)
+    entries = tuple(
+        (entry.index, entry.term, describe(entry.data) if entry.kind is EntryKind.COMMAND else entry.kind.name.lower())
+        for entry in log.entries(first, log.last_index)
+    )
+    role = status.role.value if server.up else "down"
+    return RaftLog(server.node_id, role, status.term, status.commit_index, first, entries)
 
 
 def _messages(trace: Iterable[Line]) -> list[Fields]:

@@ -109,6 +109,28 @@ def test_page_begins_with_the_clients_in_an_old_cluster(browser: Browser, tmp_pa
     assert drawing(browser) != shown
 
 
+def test_page_opens_at_the_fault(browser: Browser, tmp_path: Path) -> None:
+    sample = Sample()
+    killed = next(line for line in sample.logs["raft-2"] if line["event"] == "vote_granted")["ts"]
+    fault = {"ts": killed, "end_ts": killed, "action": "pause", "nodes": ["raft-1"]}
+    (sample.write(tmp_path) / "faults.jsonl").write_bytes(msgspec.json.encode(fault))
+    (tmp_path / "experiment.json").write_bytes(msgspec.json.encode({"zero_ts": killed}))
+    assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
+    browser.open(tmp_path / "report.html")
+    assert moment(browser).startswith("0.000 s")
+    assert moment(browser).endswith("pause raft-1")
+    shown = drawing(browser)
+    browser.press("0")
+    assert drawing(browser) != shown
+
+
+def test_simulated_violation_shows_the_logs_and_no_date(browser: Browser, pages: dict[str, Path]) -> None:
+    browser.open(pages["simulated"])
+    text = browser.evaluate("document.body.innerText")
+    assert ("2000-01-01" in text, "UTC" in text, "Simulated run" in text) == (False, False, True)
+    assert browser.evaluate("document.querySelectorAll('#logs .entry.committed').length") > 0
+
+
 def test_arrow_keys_select_neighboring_events(browser: Browser, pages: dict[str, Path]) -> None:
     browser.open(pages["passed"])
     first = moment(browser)

@@ -12,10 +12,11 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.checker.check import CHECKS, check_run
-from raftlab.checker.facts import Run, Simulated
+from raftlab.checker.facts import RaftLog, Run, Simulated
 from raftlab.checker.verdict import Violation
 from raftlab.report.command import report
 from raftlab.report.latency import duration, percentile
+from raftlab.report.logs import side_by_side
 from raftlab.report.timeline import seconds, with_run_times
 from raftlab.rules import EXPECTATION, SIMULATOR
 from tests.unit.verify_samples import Sample
@@ -37,7 +38,7 @@ def data_of(page: str) -> dict[str, Any]:
 
 def test_page_of_a_complete_run(tmp_path: Path) -> None:
     page = page_of(Sample().write(tmp_path))
-    assert "All 12 checks found what Raft promises." in page
+    assert "All 12 checks passed." in page
     for rule in CHECKS:
         assert (f"<strong>{rule.title}</strong>" in page) == (rule not in (SIMULATOR, EXPECTATION))
     assert "Step 2: write ten keys" in page
@@ -55,7 +56,7 @@ def test_page_draws_a_part_of_a_long_history(tmp_path: Path, monkeypatch: pytest
     old, late = sample.operations[sample.read(5)], sample.read(-40)
     sample.operations[late] = msgspec.structs.replace(sample.operations[late], key=old.key, output=old.output)
     page = page_of(sample.write(tmp_path))
-    assert "The timeline shows one of 3 operations" in page
+    assert "The timeline shows one in 3 operations" in page
     assert "The checks covered all 300 operations." in page
     operations = data_of(page)["operations"]
     assert sum(counts for *_, counts in operations) == 100
@@ -118,6 +119,33 @@ def test_explanation_and_events_have_equal_times(tmp_path: Path) -> None:
     proofs = [(seconds(event[0]), event[2]) for event in data_of(page)["events"] if event[6]]
     assert ("1.010 s", "vote_granted") in proofs
     assert ("1.013 s", "vote_granted") in proofs
+
+
+def test_page_first_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Path) -> None:
+    sample = Sample()
+    killed = next(line for line in sample.logs["raft-2"] if line["event"] == "vote_granted")["ts"]
+    (sample.write(tmp_path) / "faults.jsonl").write_text(
+        json.dumps({"ts": killed, "action": "kill", "nodes": ["raft-1"]})
+    )
+    assert "raft-1 was killed at 1.010 s." in page_of(tmp_path)
+    tried = {"name": "mine", "lesson": "<b>", "zero_ts": killed, "reached": {"a failover": True, "a restart": False}}
+    (tmp_path / "experiment.json").write_text(json.dumps(tried))
+    header = page_of(tmp_path).partition("</header>")[0]
+    for text in ("<strong>mine</strong>: &lt;b&gt;", "killed at 0.000 s.", "✓ a failover", "not reached: a restart"):
+        assert text in header
+
+
+def test_logs_are_shown_where_they_begin_to_differ() -> None:
+    def log(node: str, first_index: int, commit_index: int, terms: list[int]) -> RaftLog:
+        entries = tuple((index, term, "put") for index, term in enumerate(terms, first_index))
+        return RaftLog(node, "follower", 2, commit_index, first_index, entries)
+
+    table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])])
+    (_, first), (_, second) = table.rows
+    assert table.indexes[:5] == range(27, 32)
+    assert first[2:5] == [(1, "put", True), (1, "put", False), (1, "put", False)]
+    assert second[2:5] == [(1, "put", True), (2, "put", True), None]
+    assert side_by_side([log("n1", 1, 0, [])]) is None
 
 
 def test_run_time_over_midnight() -> None:

@@ -47,7 +47,7 @@ function messageAt(view, filter, x, y) {
   }
   if (!best) return null;
   const { sent, received, from, to, kind, text } = best.message;
-  const fate = received === null ? "did not arrive" : `received after ${duration(received - sent)}`;
+  const fate = received === null ? "dropped" : `received after ${duration(received - sent)}`;
   return {
     at: sent,
     title: `${kind} from ${nodes[from].name} to ${nodes[to].name}`,
@@ -69,7 +69,7 @@ function roleAt(view, row, x) {
 }
 
 export function describeRole({ role, term }) {
-  const name = role === "pre_candidate" ? "asks for pre-votes" : role;
+  const name = role === "pre_candidate" ? "pre-candidate" : role;
   return term ? `${name}, term ${term}` : name;
 }
 
@@ -88,7 +88,10 @@ function operationAt(view, filter, row, x, y) {
 
 function faultAt(view, x) {
   const fault = faults.findLast((one) => view.x(one.begin) - NEAR <= x && x <= view.x(one.end) + NEAR);
-  if (!fault) return null;
+  return fault ? describeFault(fault) : null;
+}
+
+export function describeFault(fault) {
   const what = `${fault.action.replaceAll("_", " ")} ${fault.nodes.join(", ")}`;
   return { at: fault.begin, title: what, text: fault.text, fields: null };
 }

@@ -1,6 +1,6 @@
 // The page: draws the timeline, and reacts to pointer, keyboard, buttons and address.
 
-import { end, events, firstAfter, messages, violations } from "./run.js";
+import { end, events, faults, firstAfter, messages, violations } from "./run.js";
 import { View } from "./view.js";
 import { readPalette } from "./palette.js";
 import { height } from "./rows.js";
@@ -8,7 +8,7 @@ import { drawAxis, drawFaults, drawMoment, drawOverview, drawViolations } from "
 import { drawNodes } from "./draw_nodes.js";
 import { drawMessages } from "./draw_messages.js";
 import { bins, drawLatency, drawOperations, drawThroughput, visibleOperations } from "./draw_clients.js";
-import { describeEvent, find } from "./hit.js";
+import { describeEvent, describeFault, find } from "./hit.js";
 import { Filter } from "./filter.js";
 import { connectPointer } from "./pointer.js";
 import { connectViolations, labelRows, showAround, showDetails, showStates } from "./panels.js";
@@ -16,6 +16,7 @@ import { connectViolations, labelRows, showAround, showDetails, showStates } fro
 const JUMP_SPAN_S = messages.length ? 0.4 : 4; // the longest period to show around a moment that was jumped to
 const VIOLATION_SPAN_S = 0.02; // the shortest one around a violation
 const SAME_S = 1e-6; // the error of a Unix time as a float
+const AROUND_FAULT_S = 0.5; // shown before and after the first fault when the page opens
 const PAN = 0.2; // share of the visible period
 
 const canvas = document.getElementById("timeline");
@@ -185,9 +186,14 @@ new ResizeObserver(draw).observe(canvas);
 
 canvas.style.height = `${height}px`;
 labelRows();
+const [fault] = faults;
+if (fault) {
+  const moments = [fault.begin, fault.end, firstViolation?.at ?? fault.begin];
+  view.show(Math.min(...moments) - AROUND_FAULT_S, Math.max(...moments) + AROUND_FAULT_S);
+}
 const visible = events.filter(({ at }) => view.shows(at));
 const start = visible.find(({ kind }) => kind === "became_leader") ?? visible[0];
-const first = firstViolation ? describeViolation(firstViolation) : start && describeEvent(start);
+const first = firstViolation ? describeViolation(firstViolation) : fault ? describeFault(fault) : start && describeEvent(start);
 moment = first?.at ?? 0;
 selected = first?.event ?? null;
 showStates(moment);

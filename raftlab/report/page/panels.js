@@ -65,10 +65,8 @@ function logText({ role, term, leader, vote, applied }) {
 
 /** Show the selected element with all its fields. */
 export function showDetails(at, found) {
-  const clock = new Date(wholeMs(unixBegin + at)).toISOString().slice(11, 23);
-  document.getElementById("moment").replaceChildren(
-    element("strong", {}, seconds(at)), ` (${clock} UTC)  `, found?.title ?? "",
-  );
+  const clock = unixBegin === null ? "simulated" : `${new Date(wholeMs(unixBegin + at)).toISOString().slice(11, 23)} UTC`;
+  document.getElementById("moment").replaceChildren(element("strong", {}, seconds(at)), ` (${clock})  `, found?.title ?? "");
   const rows = Object.entries(found?.fields ?? {}).map(([name, value]) =>
     element("tr", {}, element("th", {}, name), element("td", {}, plain(value))),
   );

@@ -1,9 +1,10 @@
-// The data of the run, as raftlab/report/timeline.py wrote it. All times are seconds since the begin of the run.
+// The data of the run, as raftlab/report/timeline.py wrote it. All times are seconds since the start of the run.
 
 const data = JSON.parse(document.getElementById("run").textContent);
 
 export const end = Math.max(data.end, 0.001);
-export const unixBegin = data.unix_begin;
+export const unixBegin = data.unix_begin; // null in simulated time
+export const zero = data.zero; // displayed as 0 s, as in the terminal
 export const nodes = data.nodes.map(({ name, states }) => ({
   name,
   states: states.map(([at, role, term, leader, vote, applied]) => ({ at, role, term, leader, vote, applied })),

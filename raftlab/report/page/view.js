@@ -1,6 +1,6 @@
 // The visible part of the time axis, and how times are written.
 
-import { end, operations } from "./run.js";
+import { end, operations, zero } from "./run.js";
 
 const SPAN_MIN_S = 0.002;
 const MARGIN = 0.01; // share of the run that stays free on both sides
@@ -58,11 +58,11 @@ export class View {
   /** Round times for about one label in `pixels`. */
   ticks(pixels) {
     const step = roundStep((this.span / this.width) * pixels);
-    const first = Math.max(0, Math.ceil(this.begin / step));
-    const last = Math.floor(Math.min(end, this.begin + this.span) / step);
+    const first = Math.ceil((Math.max(0, this.begin) - zero) / step);
+    const last = Math.floor((Math.min(end, this.begin + this.span) - zero) / step);
     return Array.from({ length: Math.max(0, last - first + 1) }, (_, number) => {
-      const at = (first + number) * step;
-      return { at, label: `${+at.toFixed(6)} s` };
+      const shown = (first + number) * step;
+      return { at: zero + shown, label: `${+shown.toFixed(6)} s` };
     });
   }
 }
@@ -76,7 +76,7 @@ export function roundStep(least) {
 /** Round to milliseconds, like the times of day in explanations; the small addend hides the error of floats. */
 export const wholeMs = (at) => Math.floor(at * 1000 + 0.5005);
 
-export const seconds = (at) => `${(wholeMs(at) / 1000).toFixed(3)} s`;
+export const seconds = (at) => `${(wholeMs(at - zero) / 1000).toFixed(3)} s`;
 
 export function duration(length) {
   if (length >= 1) return `${+length.toPrecision(3)} s`;
