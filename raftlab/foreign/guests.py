@@ -91,7 +91,9 @@ class Guests:
     def _pack(self) -> None:
         """Write an archive with this Python."""
         copy = self._folder / "copy"
-        subprocess.run([sys.executable, "-P", "-m", portable.__name__, str(copy), *self._modules], check=True)
+        command = [sys.executable, "-P", "-m", portable.__name__, str(copy), *self._modules]
+        if (done := subprocess.run(command, capture_output=True, text=True)).returncode:
+            raise SettingsError(done.stderr.strip())
         if strip := shutil.which("strip"):  # the names for debuggers can be half of a library
             libraries = [str(path) for path in copy.rglob("*.so*") if not path.is_symlink()]
             subprocess.run([strip, "--strip-unneeded", *libraries], check=True)

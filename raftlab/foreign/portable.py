@@ -1,9 +1,8 @@
-"""Copies this Python with the lab to a folder, from which it runs in any image for Linux.
+"""Copy this Python with the lab to a folder, from which it runs in any Linux image.
 
     python -m raftlab.foreign.portable FOLDER [MODULE …]
 
-The copy brings its shared libraries and their loader, so the image may have others or none. It also has the installed
-modules that are named.
+The copy brings its shared libraries and their loader, so it needs none from the image. It also has the named modules.
 """
 
 import shutil
@@ -14,7 +13,10 @@ from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
 
+from raft_zmq.errors import SettingsError
+
 PACKAGES = ("msgspec", "raft_zmq", "raftlab")
+PROGRAMS = ("raftlab.foreign.clients", "raftlab.foreign.pod")  # what the pods run
 UNUSED = (
     "ensurepip",
     "idlelib",
@@ -22,6 +24,7 @@ UNUSED = (
     "pydoc_data",
     "distutils",
     "site-packages",
+    "sitecustomize.py",
     "test",
     "tkinter",
     "turtledemo",
@@ -37,14 +40,15 @@ def command(folder: str) -> list[str]:
 
 def copy(folder: Path, further: Sequence[str] = ()) -> None:
     """Write the copy, with further modules."""
-    libraries = folder / "lib"
-    modules = libraries / f"python{sys.version_info.major}.{sys.version_info.minor}"
-    shutil.copytree(Path(subprocess.__file__).parent, modules, ignore=shutil.ignore_patterns(*UNUSED, UNUSED_CODE))
-    for name in (*PACKAGES, *further):
-        _copy_module(name, modules / "site-packages")
+    standard = Path(subprocess.__file__).parent
+    libraries, modules = folder / "lib", folder / sys.platlibdir / standard.name  # Fedora's is lib64
+    shutil.copytree(standard, modules, ignore=shutil.ignore_patterns(*UNUSED, UNUSED_CODE))
+    # Beside the standard library, because distributions disagree on where site-packages is.
+    copied = [standard, *(path for name in (*PACKAGES, *further) for path in _copy_module(name, modules))]
+    libraries.mkdir(exist_ok=True)
     (folder / "bin").mkdir()
     shutil.copy(Path(sys.executable).resolve(), folder / "bin" / "python")
-    for library in _shared_libraries(modules.name):
+    for library in _shared_libraries(copied):
         if library.name.startswith("ld-"):
             shutil.copy(library, folder / "loader")
             continue
@@ -54,31 +58,51 @@ def copy(folder: Path, further: Sequence[str] = ()) -> None:
                 (libraries / link.name).symlink_to(library.name)
 
 
-def _copy_module(name: str, folder: Path) -> None:
-    """Copy an installed package, also with the folder of its own shared libraries, or a module that is one file."""
+def check(folder: Path, further: Sequence[str] = ()) -> None:
+    """Raise SettingsError unless the copy can import what the pods run."""
+    imports = f"import {', '.join((*PROGRAMS, *further))}"
+    done = subprocess.run([*command(str(folder)), "-B", "-c", imports], capture_output=True, text=True)
+    if done.returncode:
+        problem = done.stderr.strip().rpartition("\n")[2] or f"exit code {done.returncode}"
+        raise SettingsError(
+            f"The copy of {sys.executable} for the pods does not work: {problem}. Install the lab with another "
+            "Python, such as one from `uv python install`."
+        )
+
+
+def _copy_module(name: str, folder: Path) -> list[Path]:
+    """Copy an installed module, or a package with its bundled shared libraries. Return the originals."""
     spec = find_spec(name)
     assert spec
     assert spec.origin
     source = Path(spec.origin)
     if not spec.submodule_search_locations:
         shutil.copy(source, folder)
-        return
-    for path in (source.parent, source.parent.with_name(f"{name}.libs")):
-        if path.exists():
-            shutil.copytree(path, folder / path.name, ignore=shutil.ignore_patterns(UNUSED_CODE))
+        return [source]
+    originals = [path for path in (source.parent, source.parent.with_name(f"{name}.libs")) if path.exists()]
+    for path in originals:
+        shutil.copytree(path, folder / path.name, ignore=shutil.ignore_patterns(UNUSED_CODE))
+    return originals
 
 
-def _shared_libraries(modules: str) -> set[Path]:
-    """Those that this process uses, without the modules of Python."""
+def _shared_libraries(copied: Sequence[Path]) -> set[Path]:
+    """Return the libraries that this process has loaded, except for those that are already copied."""
     lines = Path("/proc/self/maps").read_text(encoding="utf-8").splitlines()
-    files = {Path(line.split()[-1]) for line in lines if ".so" in line}
-    return {path for path in files if modules not in path.parts}
+    files = {Path(line.split(maxsplit=5)[-1]) for line in lines}
+    originals = [path.resolve() for path in copied]
+    return {path for path in files if ".so" in path.name and not any(map(path.is_relative_to, originals))}
+
+
+def main(folder: str, *further: str) -> None:
+    """Write the copy and try it."""
+    for module in (*PROGRAMS, *further):
+        import_module(module)  # loads its shared libraries
+    copy(Path(folder), further)
+    try:
+        check(Path(folder).absolute(), further)
+    except SettingsError as error:
+        sys.exit(str(error))
 
 
 if __name__ == "__main__":
-    import raftlab.foreign.clients  # noqa: F401
-    import raftlab.foreign.pod  # noqa: F401 - their shared libraries are loaded now
-
-    for module in sys.argv[2:]:
-        import_module(module)
-    copy(Path(sys.argv[1]), sys.argv[2:])
+    main(*sys.argv[1:])
