@@ -1,11 +1,12 @@
 """Print the verdict: a table of all checks, an explanation of each broken rule, and what the evidence covers."""
 
 import datetime
+import os
 import sys
 from collections.abc import Iterator
 
 from rich import box
-from rich.console import Console
+from rich.console import Console, JustifyMethod
 from rich.table import Table
 from rich.text import Text
 
@@ -16,23 +17,19 @@ from raftlab.checker.words import clock, counted
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
 PLAIN_WIDTH = 200  # columns, if the output is not a terminal
+WIDE_TABLE = 120  # columns
 
 
 def new_console(*, soft_wrap: bool = False) -> Console:
-    """A console for the output of commands, as wide as the terminal."""
-    return Console(highlight=False, width=None if sys.stdout.isatty() else PLAIN_WIDTH, soft_wrap=soft_wrap)
+    """A console for the output of commands, as wide as the terminal or as COLUMNS says."""
+    has_width = sys.stdout.isatty() or "COLUMNS" in os.environ
+    return Console(highlight=False, width=None if has_width else PLAIN_WIDTH, soft_wrap=soft_wrap)
 
 
 def show(verdict: Verdict) -> None:
     """Print everything, the result last."""
     console = new_console()
-    table = Table(box=box.SIMPLE_HEAD if console.is_terminal else None, pad_edge=False)
-    for column in ("check", "section", "status", "checked", "evidence"):
-        table.add_column(column, justify="right" if column == "checked" else "left", overflow="fold")
-    for check in verdict.checks:
-        status = Text(check.status, STYLES[check.status])
-        table.add_row(check.name, check.section, status, str(check.checked), Text(check.detail))
-    console.print(table)
+    console.print(_checks(verdict, console))
     explain(verdict, console)
     for check in verdict.checks:
         for missing in check.missing:
@@ -43,6 +40,26 @@ def show(verdict: Verdict) -> None:
     for line in covered(verdict.coverage):
         console.print(Text(line), soft_wrap=True)
     console.print(Text(conclusion(verdict), RESULT_STYLES[verdict.result]), soft_wrap=True)
+
+
+def _checks(verdict: Verdict, console: Console) -> Table:
+    """A narrow table leaves the sections of the paper to the report, and the counts to the evidence."""
+    is_wide = console.width >= WIDE_TABLE
+    columns = ("check", "section", "status", "checked", "evidence") if is_wide else ("check", "status", "evidence")
+    table = Table(box=box.SIMPLE_HEAD if console.is_terminal else None, pad_edge=False)
+    for column in columns:
+        justify: JustifyMethod = "right" if column == "checked" else "left"
+        table.add_column(column, justify=justify, overflow="fold", no_wrap=column != "evidence")
+    for check in verdict.checks:
+        cells = {
+            "check": Text(check.name),
+            "section": Text(check.section),
+            "status": Text(check.status, STYLES[check.status]),
+            "checked": Text(str(check.checked)),
+            "evidence": Text(check.detail),
+        }
+        table.add_row(*(cells[column] for column in columns))
+    return table
 
 
 def explain(verdict: Verdict, console: Console) -> None:
