@@ -2,6 +2,7 @@
 
 import hashlib
 import platform
+import re
 import tarfile
 import threading
 from collections.abc import Callable, Iterator
@@ -10,11 +11,14 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.ansible.conftest import ROOT, Play
 
 Run = Callable[..., Play]
 
+TOOLS = yaml.safe_load((ROOT / "inventory" / "group_vars" / "lab" / "tools.yml").read_text())["tools_wanted"]
+KIND, HELM, KUBECTL = (tool["version"] for tool in TOOLS)
 FITTING = {"kind": "kind v0.30.0 go1.24 linux/amd64", "helm": "v3.19.5+g1", "kubectl": "Client Version: v1.34.4"}
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
 
@@ -53,7 +57,7 @@ class Machine:
         program.write_text(f"#!/bin/sh\n{script}\n")
         program.chmod(0o755)
 
-    def preflight(self, **extra: str) -> Play:
+    def preflight(self, **extra: object) -> Play:
         proxies = {"http_proxy": self.web_server, "https_proxy": self.web_server, "no_proxy": ""}
         environment = {**proxies, "PATH": f"{self.path}:/usr/bin:/bin", "GO_CALLS": str(self.go_calls)}
         return self._play(
@@ -103,7 +107,7 @@ def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     assert done.returncode == 2
     line = next(line for line in done.output.splitlines() if line.startswith("[ERROR]") and "expected" in line)
     assert "helm: expected a version from" in line
-    assert "found 5.0.1; the release cannot be downloaded, and Go is not available to build it. Put helm" in line
+    assert re.search(r"found 5.0.1; the download failed \(.+\), and Go is not available to build it. Put helm", line)
 
 
 def test_go_builds_missing_and_unsuitable_tools_without_downloads(machine: Machine) -> None:
@@ -115,13 +119,13 @@ def test_go_builds_missing_and_unsuitable_tools_without_downloads(machine: Machi
     assert done.returncode == 0, done.output
     assert sorted(program.name for program in machine.tools.iterdir()) == ["helm", "kind", "kubectl"]
     calls = machine.go_calls.read_text()
-    assert "sigs.k8s.io/kind@v0.30.0" in calls
-    assert "internal/version.version=v3.19.5" in calls
-    assert "helm.sh/helm/v3/cmd/helm@v3.19.5" in calls
-    assert "component-base/version.gitVersion=v1.34.4" in calls
+    assert f"sigs.k8s.io/kind@v{KIND}" in calls
+    assert f"internal/version.version=v{HELM}" in calls
+    assert f"helm.sh/helm/v3/cmd/helm@v{HELM}" in calls
+    assert f"component-base/version.gitVersion=v{KUBECTL}" in calls
 
 
-def test_helm_needs_no_gnu_tar(machine: Machine, tmp_path: Path) -> None:
+def test_download_must_have_the_pinned_checksum_and_needs_no_gnu_tar(machine: Machine, tmp_path: Path) -> None:
     machine.has("helm", "exit 127")
     machine.has("tar", BSD_TAR)
     release = tmp_path / "helm.tar.gz"
@@ -129,11 +133,14 @@ def test_helm_needs_no_gnu_tar(machine: Machine, tmp_path: Path) -> None:
         archive.add(machine.path / "kind", f"{platform.system().lower()}-{ARCHITECTURE}/helm")
     checksum = hashlib.sha256(release.read_bytes()).hexdigest()
     (tmp_path / "helm.tar.gz.sha256sum").write_text(f"{checksum}  helm.tar.gz\n")
-    done = machine.preflight(tools_release=f"{machine.web_server}/{release.name}")
+    address = f"{machine.web_server}/{release.name}"
+    assert "did not match" in machine.preflight(tools_release=address).output, "the server's checksum proves nothing"
+    pinned = {**TOOLS[1], "sha256": dict.fromkeys(TOOLS[1]["sha256"], checksum)}
+    done = machine.preflight(tools_release=address, tools_wanted=[pinned])
     assert done.returncode == 0, done.output
     assert (machine.tools / "helm").read_text() == (machine.path / "kind").read_text()
 
 
 def test_kubectl_module_has_the_pinned_version() -> None:
     module = (ROOT / "roles" / "tools" / "files" / "kubectl" / "go.mod").read_text()
-    assert "k8s.io/kubectl v0.34.4" in module
+    assert f"k8s.io/kubectl v0{KUBECTL.removeprefix('1')}" in module

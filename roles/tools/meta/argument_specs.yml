@@ -31,6 +31,10 @@ argument_specs:
             type: str
             required: true
             description: Lowest version on PATH that is too new.
+          sha256:
+            type: dict
+            required: true
+            description: Checksum of the download for each platform, such as linux-amd64.
       tools_version_commands:
         type: dict
         description: Command that prints the version, for each tool.

@@ -2,7 +2,7 @@
 - name: Download Helm's archive
   ansible.builtin.get_url:
     url: "{{ tools_release }}"
-    checksum: "sha256:{{ tools_release }}.sha256sum"
+    checksum: "sha256:{{ tools_tool.sha256[tools_platform] }}"
     dest: "{{ tools_dir }}/helm.tar.gz"
     mode: "0644"
     timeout: "{{ tools_download_timeout_s }}"

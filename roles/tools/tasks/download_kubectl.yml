@@ -2,7 +2,7 @@
 - name: Download kubectl
   ansible.builtin.get_url:
     url: "{{ tools_release }}"
-    checksum: "sha256:{{ tools_release }}.sha256"
+    checksum: "sha256:{{ tools_tool.sha256[tools_platform] }}"
     dest: "{{ tools_dir }}/kubectl"
     mode: "0755"
     timeout: "{{ tools_download_timeout_s }}"

@@ -33,9 +33,18 @@
         that: tools_go.rc == 0
         fail_msg: >-
           {{ tools_tool.name }}: expected a version from {{ tools_tool.at_least }} up to, but not including,
-          {{ tools_tool.below }}, found {{ 'none' if tools_found == '0' else tools_found }}; the release cannot be
-          downloaded, and Go is not available to build it. Put {{ tools_tool.name }} {{ tools_tool.version }} on PATH.
+          {{ tools_tool.below }}, found {{ 'none' if tools_found == '0' else tools_found }}; the download failed
+          ({{ tools_download_error }}), and Go is not available to build it.
+          Put {{ tools_tool.name }} {{ tools_tool.version }} on PATH.
         quiet: true
+      vars:
+        tools_download_error: "{{ ansible_failed_result.msg | default('unknown error') | trim }}"
 
     - name: Build the tool
       ansible.builtin.include_tasks: "build_{{ tools_tool.name }}.yml"
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would install {{ tools_tool.name }} {{ tools_tool.version }} in {{ tools_dir }}."
+  changed_when: true
+  when: ansible_check_mode
