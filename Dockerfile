@@ -14,38 +14,36 @@
 
 ARG BASE_IMAGE=python:3.13-slim
 
+# All modules are compiled during the build, because the root file system is read-only and each process would compile
+# them again for seconds. No source changes in an image, so Python need not check them (unchecked-hash).
+FROM ${BASE_IMAGE} AS base
+RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
+      -x '/(site-packages|config-.*|ensurepip|idlelib|lib2to3|pydoc_data|test|tkinter|turtledemo)/' \
+      "$(python -c 'import os; print(os.path.dirname(os.__file__))')" \
+ && install -d -o 10001 -g 10001 /var/lib/raft
+
 # ---------------------------------------------------------------------------------------------------------------------
-# The virtual environment of both images, without pip. It is compiled here, because the root file system is read-only.
-# Python does not compare the .pyc files with their sources (unchecked-hash), because no source changes in an image.
-# Workbooks of Excel are only for `raftlab grade --table`, which does not run in a container.
-FROM ${BASE_IMAGE} AS build-server
+# The virtual environment of both images, without pip. Only `raftlab grade --table` reads Excel files, and it does not
+# run in a container. A checkout made under umask 027 has files that only their owner may read.
+FROM base AS build
 # The classic builder keeps an image of this stage. `playbooks/destroy.yml` finds it by the label.
 LABEL org.opencontainers.image.title="raft-zmq-build"
 COPY build/wheelhouse /wheelhouse
+COPY client /app/client
 RUN python -m venv --without-pip /opt/raft \
  && python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
       --find-links /wheelhouse --disable-pip-version-check --root-user-action=ignore /wheelhouse/raft_zmq-*.whl \
- && python -m pip --python /opt/raft/bin/python uninstall --yes --quiet --disable-pip-version-check \
-      --root-user-action=ignore openpyxl et-xmlfile \
+ && rm -r /opt/raft/lib/python*/site-packages/openpyxl* /opt/raft/lib/python*/site-packages/et_xmlfile* \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
- && /opt/raft/bin/python -m compileall -q --invalidation-mode unchecked-hash /opt/raft/lib \
- && mkdir /var/lib/raft
-
-FROM build-server AS build-client
-COPY client /app/client
-# A checkout made under umask 027 has files that only their owner may read.
-RUN chmod -R a+rX /app \
- && /opt/raft/bin/python -m compileall -q --invalidation-mode unchecked-hash /app
+ && chmod -R a+rX /app \
+ && python -m compileall -q -j0 --invalidation-mode unchecked-hash /opt/raft/lib /app
 
 # ---------------------------------------------------------------------------------------------------------------------
 # The user is a number, because Kubernetes cannot check by name that a user is not root.
-FROM ${BASE_IMAGE} AS runtime
-# The official image has no byte code of the standard library, so each process would compile it again for seconds.
-RUN python -m compileall -q --invalidation-mode unchecked-hash \
-      -x '/(site-packages|config-.*|ensurepip|idlelib|lib2to3|pydoc_data|test|tkinter|turtledemo)/' \
-      "$(python -c 'import os; print(os.path.dirname(os.__file__))')"
-ARG BASE_IMAGE=python:3.13-slim
+FROM base AS runtime
+COPY --from=build /opt/raft /opt/raft
+ARG BASE_IMAGE
 ARG VERSION=unknown
 ARG REVISION=unknown
 LABEL org.opencontainers.image.version="${VERSION}" \
@@ -59,8 +57,6 @@ USER 10001:10001
 FROM runtime AS server
 LABEL org.opencontainers.image.title="raft-zmq-server" \
       org.opencontainers.image.description="A Raft node that communicates over ZeroMQ, and raftctl"
-COPY --from=build-server /opt/raft /opt/raft
-COPY --from=build-server --chown=10001:10001 /var/lib/raft /var/lib/raft
 # The default data directory is ./data, so it is in the volume.
 WORKDIR /var/lib/raft
 VOLUME /var/lib/raft
@@ -70,14 +66,13 @@ ENTRYPOINT ["raft-node"]
 FROM runtime AS client
 LABEL org.opencontainers.image.title="raft-zmq-client" \
       org.opencontainers.image.description="The test client of the lab, and raftctl"
-COPY --from=build-client /opt/raft /opt/raft
-COPY --from=build-client /app /app
+COPY --from=build /app /app
 WORKDIR /app
 EXPOSE 8081
 ENTRYPOINT ["python", "-m", "client"]
 CMD ["run"]
 
-# The server with a Raft of the user, for `make lab RAFT=FILE`. It is the last stage, because the classic builder also
+# The server with the user's own Raft, for `make lab RAFT=FILE`. It is the last stage, because the classic builder also
 # runs all stages before the chosen one.
 FROM server AS server-own-raft
 ARG RAFT
