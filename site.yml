@@ -1,8 +1,10 @@
 ---
-# The whole lab. To run a single step: `ansible-playbook playbooks/STEP.yml`.
-# `make lab SERVER=server.yaml` runs experiments with that server instead of the nodes of this project.
+# The whole lab. Each step is also a playbook, and has its name as a tag. docs/lab.md describes the options.
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
+
+- name: Start creating the cluster  # it boots while the images are built
+  ansible.builtin.import_playbook: playbooks/start_cluster.yml
 
 - name: Build the images
   ansible.builtin.import_playbook: playbooks/build.yml
@@ -16,17 +18,17 @@
 
 - name: Run the client
   ansible.builtin.import_playbook: playbooks/scenario.yml
-  when: lab_server == ""
+  when: lab_tests_nodes
   vars:
-    scenario_fail_now: false  # collect the logs first; the last step reports the failure
+    scenario_fail_now: "{{ 'validate' not in lab_selected_steps }}"  # that step fails later, with the logs
 
 - name: Collect the logs
   ansible.builtin.import_playbook: playbooks/collect_logs.yml
-  when: lab_server == ""
+  when: lab_tests_nodes
 
 - name: Check the logs
   ansible.builtin.import_playbook: playbooks/validate.yml
-  when: lab_server == ""
+  when: lab_tests_nodes
 
 - name: Test your server
   ansible.builtin.import_playbook: playbooks/experiment.yml

@@ -1,16 +1,21 @@
 ---
 # `-e backup=monday.backup` names the file.
 - name: Save the data
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: backup
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined and kube_context is not defined
 
     - name: Save the data
       ansible.builtin.include_role:
-        name: operations
+        name: "{{ lab_roles }}/operations"
         tasks_from: backup

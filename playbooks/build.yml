@@ -1,26 +1,36 @@
 ---
 - name: Build the images
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: build
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Build both images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
       when: lab_platform_used != "local"
 
     - name: Start the local registry
       ansible.builtin.include_role:
-        name: registry
-      when: lab_platform_used == "kind"
+        name: "{{ lab_roles }}/registry"
+      when: lab_platform_used == "kind" and registry_state is not defined
 
     - name: Push the images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
         tasks_from: push
       when: lab_platform_used != "local"
+
+    - name: Explain the empty step
+      ansible.builtin.debug:
+        msg: Local nodes need no images.
+      when: lab_platform_used == "local" and "build" in ansible_run_tags

@@ -1,20 +1,36 @@
 ---
 - name: Create the cluster
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: cluster
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Start the local registry
       ansible.builtin.include_role:
-        name: registry
-      when: lab_platform_used == "kind"
+        name: "{{ lab_roles }}/registry"
+      when: lab_platform_used == "kind" and registry_state is not defined
 
     - name: Create the kind cluster
       ansible.builtin.include_role:
-        name: kind_cluster
+        name: "{{ lab_roles }}/kind_cluster"
       when: lab_platform_used == "kind"
+
+    - name: Create the namespace of the lab  # the default of the context, so `helm install` needs it
+      ansible.builtin.include_role:
+        name: "{{ lab_roles }}/raft_release"
+        tasks_from: namespace
+      when: raft_release_new_cluster and not ansible_check_mode
+
+    - name: Explain the empty step
+      ansible.builtin.debug:
+        msg: The platform {{ lab_platform_used }} needs no kind cluster.
+      when: lab_platform_used != "kind" and "cluster" in ansible_run_tags

@@ -1,15 +1,26 @@
 ---
 - name: Collect the logs
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: collect_logs
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Collect the logs and the state of the cluster  # a dry run has none
+    - name: Collect the logs and the state of the cluster
       ansible.builtin.include_role:
-        name: logs
+        name: "{{ lab_roles }}/logs"
       when: not ansible_check_mode
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would copy the logs to a new folder in {{ lab_artifacts_dir }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,26 +1,38 @@
 ---
 - name: Start the nodes
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: deploy
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Find the images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
         tasks_from: find
       when: lab_platform_used != "local" and images_tag is not defined
 
     - name: Install the chart
       ansible.builtin.include_role:
-        name: raft_release
-      when: lab_platform_used != "local" and not ansible_check_mode
+        name: "{{ lab_roles }}/raft_release"
+      when: lab_platform_used != "local"
 
     - name: Start local nodes
       ansible.builtin.include_role:
-        name: local_cluster
-      when: lab_platform_used == "local" and not ansible_check_mode
+        name: "{{ lab_roles }}/local_cluster"
+      when: lab_platform_used == "local"
+
+    - name: Explain why the client does not run
+      ansible.builtin.debug:
+        msg: >-
+          The nodes are up to date. To test them again, add
+          `--tags scenario,collect_logs,validate`.
+      when: lab_is_up_to_date

@@ -1,35 +1,40 @@
 ---
 # Keeps the collected logs in artifacts/, and the tools. `make clean` deletes them.
 - name: Remove the lab
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: destroy
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Check that the lab is no cluster of a stopped Docker
       ansible.builtin.include_role:
-        name: kind_cluster
+        name: "{{ lab_roles }}/kind_cluster"
         tasks_from: check_absent
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 
     - name: Stop the local nodes
       ansible.builtin.include_role:
-        name: local_cluster
+        name: "{{ lab_roles }}/local_cluster"
         tasks_from: stop
 
     - name: Remove the release
       ansible.builtin.include_role:
-        name: raft_release
+        name: "{{ lab_roles }}/raft_release"
         tasks_from: clear
       when: lab_platform_used == "kubernetes"
 
     - name: Remove the images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
         tasks_from: remove
       when: lab_platform_used != "local"
 
@@ -41,24 +46,30 @@
 
     - name: Remove the cluster  # late, because the tasks above do not need kind
       ansible.builtin.include_role:
-        name: kind_cluster
+        name: "{{ lab_roles }}/kind_cluster"
         tasks_from: remove
       when: lab_platform_used == "kind"
 
     - name: Remove the registry  # after the cluster, because its label names the owner of the lab
       ansible.builtin.include_role:
-        name: registry
+        name: "{{ lab_roles }}/registry"
         tasks_from: remove
       when: lab_platform_used == "kind"
 
     - name: Remove the network of kind
       ansible.builtin.include_role:
-        name: kind_cluster
+        name: "{{ lab_roles }}/kind_cluster"
         tasks_from: remove_network
       when: lab_platform_used == "kind"
 
     - name: Name the labs whose folder is not visible
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
         tasks_from: name_abandoned
       when: lab_platform_used == "kind"
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would remove the nodes, data and images of the lab on {{ lab_platform_used }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,15 +1,26 @@
 ---
 - name: Start the drill
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: drill
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Prepare the situation, and show what an operator sees
       ansible.builtin.include_role:
-        name: drill
+        name: "{{ lab_roles }}/drill"
       when: not ansible_check_mode
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would start the drill {{ drill_name }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,15 +1,26 @@
 ---
 - name: Run the experiment
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: experiment
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Run the experiment, collect the logs and check them  # a dry run has no nodes
+    - name: Run the experiment, collect the logs and check them
       ansible.builtin.include_role:
-        name: experiment
+        name: "{{ lab_roles }}/experiment"
       when: not ansible_check_mode
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would run the experiment {{ experiment_name }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,20 +1,41 @@
 ---
 - name: Check this machine
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: preflight
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
+    - name: Check the tags
+      ansible.builtin.assert:
+        that: lab_unknown_tags | length == 0
+        fail_msg: >-
+          No step has the tag {{ lab_unknown_tags | join(' or ') }}. The tags are {{ lab_steps | join(', ') }}.
+        quiet: true
+      vars:
+        lab_unknown_tags: "{{ ansible_run_tags | reject('in', lab_steps + ['all', 'always', 'tagged', 'untagged']) }}"
+      tags: always
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
     - name: Check that the folder for the logs is free
       ansible.builtin.include_role:
-        name: logs
+        name: "{{ lab_roles }}/logs"
         tasks_from: check.yml
+
+    - name: Check your own Raft  # before the old cluster is deleted
+      ansible.builtin.include_role:
+        name: "{{ lab_roles }}/images"
+        tasks_from: check_raft
+      when: lab_raft != "" and lab_platform_used != "local"
 
     - name: Install missing tools
       ansible.builtin.include_role:
-        name: tools
+        name: "{{ lab_roles }}/tools"
       when: lab_tools_needed | bool

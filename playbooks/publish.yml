@@ -1,34 +1,47 @@
 ---
 # `make publish REGISTRY=…` pushes both images to your registry and writes a chart that uses them to build/.
 - name: Publish the images and the chart
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
-  vars:
-    images_registry: "{{ lab_registry }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: publish
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
 
     - name: Check the requirements
       ansible.builtin.include_role:
-        name: publish
+        name: "{{ lab_roles }}/publish"
         tasks_from: check
 
     - name: Install missing tools
       ansible.builtin.include_role:
-        name: tools
+        name: "{{ lab_roles }}/tools"
 
     - name: Build the images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
+      vars: &registry
+        images_registry: "{{ lab_registry }}"
 
     - name: Push the images
       ansible.builtin.include_role:
-        name: images
+        name: "{{ lab_roles }}/images"
         tasks_from: push
+      vars: *registry
 
     - name: Package the chart
       ansible.builtin.include_role:
-        name: publish
+        name: "{{ lab_roles }}/publish"
+      when: not ansible_check_mode
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would package the chart in {{ lab_build_dir }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,23 +1,34 @@
 ---
 - name: Run the client
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
-  environment: "{{ lab_environment }}"
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: scenario
   tasks:
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
     - name: Select the platform
       ansible.builtin.include_role:
-        name: lab_platform
+        name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Run the client and stop the local nodes  # a dry run has no nodes
+    - name: Run the client and stop the local nodes
       when: not ansible_check_mode
       block:
         - name: Run the client
           ansible.builtin.include_role:
-            name: scenario
+            name: "{{ lab_roles }}/scenario"
       always:
         - name: Stop the local nodes
           ansible.builtin.include_role:
-            name: local_cluster
+            name: "{{ lab_roles }}/local_cluster"
             tasks_from: stop
-          when: lab_platform_used == "local"
+          when: lab_platform_used == "local" and not lab_converge | bool
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: Would run the client, which writes its own keys and kills the leader once.
+      changed_when: true
+      when: ansible_check_mode

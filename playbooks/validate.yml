@@ -1,9 +1,21 @@
 ---
 - name: Check the logs
-  hosts: "{{ groups.lab | default(undef('Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg')) }}"
+  hosts: localhost
   gather_facts: false
+  strategy: linear
+  environment: "{{ lab_environment | default({}) }}"
+  tags: validate
   tasks:
-    - name: Check the logs and write the report  # a dry run has none
+    - name: Load the settings
+      ansible.builtin.import_tasks: tasks/settings.yml
+
+    - name: Check the logs and write the report
       ansible.builtin.include_role:
-        name: validate
+        name: "{{ lab_roles }}/validate"
       when: not ansible_check_mode
+
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: Would check the logs, and write verdict.json and report.html.
+      changed_when: true
+      when: ansible_check_mode

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).parents[2]
-PLAYBOOKS_AND_SITE = ["site.yml", *sorted(f"playbooks/{path.name}" for path in (ROOT / "playbooks").iterdir())]
+PLAYBOOKS_AND_SITE = ["site.yml", *sorted(f"playbooks/{path.name}" for path in (ROOT / "playbooks").glob("*.yml"))]
 PLAYBOOK_COMMAND = str(Path(sys.executable).with_name("ansible-playbook"))
 
 

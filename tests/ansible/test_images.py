@@ -76,7 +76,7 @@ def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tm
     done = play(write_playbook(tmp_path, tasks), environment=environment, lab_raft=str(own), **variables)
     assert done.returncode == 0, done.output
     said = calls.read_text()
-    own_tag, _ = re.findall(r"^push --quiet any/raft-zmq-server:(\S+)$", said, re.MULTILINE)
+    _, own_tag, _ = re.findall(r"^push --quiet any/raft-zmq-server:(\S+)$", said, re.MULTILINE)
     (default_tag,) = re.findall(r"^tag any/raft-zmq-server:(\S+) any/raft-zmq-server:1.2.3$", said, re.MULTILINE)
     assert own_tag.startswith(f"{default_tag}-")
 

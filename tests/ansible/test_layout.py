@@ -10,7 +10,9 @@ import yaml
 from tests.ansible.conftest import ROOT
 
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
-PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").iterdir())
+PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
+NO_WORK = ("include_role", "import_tasks", "assert", "debug")
+WIRING = ROOT / "inventory" / "group_vars" / "lab" / "wiring.yml"
 
 
 def load(path: Path) -> Any:
@@ -19,10 +21,8 @@ def load(path: Path) -> Any:
 
 def test_site_only_imports_the_steps_in_order() -> None:
     site = load(ROOT / "site.yml")
-    assert [play["ansible.builtin.import_playbook"] for play in site] == [
-        f"playbooks/{step}.yml"
-        for step in ("preflight", "build", "cluster", "deploy", "scenario", "collect_logs", "validate", "experiment")
-    ]
+    plays = [load(ROOT / play["ansible.builtin.import_playbook"])[0] for play in site]
+    assert list(dict.fromkeys(play["tags"] for play in plays)) == load(WIRING)["lab_steps"]
     assert all(set(play) <= {"name", "ansible.builtin.import_playbook", "vars", "when"} for play in site)
 
 
@@ -37,7 +37,7 @@ def test_a_playbook_leaves_the_work_to_roles(playbook: str) -> None:
         return found
 
     (only_play,) = load(ROOT / "playbooks" / playbook)
-    own_work = modules(only_play["tasks"]) - {"ansible.builtin.include_role"}
+    own_work = modules(only_play["tasks"]) - {f"ansible.builtin.{name}" for name in NO_WORK}
     assert own_work <= ({"ansible.builtin.file"} if playbook == "destroy.yml" else set())
 
 
@@ -57,8 +57,24 @@ def test_role_defaults_are_prefixed_and_specified(role: str) -> None:
 
 
 def test_inventory_sets_only_variables_of_roles() -> None:
-    wiring = load(ROOT / "inventory" / "group_vars" / "lab" / "wiring.yml")
     taken = {name for role in ROLES for name in load(ROOT / "roles" / role / "defaults" / "main.yml")}
-    own = {"lab_root", "lab_build_dir", "lab_local_dir", "lab_artifacts_dir", "lab_tools_dir"}
-    own |= {"lab_environment", "lab_no_proxy", "lab_owner"}
-    assert set(wiring) - own <= taken
+    assert {name for name in load(WIRING) if not re.match("ansible_|lab_(?!platform_)", name)} <= taken
+
+
+@pytest.mark.parametrize("playbook", PLAYBOOKS)
+def test_playbook_needs_no_ansible_cfg(playbook: str) -> None:
+    """The user's own inventory, roles path and strategy replace those of the lab."""
+    text = (ROOT / "playbooks" / playbook).read_text()
+    (play,) = yaml.safe_load(text)
+    assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
+    assert play["tags"] == playbook.removeprefix("start_").removesuffix(".yml")
+    assert play["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
+    assert text.count("include_role:") == text.count('name: "{{ lab_roles }}/')
+
+
+def test_empty_error_output_falls_back_to_the_message() -> None:
+    """A command that cannot start has an empty stderr, which `default` replaces only with a second argument."""
+    tasks = "".join(file.read_text() for file in (ROOT / "roles").glob("*/tasks/*.yml"))
+    fallbacks = re.findall(r"stderr \| default\((.*?)\)", tasks)
+    assert fallbacks
+    assert [fallback for fallback in fallbacks if not fallback.endswith(", true")] == []

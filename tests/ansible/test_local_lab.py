@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -77,6 +78,7 @@ def test_lab_runs_and_leaves_no_processes(play: Run, checkout: Path) -> None:
     assert "VERDICT: passed" in done.stdout
     assert re.search(r"1: find the leader +[0-9.]+ m?s", done.stdout)
     assert "RESULT: passed" not in done.stdout, "the whole log of the client is in its file"
+    assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
     gathered = checkout / "artifacts" / "latest"
     first = gathered.readlink()
     assert {path.name for path in gathered.iterdir()} >= {
@@ -140,13 +142,52 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
     assert list(tmp_path.iterdir()) == []
 
 
-def test_playbook_without_ansible_cfg_fails(play: Run, tmp_path: Path) -> None:
-    """Ansible ignores the file in a folder that all users may write to; then it knows no host and no role."""
-    (tmp_path / "other.cfg").write_text("[defaults]\n")
-    for playbook in sorted((ROOT / "playbooks").glob("*.yml")):
-        done = play(str(playbook), environment={"ANSIBLE_CONFIG": f"{tmp_path}/other.cfg"})
-        assert done.returncode != 0, playbook
-        assert "Ansible did not read ansible.cfg. Set ANSIBLE_CONFIG=ansible.cfg" in done.output
+def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    """Their inventory reaches localhost by SSH, and one of their roles has the name of one of ours."""
+    (tmp_path / "hosts").write_text("[lab]\nlocalhost ansible_connection=ssh ansible_ssh_executable=/bin/false\n")
+    (tmp_path / "roles" / "lab_platform" / "tasks").mkdir(parents=True)
+    (tmp_path / "roles" / "lab_platform" / "tasks" / "main.yml").write_text("- fail: {msg: the user's role}\n")
+    (tmp_path / "other.cfg").write_text("[defaults]\nstrategy = mitogen_linear\n")
+    own = {
+        "ANSIBLE_INVENTORY": f"{tmp_path}/hosts",
+        "ANSIBLE_ROLES_PATH": f"{tmp_path}/roles",
+        "ANSIBLE_STDOUT_CALLBACK": "yaml",
+        "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path),
+        "ANSIBLE_BECOME": "true",
+        "ANSIBLE_BECOME_USER": "nobody",
+        "ANSIBLE_BECOME_EXE": "/bin/false",
+    }
+    for config in (ROOT / "ansible.cfg", tmp_path / "other.cfg"):
+        environment = {**own, "ANSIBLE_CONFIG": str(config)}
+        done = play("site.yml", "--tags=scenario", environment=environment, **lab)
+        assert "expected running nodes in" in done.error()
+
+
+@pytest.mark.slow
+def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    folder = tmp_path / "build" / "local"
+
+    def raftctl(*arguments: str) -> str:
+        command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
+        return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
+
+    def converge(*options: str) -> str:
+        done = play("site.yml", *options, lab_converge="true", lab_nodes="1", **lab)
+        assert done.returncode == 0, done.output
+        return done.output
+
+    try:
+        assert "changed=1" in converge("--tags=deploy")
+        raftctl("put", "key", "kept")
+        assert "changed=0" in converge()
+        raftctl("local", "down", f"--dir={folder}")
+        assert "changed=1" in converge("--tags=deploy")
+        assert raftctl("get", "key") == "kept"
+        fresh = play("playbooks/deploy.yml", "--check", **lab)
+        assert "Would delete the data of the nodes in" in fresh.output
+        assert raftctl("get", "key") == "kept"
+    finally:
+        raftctl("local", "down", f"--dir={folder}")
 
 
 def copy_build_files(folder: Path) -> None:

@@ -12,7 +12,8 @@ import yaml
 from client.scenario_log import ScenarioLog
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
 
-LIVE = "build/output.log"  # plugins/callback/lab.py shows it
+LIVE = "build/output.log"  # the callback plugin `lab` shows it
+SITE = str(ROOT / "site.yml")
 PREFLIGHT = str(ROOT / "playbooks" / "preflight.yml")
 
 
@@ -30,13 +31,45 @@ def run(*options: str, playbook: str = PREFLIGHT) -> str:
 
 
 def test_step_is_one_line_on_screen(tmp_path: Path) -> None:
-    assert re.fullmatch(r"✓ Check this machine +[0-9.]+ s\n", run("-e", "lab_platform=local"))
-    assert "TASK [lab_platform : Check the name of the platform]" in (tmp_path / "build" / "ansible.log").read_text()
+    assert re.fullmatch(r"✓ Check this machine +[0-9.]+ s\nDone: ok=\d+ changed=0\n", run("-e", "lab_platform=local"))
+    assert "lab_platform : Check the name of the platform]" in (tmp_path / "build" / "ansible.log").read_text()
+
+
+@pytest.mark.parametrize("verbose", [[], ["-v"]])
+def test_run_without_a_task_says_so(verbose: list[str]) -> None:
+    command = [PLAYBOOK_COMMAND, str(ROOT / "playbooks" / "deploy.yml"), "--tags=build", *verbose]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=280)
+    assert "No task matched, so nothing was done." in done.stdout + done.stderr
+
+
+def test_unknown_tag_is_rejected() -> None:
+    shown = run("--tags=deploy,clutser", playbook=SITE)
+    assert shown.startswith("✗")
+    assert "No step has the tag clutser. The tags are preflight, cluster, build, deploy," in shown
+
+
+def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None:
+    folders = (f"-elab_build_dir={tmp_path}/b", f"-elab_artifacts_dir={tmp_path}/a")
+    shown = run("--check", "-elab_platform=local", *folders, playbook=SITE)
+    assert "✓" not in shown
+    assert re.findall(r"Would (\w+)", shown) == ["start", "run", "copy", "check"]
+    assert re.search(r"\nCheck mode, nothing was changed: ok=\d+ changed=4\n$", shown)
+    assert [path.name for path in tmp_path.iterdir()] == ["build"], "only the log of Ansible"
+
+
+def test_long_message_is_wrapped_between_words(tmp_path: Path) -> None:
+    command = "`kubectl label namespace raft used-by=raft-zmq-lab`"
+    message = f"{'well-known words ' * 7}then run {command}."
+    lines = run(playbook=write_playbook(tmp_path, [{"ansible.builtin.debug": {"msg": message}}])).splitlines()
+    assert max(map(len, lines)) <= 80
+    assert " ".join(lines[1:-1]).split() == message.split()
+    assert lines[-2] == f"  {command}."
 
 
 def test_error_explains_the_failed_step() -> None:
     shown = run("-e", "lab_platform=moon")
-    assert re.match(r"✗ Check this machine +[0-9.]+ s\n  lab_platform: expected auto, kind, .* found 'moon'", shown)
+    assert re.match(r"✗ Check this machine +[0-9.]+ s\n  lab_platform: expected auto, kind, ", shown)
+    assert "found 'moon'" in shown
     assert shown.endswith("\nThe output of all tasks is in build/ansible.log.\n")
 
 
@@ -46,7 +79,8 @@ def test_unreachable_machine_fails_the_step(tmp_path: Path) -> None:
     write = {"name": "Write a file", "ansible.builtin.copy": {"content": "", "dest": f"{tmp_path}/file"}}
     playbook = write_playbook(tmp_path, [show, {**write, "vars": {"ansible_remote_tmp": "/proc/none"}}])
     shown = run(playbook=playbook)
-    assert re.match(r"✗ lab +[0-9.]+ s\n  The step has begun.\n  Write a file: .*Failed to create temporary", shown)
+    assert re.match(r"✗ lab +[0-9.]+ s\n  The step has begun.\n  Write a file: ", shown)
+    assert "Failed to create temporary" in " ".join(shown.split())
 
 
 def test_lines_of_a_long_task_appear_at_once(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -65,12 +99,12 @@ def test_lines_of_a_long_task_appear_at_once(tmp_path: Path, monkeypatch: pytest
 def test_a_missing_program_is_named(tmp_path: Path) -> None:
     task = {"name": "Read the version", "ansible.builtin.command": {"argv": ["helm-5", "version"]}}
     shown = run(playbook=write_playbook(tmp_path, [task]))
-    assert "Read the version: helm-5 is not on PATH. Install it. `make tools` installs" in shown
+    assert "Read the version: helm-5 is not on PATH. Install it. `make tools` installs" in " ".join(shown.split())
 
 
 @pytest.mark.parametrize("platform", ["local", "moon"])
 def test_verbose_run_shows_all_tasks(platform: str) -> None:
-    assert "TASK [lab_platform : Check the name of the platform]" in run("-v", "-e", f"lab_platform={platform}")
+    assert "lab_platform : Check the name of the platform]" in run("-v", "-e", f"lab_platform={platform}")
 
 
 def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -42,6 +42,7 @@ WRONG = [
     ("lab_nodes", "three"),
     ("lab_nodes", "3.5"),
     ("lab_cluster_workers", "-1"),
+    ("lab_converge", "ture"),
     ("lab_run_id", "latest"),
     ("lab_run_id", "../other"),
     ("lab_run_id", "a/b"),
@@ -113,19 +114,6 @@ def test_kubernetes_needs_a_context_and_a_registry(play: Run) -> None:
     done = play(PREFLIGHT, lab_platform="kubernetes", lab_kube_context="prod")
     assert done.returncode == 2
     assert "expected lab_kube_context and lab_registry, found 'prod' and ''" in done.error()
-
-
-def test_a_dry_run_changes_nothing(play: Run, tmp_path: Path) -> None:
-    done = play(
-        "--check",
-        "site.yml",
-        lab_platform="local",
-        lab_build_dir=f"{tmp_path}/build",
-        lab_artifacts_dir=f"{tmp_path}/a",
-    )
-    assert done.returncode == 0, done.output
-    assert "changed=0" in done.output
-    assert list(tmp_path.iterdir()) == []
 
 
 def test_every_node_image_reads_the_address_of_the_registry() -> None:

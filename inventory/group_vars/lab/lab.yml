@@ -4,6 +4,9 @@
 # Platform: auto, kind, kubernetes or local. auto selects kind if Docker is running, and local otherwise.
 lab_platform: "{{ lookup('ansible.builtin.env', 'LAB_PLATFORM') | default('auto', true) }}"
 
+# false: every run starts with a new cluster and no data. true: keep both, and apply only what has changed.
+lab_converge: "{{ lookup('ansible.builtin.env', 'LAB_CONVERGE') | default(false, true) }}"
+
 # Names in the cluster
 lab_cluster_name: raft-lab
 lab_namespace: raft

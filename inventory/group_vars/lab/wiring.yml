@@ -1,10 +1,19 @@
 ---
 # Connects the settings in lab.yml with the variables of the roles. You need not edit this file.
+ansible_connection: local
+ansible_become: false
+ansible_pipelining: true
+ansible_python_interpreter: "{{ ansible_playbook_python }}"
+
 lab_root: "{{ inventory_dir | dirname }}"
+# Relative to playbooks/roles, where Ansible looks first. The user's ANSIBLE_ROLES_PATH may have roles with our names,
+# and Ansible rejects an absolute path with a comma.
+lab_roles: ../../roles
 lab_build_dir: "{{ lab_root }}/build"
 lab_local_dir: "{{ lab_build_dir }}/local"
 lab_artifacts_dir: "{{ lab_root }}/artifacts"
-lab_tools_dir: "{{ lab_root }}/.venv/bin"
+lab_activate: "{{ ansible_playbook_python | dirname }}/activate"  # exists in a virtual environment
+lab_tools_dir: "{{ lab_activate | dirname if lab_activate is file else lab_build_dir ~ '/bin' }}"
 # Identifies this checkout to other users of a shared cluster
 lab_owner: >-
   {{ lookup('ansible.builtin.pipe', 'id -un') }}@{{ lookup('ansible.builtin.pipe', 'uname -n') }}:{{ lab_root }}
@@ -13,10 +22,36 @@ lab_environment:
   no_proxy: "{{ lab_no_proxy }}"
   NO_PROXY: "{{ lab_no_proxy }}"
   DOCKER_DEFAULT_PLATFORM: ""  # the wheels in the images are for the platform of the engine
+  # The user's pip settings decide where packages come from, but not how they are built or installed.
+  PIP_USER: "false"
+  PIP_NO_DEPS: "false"
+  PIP_REQUIRE_HASHES: "false"
+  PIP_REQUIRE_VIRTUALENV: "false"
+  PIP_TARGET: ""
+  PIP_PREFIX: ""
+  PIP_ROOT: ""
+  PIP_PYTHON: ""
+  PIP_CONSTRAINT: ""
+  PIP_NO_BINARY: ""
 # An internet proxy cannot reach the local cluster and its registry.
 lab_no_proxy: >-
   {{ [lookup('ansible.builtin.env', 'no_proxy') or lookup('ansible.builtin.env', 'NO_PROXY'),
       'localhost,127.0.0.1,::1', registry_name | default('')] | select | join(',') }}
+
+lab_steps: [preflight, cluster, build, deploy, scenario, collect_logs, validate, experiment]
+lab_selected_steps: >-
+  {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
+     | reject('in', ansible_skip_tags) }}
+lab_is_up_to_date: "{{ raft_release_is_current | default(local_cluster_is_current) | default(false) }}"
+lab_tests_nodes: "{{ lab_server == '' and not lab_is_up_to_date }}"
+
+# For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
+lab_path_command: >-
+  {{ '' if lookup('ansible.builtin.env', 'VIRTUAL_ENV') == lab_activate | dirname | dirname else
+     'source ' ~ lab_activate | replace(lab_root ~ '/', '') | quote if lab_activate is file else
+     'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}
+lab_destroy_command: >-
+  {{ 'make destroy' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook playbooks/destroy.yml' }}
 
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
@@ -30,6 +65,7 @@ lab_platform_run_id: "{{ lab_run_id }}"
 lab_platform_chart_values: "{{ raft_release_values }}"
 lab_platform_raft: "{{ lab_raft }}"
 lab_platform_server: "{{ lab_server }}"
+lab_platform_converge: "{{ lab_converge }}"
 
 tools_dir: "{{ lab_tools_dir }}"
 
@@ -56,6 +92,7 @@ kind_cluster_workers: "{{ lab_cluster_workers | int }}"
 kind_cluster_namespace: "{{ lab_namespace }}"
 kind_cluster_build_dir: "{{ lab_build_dir }}"
 kind_cluster_registry: "{{ registry_name }}"
+kind_cluster_converge: "{{ lab_converge | bool }}"
 
 raft_release_name: "{{ lab_release }}"
 raft_release_namespace: "{{ lab_namespace }}"
@@ -65,6 +102,8 @@ raft_release_nodes: "{{ lab_nodes | int }}"
 raft_release_checkout: "{{ lab_owner }}"
 raft_release_registry: "{{ lab_platform_registry_inside }}"
 raft_release_tag: "{{ images_tag | default('') }}"
+raft_release_converge: "{{ lab_converge | bool }}"
+raft_release_new_cluster: "{{ kind_cluster_is_new | default(false) }}"
 raft_release_values: >-  # `-e name=value` passes a string
   {{ lab_chart_values | from_yaml if lab_chart_values is string and lab_chart_values is match('{.*}$')
      else lab_chart_values }}
@@ -73,6 +112,7 @@ local_cluster_implementation: "{{ lab_raft }}"
 local_cluster_dir: "{{ lab_local_dir }}"
 local_cluster_nodes: "{{ lab_nodes | int }}"
 local_cluster_source_dir: "{{ lab_root }}"
+local_cluster_converge: "{{ lab_converge | bool }}"
 
 scenario_platform: "{{ lab_platform_used }}"
 scenario_context: "{{ lab_platform_context }}"
@@ -90,6 +130,8 @@ experiment_platform: "{{ lab_platform_used }}"
 experiment_context: "{{ lab_platform_context }}"
 experiment_namespace: "{{ lab_namespace }}"
 experiment_source_dir: "{{ lab_root }}"
+experiment_path_command: "{{ lab_path_command }}"
+experiment_destroy_command: "{{ lab_destroy_command }}"
 
 drill_name: "{{ drill | default(undef('Choose a drill with -e drill=NAME. `raftlab drill list` shows all of them')) }}"
 drill_platform: "{{ lab_platform_used }}"
@@ -115,8 +157,10 @@ logs_run_id: "{{ lab_run_id }}"
 logs_repeat: "{{ 'make lab' if scenario_failure is defined else '' }}"
 
 validate_source_dir: "{{ lab_root }}"
-validate_kubectl: >-
-  {{ 'kubectl --context ' ~ lab_platform_context ~ ' -n ' ~ lab_namespace
-     if lab_platform_context | default('') else '' }}
+validate_path_command: "{{ lab_path_command }}"
+validate_destroy_command: "{{ lab_destroy_command }}"
+validate_context: "{{ lab_platform_context | default('') }}"
+validate_namespace: "{{ lab_namespace }}"
+validate_nodes_run: "{{ lab_converge | bool }}"
 validate_dir: "{{ logs_dir | default(lab_artifacts_dir ~ '/latest') }}"
 validate_failure_before: "{{ scenario_failure | default('') }}"

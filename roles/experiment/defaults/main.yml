@@ -8,3 +8,5 @@ experiment_context: kind-raft-lab
 experiment_namespace: raft
 experiment_source_dir: .
 experiment_time_limit: 20m
+experiment_path_command: ""
+experiment_destroy_command: make destroy

@@ -31,3 +31,9 @@ argument_specs:
       experiment_source_dir:
         type: path
         description: Project folder.
+      experiment_path_command:
+        type: str
+        description: Command that puts the commands of the lab on PATH, for the next steps.
+      experiment_destroy_command:
+        type: str
+        description: Command that removes the lab, for the next steps.

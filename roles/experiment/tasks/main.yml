@@ -6,6 +6,8 @@
       exec {{ (experiment_command + experiment_own + experiment_release) | map('quote') | join(' ') }}
       > {{ experiment_output }}
     chdir: "{{ experiment_source_dir }}"
+  environment:
+    COLUMNS: "78"  # the output is indented
   register: experiment_run
   changed_when: true
   failed_when: false
@@ -49,10 +51,13 @@
   ansible.builtin.debug:
     msg: |-
       Next steps
-        See the last run     open artifacts/latest/report.html in a browser
-        Get the commands     source .venv/bin/activate
-        Run an experiment    raftlab experiment run leader-killed {{ experiment_selected }}
-        Remove the lab       make destroy
+        Open the report   artifacts/latest/report.html
+      {% if experiment_path_command %}
+        Get the commands  {{ experiment_path_command }}
+      {% endif %}
+        Remove the lab    {{ experiment_destroy_command }}
+        Run one experiment:
+          raftlab experiment run leader-killed {{ experiment_selected }}
   vars:
     experiment_selected: >-
       --server {{ experiment_server | quote }}{{ '' if experiment_platform == 'local' else ' --on kubernetes' }}

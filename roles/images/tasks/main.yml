@@ -1,12 +1,7 @@
 ---
-- name: Check your own Raft  # a program may be built for Linux only
-  ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python }}", -m, raftlab, experiment, run, first-leader,
-           --raft, "{{ images_raft | realpath }}"]
-  register: images_raft_check
-  changed_when: false
-  failed_when: images_raft_check.rc == 2  # the class is not complete
-  when: images_raft is match('.*[.]py$')
+- name: Check your own Raft
+  ansible.builtin.include_tasks: check_raft.yml
+  when: images_raft != "" and images_raft_check is not defined
 
 - name: Compute the tag
   ansible.builtin.include_tasks: tag.yml
@@ -50,3 +45,9 @@
     label: "{{ item.1[0] }} {{ item.0 }}"
   changed_when: true
   when: images_found.rc != 0
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would build the {{ images_targets | join(' and ') }} images with the tag {{ images_tag }}."
+  changed_when: true
+  when: ansible_check_mode and images_found.rc != 0

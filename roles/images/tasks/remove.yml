@@ -22,4 +22,5 @@
 - name: Remove the images of the build stages  # BuildKit has none, but a cache that it limits itself
   ansible.builtin.command:
     argv: [docker, image, prune, --force, --filter=label=org.opencontainers.image.title=raft-zmq-build]
-  changed_when: true
+  register: images_pruned
+  changed_when: images_pruned.stdout is search('(?i)deleted')

@@ -10,3 +10,4 @@ kind_cluster_network: kind
 kind_cluster_registry: raft-lab-registry
 kind_cluster_registry_port: 5001
 kind_cluster_build_dir: build
+kind_cluster_converge: false

@@ -3,7 +3,7 @@ argument_specs:
   main:
     short_description: Create a kind cluster that uses the local registry.
     description:
-      - Replaces a cluster of the lab with the same name. The role fails if the cluster has another owner.
+      - Replaces or keeps a cluster of the lab with the same name. The role fails if the cluster has another owner.
     options: &options
       kind_cluster_name:
         type: str
@@ -16,7 +16,7 @@ argument_specs:
         description: Number of worker nodes. Without workers, pods run on the control plane.
       kind_cluster_ready_timeout_s:
         type: int
-        description: Time limit in seconds until the nodes are ready.
+        description: Timeout in seconds until the nodes are ready.
       kind_cluster_node_image:
         type: str
         description: Image of the nodes. If it is empty, kind selects one.
@@ -35,6 +35,12 @@ argument_specs:
       kind_cluster_build_dir:
         type: path
         description: Folder for the configuration of kind.
+      kind_cluster_converge:
+        type: bool
+        description: Whether to keep an existing cluster of the lab.
+  start:
+    short_description: Start creating the cluster, and return. The main tasks wait for it.
+    options: *options
   remove:
     short_description: Remove the cluster if it belongs to the lab.
     options: *options

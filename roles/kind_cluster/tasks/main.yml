@@ -1,38 +1,41 @@
 ---
-- name: Remove the cluster of an earlier run
-  ansible.builtin.include_tasks: remove.yml
-
-- name: Create the folder for the configuration
-  ansible.builtin.file:
-    path: "{{ kind_cluster_build_dir }}"
-    state: directory
-    mode: "0755"
-
-- name: Write the configuration of kind
-  ansible.builtin.template:
-    src: cluster.yaml.j2
-    dest: "{{ kind_cluster_build_dir }}/kind.yaml"
-    mode: "0644"
-
-- name: Create the cluster
-  ansible.builtin.command:
-    argv: "{{ kind_cluster_command + (['--image', kind_cluster_node_image] if kind_cluster_node_image else []) }}"
-  changed_when: true
-  vars:
-    kind_cluster_command:
-      - kind
-      - create
-      - cluster
-      - --config={{ kind_cluster_build_dir }}/kind.yaml
-      - --wait={{ kind_cluster_ready_timeout_s }}s
+- name: Start the cluster
+  ansible.builtin.include_tasks: start.yml
+  when: kind_cluster_is_new is not defined
 
 - name: Configure the cluster
   when: not ansible_check_mode
   block:
+    - name: Wait until kind has created the cluster
+      ansible.builtin.command:
+        argv: "{{ kind_cluster_background + ['wait', kind_cluster_log] }}"
+      changed_when: false
+      when: kind_cluster_is_new
+
+    - name: Add the context to the kubeconfig if it is missing
+      ansible.builtin.shell:
+        cmd: >-
+          kubectl config get-contexts kind-{{ kind_cluster_name | quote }} ||
+          kind export kubeconfig --name {{ kind_cluster_name | quote }}
+      register: kind_cluster_exported
+      changed_when: kind_cluster_exported.stderr is search('Set kubectl context')
+      when: not kind_cluster_is_new
+
     - name: Select the namespace of the lab in kubectl
       ansible.builtin.command:
         argv: [kubectl, config, set-context, "kind-{{ kind_cluster_name }}", "--namespace={{ kind_cluster_namespace }}"]
       changed_when: true
+      when: kind_cluster_is_new or kind_cluster_exported is changed  # noqa: no-handler
+
+    - name: Wait until the existing cluster is ready
+      ansible.builtin.command:
+        argv: "{{ kind_cluster_kubectl + ['wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=1s'] }}"
+      register: kind_cluster_ready
+      until: kind_cluster_ready.rc == 0
+      retries: "{{ kind_cluster_ready_timeout_s // 3 }}"
+      delay: 2
+      changed_when: false
+      when: not kind_cluster_is_new
 
     - name: Connect the registry
       ansible.builtin.include_tasks: registry.yml

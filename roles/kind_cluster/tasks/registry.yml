@@ -23,11 +23,14 @@
       - "{{ item }}"
       - sh
       - -c
-      - mkdir -p {{ kind_cluster_certs_dir }} && cat > {{ kind_cluster_certs_dir }}/hosts.toml
+      - >-
+        mkdir -p {{ kind_cluster_certs_dir }} && cd {{ kind_cluster_certs_dir }} && wanted=$(cat) &&
+        if [ "$wanted" != "$(cat hosts.toml)" ]; then echo "$wanted" | tee hosts.toml; fi
     stdin: |
       server = "http://{{ kind_cluster_registry }}:5000"
       [host."http://{{ kind_cluster_registry }}:5000"]
   loop: "{{ kind_cluster_nodes.stdout_lines }}"
-  changed_when: true
+  register: kind_cluster_hosts
+  changed_when: kind_cluster_hosts.stdout != ""
   vars:
     kind_cluster_certs_dir: /etc/containerd/certs.d/localhost:{{ kind_cluster_registry_port }}

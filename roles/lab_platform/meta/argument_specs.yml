@@ -46,3 +46,6 @@ argument_specs:
       lab_platform_registry_port:
         type: int
         description: First port to try for the registry. Other checkouts use the next ones.
+      lab_platform_converge:
+        type: raw
+        description: Whether the run keeps the cluster and its data.

@@ -18,6 +18,12 @@
   loop_control:
     label: "{{ item.name }}"
 
+- name: Check lab_converge  # a typo must not delete the data
+  ansible.builtin.assert:
+    that: lab_platform_converge | string | lower in ["true", "yes", "1", "false", "no", "0"]
+    fail_msg: "lab_converge: expected true or false, found '{{ lab_platform_converge }}'."
+    quiet: true
+
 - name: Check the name of the run
   ansible.builtin.assert:
     that:

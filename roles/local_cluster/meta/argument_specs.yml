@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Start the nodes as local processes with empty data directories.
+    short_description: Start the nodes as local processes.
     options: &options
       local_cluster_dir:
         type: path
@@ -15,6 +15,9 @@ argument_specs:
       local_cluster_source_dir:
         type: path
         description: Project folder.
+      local_cluster_converge:
+        type: bool
+        description: Whether to keep the data, and running nodes that are up to date.
   stop:
     short_description: Stop the nodes.
     options: *options

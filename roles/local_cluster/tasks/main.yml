@@ -1,36 +1,31 @@
 ---
-- name: Stop the nodes of an earlier run
-  ansible.builtin.include_tasks: stop.yml
+- name: Hash your own Raft
+  ansible.builtin.stat:
+    path: "{{ local_cluster_implementation | realpath }}"
+  register: local_cluster_raft
+  when: local_cluster_implementation != ""
 
-- name: Delete the data of an earlier run
-  ansible.builtin.file:
-    path: "{{ local_cluster_dir }}"
-    state: absent
-  when: local_cluster_dir is exists
+- name: Compare the running nodes with this checkout
+  ansible.builtin.include_tasks: compare.yml
+  when: local_cluster_converge and local_cluster_exists
 
-- name: Start the nodes
+- name: Name what is deleted
+  ansible.builtin.debug:
+    msg: >-
+      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the data of the nodes in {{ local_cluster_dir }}. To
+      keep it, add `-e lab_converge=true`.
+  changed_when: ansible_check_mode
+  when: not local_cluster_converge and local_cluster_exists
+
+- name: Start or restart the nodes
+  when: not local_cluster_is_current | default(false)
   block:
-    - name: Start the nodes and wait for a leader
-      ansible.builtin.command:
-        argv: "{{ local_cluster_command | select }}"
-        chdir: "{{ local_cluster_source_dir }}"
-        creates: "{{ local_cluster_dir }}/client.yaml"
-      vars:
-        local_cluster_command:
-          - "{{ ansible_playbook_python | dirname }}/raftctl"
-          - local
-          - up
-          - --nodes={{ local_cluster_nodes }}
-          - --names={{ range(local_cluster_nodes) | map('regex_replace', '^', 'raft-') | join(',') }}
-          - --dir={{ local_cluster_dir }}
-          - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
-  rescue:
-    - name: Stop all nodes
-      ansible.builtin.include_tasks: stop.yml
+    - name: Start the nodes
+      ansible.builtin.include_tasks: start.yml
+      when: not ansible_check_mode
 
-    - name: Report the error
-      ansible.builtin.fail:
-        msg: >-
-          local nodes: expected {{ local_cluster_nodes }} processes and a leader, found:
-          {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg)) | trim }}.
-          Their logs are in {{ local_cluster_dir }}.
+    - name: Describe the change
+      ansible.builtin.debug:
+        msg: "Would start {{ local_cluster_nodes }} nodes in {{ local_cluster_dir }}."
+      changed_when: true
+      when: ansible_check_mode

@@ -1,7 +1,8 @@
 ---
 - name: Stop the nodes
   ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python | dirname }}/raftctl", local, down, "--dir={{ local_cluster_dir }}"]
+    argv: "{{ local_cluster_raftctl + ['local', 'down', '--dir=' ~ local_cluster_dir] }}"
     chdir: "{{ local_cluster_source_dir }}"
-  changed_when: true
-  when: (local_cluster_dir ~ '/cluster.yaml') is exists
+  register: local_cluster_stopped
+  changed_when: local_cluster_stopped.stdout is match('Stopped')
+  when: local_cluster_exists

@@ -30,4 +30,4 @@
 
 - name: Show the folder
   ansible.builtin.debug:
-    msg: "{{ logs_dir }}"
+    msg: "{{ logs_dir | relpath }}"

@@ -20,3 +20,9 @@
   ansible.builtin.debug:
     msg: "{{ operations_checked.stdout | regex_replace('[.][A-Za-z0-9]{6} can be ', ' can be ') }}"
   when: not ansible_check_mode
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would save the data to {{ operations_backup }}."
+  changed_when: true
+  when: ansible_check_mode

@@ -46,3 +46,9 @@
       changed_when: false
       vars:
         operations_wait: ["--timeout={{ operations_ready_timeout_s }}s"]
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would restore {{ operations_backup }} in namespace {{ operations_namespace }}."
+  changed_when: true
+  when: ansible_check_mode

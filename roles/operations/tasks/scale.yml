@@ -85,3 +85,9 @@
       retries: "{{ (operations_ready_timeout_s | int) // 2 }}"
       delay: 2
       changed_when: false
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would scale from {{ operations_set.spec.replicas }} to {{ operations_nodes }} nodes."
+  changed_when: true
+  when: ansible_check_mode and operations_nodes | int != operations_set.spec.replicas

@@ -22,3 +22,9 @@
       {{ ['--reset-then-reuse-values', '--values=-', '--wait', '--timeout=' ~ operations_ready_timeout_s ~ 's']
          + (['--server-side=true', '--force-conflicts'] if operations_helm_version.stdout is match('v4')
             else []) }}
+
+- name: Describe the change
+  ansible.builtin.debug:
+    msg: "Would upgrade the release {{ operations_release }} in namespace {{ operations_namespace }}."
+  changed_when: true
+  when: ansible_check_mode

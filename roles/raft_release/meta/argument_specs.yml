@@ -39,6 +39,12 @@ argument_specs:
       raft_release_ready_timeout_s:
         type: int
         description: Time limit in seconds until the nodes are ready.
+      raft_release_converge:
+        type: bool
+        description: Whether to upgrade an existing release and keep its data.
+      raft_release_new_cluster:
+        type: bool
+        description: Whether this run has created the cluster and the namespace.
   check_owner:
     short_description: Check that the lab may use the namespace.
     description:

@@ -6,16 +6,37 @@
   when: raft_release_exists
   vars:
     raft_release_wait: ["--wait", "--timeout={{ raft_release_ready_timeout_s }}s"]
+    raft_release_names: "{{ raft_release_listed.stdout.split() | unique }}"
   block:
+    - name: List the Helm releases  # Helm stores each revision in a Secret
+      ansible.builtin.command:
+        argv: "{{ raft_release_kubectl + ['get', 'secrets', '--selector=owner=helm', raft_release_output] }}"
+      register: raft_release_listed
+      changed_when: false
+      check_mode: false
+      vars:
+        raft_release_output: --output=jsonpath={.items[*].metadata.labels.name}
+
+    - name: Name what is deleted
+      ansible.builtin.debug:
+        msg: >-
+          {{ 'Would delete' if ansible_check_mode else 'Deleting' }}
+          {{ 'the release ' ~ raft_release_name ~ ' in' if raft_release_given else 'the' }} namespace
+          {{ raft_release_namespace }} with its volumes and keys.
+          {{- '' if raft_release_given else ' Helm releases: ' ~ (raft_release_names | join(', ') or 'none') ~ '.' }}
+          {{- raft_release_hint | default('') }}
+      changed_when: ansible_check_mode
+
     - name: Remove the release
       ansible.builtin.command:
         argv: "{{ raft_release_helm + ['uninstall', raft_release_name, '--ignore-not-found'] + raft_release_wait }}"
-      changed_when: true
+      changed_when: raft_release_name in raft_release_names
 
     - name: Remove objects that Helm keeps  # volumes, keys, and the remains of interrupted hooks
       ansible.builtin.command:
         argv: "{{ raft_release_kubectl + ['delete', raft_release_kinds, raft_release_selector] + raft_release_wait }}"
-      changed_when: true
+      register: raft_release_deleted
+      changed_when: raft_release_deleted.stdout is search(' deleted')
       vars:
         raft_release_kinds: jobs,pods,persistentvolumeclaims,secrets,rolebindings,roles,serviceaccounts
         raft_release_selector: --selector=app.kubernetes.io/instance={{ raft_release_name }}
@@ -24,7 +45,7 @@
       ansible.builtin.command:
         argv: "{{ raft_release_kubectl + ['annotate', 'namespace', raft_release_namespace, 'raft-zmq/checkout-'] }}"
       changed_when: true
-      when: raft_release_given
+      when: raft_release_given and raft_release_user != ""
 
     - name: Remove the namespace of the lab
       ansible.builtin.command:

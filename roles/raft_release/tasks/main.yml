@@ -1,59 +1,38 @@
 ---
-- name: Remove the release of an earlier run
-  ansible.builtin.include_tasks: clear.yml
-
-- name: Create the namespace of the lab
-  ansible.builtin.command:
-    argv: "{{ raft_release_kubectl + ['create', '--filename=-'] }}"
-    stdin: "{{ raft_release_space | to_json }}"
-  changed_when: true
-  when: not raft_release_given
-  vars:
-    raft_release_space:
-      apiVersion: v1
-      kind: Namespace
-      metadata:
-        name: "{{ raft_release_namespace }}"
-        labels: {managed-by: "{{ raft_release_owner }}"}
-        annotations: {raft-zmq/checkout: "{{ raft_release_checkout }}"}
-
-- name: Mark a namespace that the lab did not create
-  ansible.builtin.command:
-    argv: "{{ raft_release_kubectl + ['annotate', 'namespace', raft_release_namespace] + raft_release_mark }}"
-  changed_when: true
-  when: raft_release_given
-  vars:
-    raft_release_mark: [--overwrite, "raft-zmq/checkout={{ raft_release_checkout }}"]
-
-- name: Install the chart
+- name: Prepare an existing cluster
+  when: not raft_release_new_cluster
   block:
-    - name: Install the nodes and wait until they are ready
-      ansible.builtin.command:
-        argv: "{{ raft_release_helm + ['install', raft_release_name, raft_release_chart] + raft_release_options }}"
-        stdin: "{{ raft_release_chart_values | to_json }}"
-      changed_when: true
+    - name: Remove the release of an earlier run
+      ansible.builtin.include_tasks: clear.yml
+      when: not raft_release_converge
       vars:
-        raft_release_options: ["--values=-", "--wait", "--timeout={{ raft_release_ready_timeout_s }}s"]
-  rescue:
-    - name: Read the state and the logs of the pods
-      ansible.builtin.command:
-        argv: "{{ raft_release_kubectl + item }}"
-      loop:
-        - [get, "pods,events"]
-        - [logs, "--selector=app.kubernetes.io/instance={{ raft_release_name }}", --all-containers, --prefix, --tail=20]
-      register: raft_release_state
-      changed_when: false
-      failed_when: false
+        raft_release_hint: " To keep them, add `-e lab_converge=true`."
 
-    - name: Show the state and the logs
+    - name: Create the namespace
+      ansible.builtin.include_tasks: namespace.yml
+
+- name: Hash the chart
+  ansible.builtin.find:
+    paths: ["{{ raft_release_chart }}"]
+    recurse: true
+    get_checksum: true
+  register: raft_release_files
+
+- name: Compare the release with the chart and the values
+  ansible.builtin.include_tasks: compare.yml
+  when: raft_release_converge and not raft_release_new_cluster
+
+- name: Install or upgrade the release
+  when: not raft_release_is_current | default(false)
+  block:
+    - name: Run Helm
+      ansible.builtin.include_tasks: install.yml
+      when: not ansible_check_mode
+
+    - name: Describe the change
       ansible.builtin.debug:
-        msg: "{{ ([raft_release_problem] + raft_release_state.results | map(attribute='stdout')) | join('\n') }}"
-      vars:
-        raft_release_problem: "{{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) }}"
-
-    - name: Report the error
-      ansible.builtin.fail:
         msg: >-
-          release {{ raft_release_name }}: expected {{ raft_release_nodes }} ready nodes within
-          {{ raft_release_ready_timeout_s }} s. The output above shows the state of the pods. For more, run
-          `kubectl describe pods`, or `ansible-playbook playbooks/collect_logs.yml`.
+          Would {{ 'upgrade' if raft_release_found.rc | default(1) == 0 else 'install' }} the release {{
+          raft_release_name }} in namespace {{ raft_release_namespace }}.
+      changed_when: true
+      when: ansible_check_mode

@@ -1,7 +1,7 @@
 ---
 - name: Check the owner of the namespace
   ansible.builtin.include_role:
-    name: raft_release
+    name: ../../roles/raft_release
     tasks_from: check_owner
 
 - name: Check whether the release exists

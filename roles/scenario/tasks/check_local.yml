@@ -1,7 +1,7 @@
 ---
 - name: Read the status of the local nodes
   ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python | dirname }}/raftctl", "--config={{ scenario_local_dir }}/client.yaml", status]
+    argv: "{{ scenario_raftctl + ['--config=' ~ scenario_local_dir ~ '/client.yaml', 'status'] }}"
     chdir: "{{ scenario_source_dir }}"
   register: scenario_nodes
   changed_when: false

@@ -2,7 +2,8 @@
 - name: Remove the client of an earlier run  # the chart creates a new pod if the Service does not exist
   ansible.builtin.command:
     argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
-  changed_when: true
+  register: scenario_removed
+  changed_when: scenario_removed.stdout != ""
 
 - name: Start the client  # with the current values of the release
   ansible.builtin.command:
@@ -16,8 +17,8 @@
     argv: "{{ scenario_kubectl + ['get', 'pod', 'client', '--output=json'] }}"
   register: scenario_pod
   until: scenario_phase in ['Succeeded', 'Failed'] or scenario_obstacle | length > 0
-  retries: "{{ (scenario_timeout_s | int) // 2 }}"
-  delay: 2
+  retries: "{{ scenario_timeout_s | int }}"
+  delay: 1
   changed_when: false
   failed_when: false
   vars: &pod

@@ -13,11 +13,11 @@
   changed_when: true
   failed_when: false
   vars:
-    scenario_raftctl: "{{ (ansible_playbook_python | dirname ~ '/raftctl') | quote }} local"
+    scenario_local: "{{ scenario_raftctl | map('quote') | join(' ') }} local"
     scenario_node: --dir {{ scenario_local_dir | quote }} $LEADER
     scenario_kill_leader: >-
-      sleep 1; {{ scenario_raftctl }} kill {{ scenario_node }} && sleep 1 &&
-      {{ scenario_raftctl }} start {{ scenario_node }}
+      sleep 1; {{ scenario_local }} kill {{ scenario_node }} && sleep 1 &&
+      {{ scenario_local }} start {{ scenario_node }}
 
 - name: Store the result
   ansible.builtin.set_fact:

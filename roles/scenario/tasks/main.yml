@@ -14,7 +14,7 @@
         scenario_output: ""
         scenario_failure: >-
           The client did not run:
-          {{ (ansible_failed_result.stderr | default(ansible_failed_result.msg | default('no response'))) | trim }}
+          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | default('no response') | trim }}
 
 - name: Show the steps of the client  # after a failure the end of its log
   ansible.builtin.debug:
@@ -27,7 +27,7 @@
       {% endfor %}
       {% for killed in scenario_output | regex_findall('(?m)^Step \d+: kill the leader (\S+)')
          if scenario_platform != 'local' %}
-      {{ killed }} started again in its container, so Kubernetes counts no restart. Both starts are in its log:
+      {{ killed }} restarted inside its container, so Kubernetes counts no restart. See:
       kubectl logs {{ killed }} -n {{ scenario_namespace }} | grep node_started
       {% endfor %}
 

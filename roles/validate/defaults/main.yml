@@ -2,5 +2,9 @@
 # meta/argument_specs.yml describes these variables.
 validate_dir: artifacts/latest
 validate_source_dir: .
-validate_kubectl: ""
 validate_failure_before: ""
+validate_path_command: ""
+validate_destroy_command: make destroy
+validate_context: ""
+validate_namespace: raft
+validate_nodes_run: false

@@ -9,10 +9,21 @@ argument_specs:
       validate_source_dir:
         type: path
         description: Project folder.
-      validate_kubectl:
-        type: str
-        description: >-
-          kubectl with the options that select the lab, for the next steps that the role shows. Empty for local nodes.
       validate_failure_before:
         type: str
         description: Error of an earlier step. It fails the run even if all checks pass.
+      validate_path_command:
+        type: str
+        description: Command that puts the commands of the lab on PATH, for the next steps.
+      validate_destroy_command:
+        type: str
+        description: Command that removes the lab, for the next steps.
+      validate_context:
+        type: str
+        description: Context of the lab in the kubeconfig, for the next steps. Empty for local nodes.
+      validate_namespace:
+        type: str
+        description: Namespace of the lab.
+      validate_nodes_run:
+        type: bool
+        description: Whether local nodes are still running.

@@ -3,6 +3,8 @@
   ansible.builtin.command:
     argv: ["{{ ansible_playbook_python }}", -m, raftlab, verify, "{{ validate_dir }}"]
     chdir: "{{ validate_source_dir }}"
+  environment:
+    COLUMNS: "78"  # the output is indented
   register: validate_verdict
   changed_when: true
   failed_when: false
@@ -36,12 +38,20 @@
   ansible.builtin.debug:
     msg: |-
       Next steps
-        See the whole run    open {{ validate_report_file }} in a browser
-        Get the commands     source .venv/bin/activate
-        {{ validate_cluster_step }}
-        Remove the lab       make destroy
-  vars:
-    <<: *report
-    validate_cluster_step: >-
-      {{ 'Use the cluster      ' ~ validate_kubectl ~ ' exec raft-0 -- raftctl status' if validate_kubectl
-         else 'Restart the nodes    raftctl local up --dir build/local' }}
+        Open the report   {{ validate_report_file }}
+      {% if validate_path_command %}
+        Get the commands  {{ validate_path_command }}
+      {% endif %}
+      {% if validate_context %}
+        Select the lab    kubectl config use-context {{ validate_context }}
+        Use the cluster   kubectl exec raft-0 -n {{ validate_namespace }} -- raftctl status
+      {% if validate_context is match('kind-') %}
+        Add a release     helm install raft ./chart -n demo --create-namespace
+      {% endif %}
+      {% elif validate_nodes_run %}
+        Use the cluster   raftctl --config build/local/client.yaml status
+      {% else %}
+        Start the nodes   raftctl local up --dir build/local
+      {% endif %}
+        Remove the lab    {{ validate_destroy_command }}
+  vars: *report

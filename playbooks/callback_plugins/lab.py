@@ -4,12 +4,15 @@ Ansible's own output goes to build/ansible.log. With `ansible-playbook -v`, it g
 """
 
 import atexit
+import re
+import textwrap
 import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from ansible import context
 from ansible.errors import AnsibleError
 from ansible.executor.stats import AggregateStats
 from ansible.executor.task_result import CallbackTaskResult
@@ -19,7 +22,6 @@ from ansible.playbook.task_include import TaskInclude
 from ansible.plugins.callback.default import CallbackModule as AnsibleOutput
 from ansible.utils.display import Display
 from rich.console import Console
-from rich.padding import Padding
 from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 from rich.text import Text
 
@@ -34,6 +36,8 @@ extends_documentation_fragment: [default_callback, result_format_callback]
 LOG = Path("build/ansible.log")
 OUTPUT = Path("build/output.log")  # the screen shows at once what a long task writes here
 POLL_S = 0.2
+COLUMNS = 80  # if the output is not a terminal
+NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
 EVIDENCE_LINES = 20  # at the end of a failed command's output
 
 
@@ -46,9 +50,11 @@ class CallbackModule(AnsibleOutput):
         super().__init__()
         self._screen: Screen | None = None
         self._error = ""
+        self._is_check = bool(context.CLIARGS.get("check"))
+        self._ran_a_task = False
         if self._display.verbosity == 0:
             self._display = LogFile(LOG)
-            self._screen = Screen()
+            self._screen = Screen(self._is_check)
             atexit.register(self._screen.interrupt)  # Ansible sends no event after Ctrl-C
 
     def v2_playbook_on_play_start(self, play: Play) -> None:
@@ -66,10 +72,12 @@ class CallbackModule(AnsibleOutput):
 
     def v2_runner_on_ok(self, result: CallbackTaskResult) -> None:
         """Keep the message of a debug task for the end of the step."""
-        if self._screen and not isinstance(result.task, TaskInclude):
-            self._screen.has_work = True
-            if result.task.action == "ansible.builtin.debug":
-                self._screen.messages.append(str(result.result["msg"]))
+        if not isinstance(result.task, TaskInclude) and "always" not in result.task.tags:
+            self._ran_a_task = True
+            if self._screen:
+                self._screen.has_work = True
+                if result.task.action == "ansible.builtin.debug":
+                    self._screen.messages.append(str(result.result["msg"]))
         super().v2_runner_on_ok(result)
 
     def v2_runner_on_failed(self, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
@@ -83,10 +91,18 @@ class CallbackModule(AnsibleOutput):
         super().v2_runner_on_unreachable(result)
 
     def v2_playbook_on_stats(self, stats: AggregateStats) -> None:
-        """End the last step, with the error that ended the run."""
+        """End the last step with its error, or the run with a summary."""
         super().v2_playbook_on_stats(stats)
-        if self._screen:
-            self._screen.end_step(self._error if stats.failures or stats.dark else "")
+        failed = stats.failures or stats.dark
+        if not self._screen:
+            if not failed and not self._ran_a_task:
+                self._display.warning(NO_TASK)
+            return
+        self._screen.end_step(self._error if failed else "")
+        if not failed:
+            counts = f"ok={sum(stats.ok.values())} changed={sum(stats.changed.values())}"
+            summary = f"Check mode, nothing was changed: {counts}" if self._is_check else f"Done: {counts}"
+            self._screen.print(summary if self._ran_a_task else NO_TASK, indent="")
 
 
 class LogFile(Display):
@@ -111,7 +127,8 @@ class LogFile(Display):
 class Screen:
     """Prints the steps. On a terminal, a moving line shows the current task and its duration."""
 
-    def __init__(self) -> None:
+    def __init__(self, is_check: bool) -> None:
+        self._mark = ("~", "yellow") if is_check else ("✓", "green")
         self._console = Console(highlight=False)
         self._progress: Progress | None = None
         self._follower: Follower | None = None
@@ -135,7 +152,7 @@ class Screen:
         )
         self._progress.add_task(f"{name:<32}", total=None, now="")
         self._progress.start()
-        self._follower = Follower(lambda line: self._console.print(f"  {line}", markup=False, soft_wrap=True))
+        self._follower = Follower(self.print)
 
     def show_task(self, name: str) -> None:
         """Show the present task of the step."""
@@ -150,13 +167,13 @@ class Screen:
         self._progress.stop()
         self._progress = None
         if self.has_work or error:
-            mark, style = ("✗", "red") if error else ("✓", "green")
+            mark, style = ("✗", "red") if error else self._mark
             duration = f"{time.monotonic() - self._started_s:6.1f} s"
             self._console.print(Text.assemble((mark, style), f" {self._name:<32}", (duration, "dim")))
         for message in self.messages:
-            self._print_indented(message)
+            self.print(message)
         if error:
-            self._print_indented(error, "red")
+            self.print(error, "red")
             self._console.print(f"\nThe output of all tasks is in {LOG}.")
 
     def interrupt(self) -> None:
@@ -164,14 +181,20 @@ class Screen:
         if self._progress:
             self.end_step("Interrupted. `make lab` starts again, and `make destroy` removes the lab.")
 
-    def _print_indented(self, text: str, style: str = "") -> None:
-        """Wrap sentences, and cut the lines of a table, at the edge of the terminal."""
-        is_table = "\n" in text
-        lines = Text(text, style, no_wrap=is_table, overflow="ellipsis" if is_table else "fold")
-        if self._console.is_terminal:
-            self._console.print(Padding(lines, (0, 0, 0, 2)))
-        else:
-            self._console.print(*(f"  {line}" for line in text.splitlines()), sep="\n", soft_wrap=True)
+    def print(self, text: str, style: str = "", indent: str = "  ") -> None:
+        """Print text within the width of the terminal."""
+        width = self._console.width if self._console.is_terminal else COLUMNS
+        for line in text.splitlines() or [""]:
+            self._console.print(Text(wrap(indent + line, width), style), soft_wrap=True)
+
+
+def wrap(line: str, width: int) -> str:
+    """Break a long line between words. A command in backticks stays whole if it fits, so that it can be copied."""
+    indent = line[: len(line) - len(line.lstrip())]
+    room = width - len(indent) - 1  # punctuation may follow
+    line = re.sub("`[^`]+`", lambda code: code[0].replace(" ", "\0") if len(code[0]) <= room else code[0], line)
+    wrapped = textwrap.fill(line, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+    return wrapped.replace("\0", " ")
 
 
 class Follower:

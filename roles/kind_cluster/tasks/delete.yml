@@ -1,0 +1,46 @@
+---
+- name: Check whether kind is installed
+  ansible.builtin.command:
+    argv: [kind, version]
+  register: kind_cluster_kind
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Check that kind is available
+  ansible.builtin.assert:
+    that: kind_cluster_kind.rc == 0
+    fail_msg: >-
+      kind cluster {{ kind_cluster_name }}: removing it requires kind, which is not installed. Run `make tools`,
+      then try again.
+    quiet: true
+
+- name: List the Helm releases  # Helm stores each revision in a Secret
+  ansible.builtin.command:
+    argv:
+      - kubectl
+      - --context=kind-{{ kind_cluster_name }}
+      - --request-timeout=10s
+      - get
+      - secrets
+      - --all-namespaces
+      - --selector=owner=helm
+      - --output=jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.labels.name} {end}
+  register: kind_cluster_releases
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Name what is deleted
+  ansible.builtin.debug:
+    msg: >-
+      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the cluster {{ kind_cluster_name }} with all its data.
+      Helm releases: {{ 'unknown, because the cluster does not respond' if kind_cluster_releases.rc != 0
+                        else kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}.
+      {{- kind_cluster_hint | default('') }}
+  changed_when: ansible_check_mode
+
+- name: Remove the cluster
+  ansible.builtin.command:
+    argv: [kind, delete, cluster, --name, "{{ kind_cluster_name }}"]
+  changed_when: true

@@ -1,0 +1,24 @@
+---
+- name: Read the version of this checkout, and the status of the nodes
+  ansible.builtin.command:
+    argv: "{{ local_cluster_raftctl + item }}"
+    chdir: "{{ local_cluster_source_dir }}"
+  loop:
+    - [--version]
+    - ["--config={{ local_cluster_dir }}/client.yaml", --timeout-s=3, status, --json]
+  register: local_cluster_read
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Decide whether the nodes are up to date
+  ansible.builtin.set_fact:
+    local_cluster_is_current: >-
+      {{ local_cluster_running == [local_cluster_read.results[0].stdout.split() | last] * local_cluster_nodes
+         and local_cluster_started_with == local_cluster_raft_hash }}
+  vars:
+    local_cluster_running: >-
+      {{ local_cluster_read.results[1].stdout | default('[]', true) | from_json
+         | map(attribute='status') | select | map(attribute='version') }}
+    local_cluster_started_with: >-
+      {{ lookup('ansible.builtin.file', local_cluster_raft_file) if local_cluster_raft_file is exists else '' }}

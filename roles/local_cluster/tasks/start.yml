@@ -1,0 +1,42 @@
+---
+- name: Stop the nodes of an earlier run
+  ansible.builtin.include_tasks: stop.yml
+
+- name: Delete the data of an earlier run
+  ansible.builtin.file:
+    path: "{{ local_cluster_dir }}"
+    state: absent
+  when: not local_cluster_converge and local_cluster_dir is exists
+
+- name: Start the nodes
+  block:
+    - name: Start the nodes and wait for a leader
+      ansible.builtin.command:
+        argv: "{{ local_cluster_raftctl + local_cluster_arguments | select }}"
+        chdir: "{{ local_cluster_source_dir }}"
+      changed_when: true
+      vars:
+        local_cluster_arguments:
+          - local
+          - up
+          - --nodes={{ local_cluster_nodes }}
+          - --names={{ range(local_cluster_nodes) | map('regex_replace', '^', 'raft-') | join(',') }}
+          - --dir={{ local_cluster_dir }}
+          - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
+  rescue:
+    - name: Stop all nodes
+      ansible.builtin.include_tasks: stop.yml
+
+    - name: Report the error
+      ansible.builtin.fail:
+        msg: >-
+          local nodes: expected {{ local_cluster_nodes }} processes and a leader, found:
+          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}.
+          Their logs are in {{ local_cluster_dir }}.
+
+- name: Store the hash of your own Raft
+  ansible.builtin.copy:
+    content: "{{ local_cluster_raft_hash }}"
+    dest: "{{ local_cluster_raft_file }}"
+    mode: "0644"
+  when: local_cluster_implementation != "" or local_cluster_raft_file is exists
