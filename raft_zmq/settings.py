@@ -184,7 +184,8 @@ def load(
     settings = _merge(old_names.drop_retired_settings(sources))
     if not settings.node_id:
         settings = msgspec.structs.replace(settings, node_id=socket.gethostname().split(".")[0])
-    _check_together(settings, joins=any("join" in values for values in sources.values()))
+    if not only or "members" in only:
+        _check_together(settings, joins=any("join" in values for values in sources.values()))
     return settings
 
 

@@ -9,16 +9,25 @@ import click
 
 from raft_zmq.cli.backup_files import NAMES, SNAPSHOT_S, download, save, save_to_folder
 from raft_zmq.cli.context import POLL_S, Control, check_no_terminal, pass_control, wait_for_leader
-from raft_zmq.cli.data_directory import read_backup
+from raft_zmq.cli.data_directory import new_replica, read_backup
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import NotDoneError, RejectedError, SettingsError
-from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.settings import Settings
 from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.snapshot_file import verify
 from raft_zmq.wire.client_messages import RestoreCluster
 
 PART_BYTES = 256 << 10
-JOIN_S = 30.0
+JOIN_S = 30.0  # for the nodes to join, and in addition …
+JOIN_BYTES_PER_S = 2 << 20  # … for the first one to rebuild the data, and for the others to copy it
+_EMPTY_DISKS = (
+    "Restore the backup into nodes with empty data directories, before `raftctl init`. On one machine, use "
+    "`raftctl local up --dir NEW_FOLDER --restore FILE`."
+)
+_JOINING = (
+    "The other nodes are still joining it, as after a restore. Delete nothing, and follow the progress with "
+    "`raftctl status`."
+)
 
 
 @click.command()
@@ -34,15 +43,21 @@ JOIN_S = 30.0
     show_default="the cluster",
     help="Node whose data to save as it is, for a cluster without a leader. Later writes of other nodes are missing.",
 )
+@click.option(
+    "--state-machine",
+    default="",
+    show_default="the key-value store",
+    help="Custom state machine of the nodes, as FILE.py:CLASS or MODULE:CLASS, with which `check` restores the backup.",
+)
 @pass_control
-def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str) -> None:
+def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str, state_machine: str) -> None:
     """Write all data and client sessions to FILE, while the cluster works.
 
     The backup contains every write that was acknowledged before the command. `raftctl backup check FILE` proves that a
     backup can be restored, and needs no cluster. `-` writes to standard output, for example from a container.
     """
     if len(names) == 2 and names[0] == "check" and not keep:
-        click.echo(_describe(Path(names[1])))
+        click.echo(_describe(Path(names[1]), state_machine))
         return
     if len(names) != 1 or names[0] == "check":
         raise click.UsageError("Expected `raftctl backup FILE` or `raftctl backup check FILE`.")
@@ -92,9 +107,9 @@ def restore_file(file: Path, client: RaftClient, timeout_s: float) -> None:
 def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     founder = _choose_founder(client, timeout_s)
     _wait_until_accepted(client, founder, timeout_s)
-    _send(client, founder, content)
+    size_bytes = _send(client, founder, content)
     click.echo("The first node has the data. Waiting until all of them have joined …")
-    leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S)
+    leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S + size_bytes / JOIN_BYTES_PER_S)
     if leader is None:
         raise NotDoneError(
             "The data is restored, but this command does not see that all nodes have joined. A forwarded port can end "
@@ -103,15 +118,15 @@ def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     click.echo(f"The cluster runs. Leader: {leader.node_id}")
 
 
-def _send(client: RaftClient, founder: str, content: BinaryIO) -> None:
-    """Send a backup to the node, which checks the whole file after the last part."""
+def _send(client: RaftClient, founder: str, content: BinaryIO) -> int:
+    """Send a backup to the node, which checks the whole file after the last part. Returns its size."""
     offset, data = 0, content.read(PART_BYTES)
     while True:
         following = content.read(PART_BYTES)
         part = partial(RestoreCluster, offset=offset, data=data, last=not following)
         client.ask(part, type(None), founder, SNAPSHOT_S, retry=False)
         if not following:
-            return
+            return offset + len(data)
         offset, data = offset + len(data), following
 
 
@@ -125,10 +140,10 @@ def _choose_founder(client: RaftClient, timeout_s: float) -> str:
             "client.yaml. Then restart them."
         )
     if holders := [node.name for node in nodes if node.status and node.status.voters]:
+        is_joining = any(node.status and len(node.status.voters) == 1 and node.status.learners for node in nodes)
         raise SettingsError(
             f"{', '.join(holders)} {'has' if len(holders) == 1 else 'have'} data of a cluster, which stays as it is. "
-            "Restore the backup into nodes with empty data directories, before `raftctl init`. On one machine, use "
-            "`raftctl local up --dir NEW_FOLDER --restore FILE`."
+            f"{_JOINING if is_joining else _EMPTY_DISKS}"
         )
     return nodes[0].address
 
@@ -147,7 +162,7 @@ def _wait_until_accepted(client: RaftClient, founder: str, timeout_s: float) -> 
             return
 
 
-def _describe(file: Path) -> str:
+def _describe(file: Path, state_machine: str) -> str:
     """Restore the backup in memory, and describe it. Raises SettingsError without one, and InvalidBackupError."""
     _check_no_pipe(file)
     if not file.exists():
@@ -156,11 +171,10 @@ def _describe(file: Path) -> str:
         newest = max(file.glob(NAMES), default=None)
         raise SettingsError(f"{file} is a folder {f'with the backup {newest}' if newest else 'without backups'}.")
     with explained_damage(file):
-        replica, _ = read_backup(file)
-    assert isinstance(replica.machine, KeyValueStore)
-    keys = len(replica.machine)
+        replica, _ = read_backup(file, replica=new_replica(Settings(state_machine=state_machine)))
+    keys = "" if replica.store is None else f"{len(replica.store):,} keys and "
     return (
-        f"{file} can be restored: {keys:,} keys and {replica.sessions:,} client sessions, up to entry "
+        f"{file} can be restored: {keys}{replica.sessions:,} client sessions, up to entry "
         f"{replica.last_applied:,}, {_size(file)}."
     )
 

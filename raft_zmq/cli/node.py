@@ -5,26 +5,31 @@ import json
 import os
 import signal
 import sys
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import click
 import msgspec
 
-from raft_zmq.cli.data_directory import check_data, recover, use_backup
+from raft_zmq.cli.data_directory import check_data, new_replica, recover, use_backup
 from raft_zmq.cli.plugins import plugin
 from raft_zmq.client import command_line
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.core.raft import Raft
 from raft_zmq.node import Node, process_faults
+from raft_zmq.node.host import NodeHost
+from raft_zmq.observability.http import starting_pages
 from raft_zmq.old_names import RETIRED_SETTINGS
 from raft_zmq.settings import Settings, load, ports_hint
 from raft_zmq.state_machine.loading import new_machine
+from raft_zmq.storage.backup import BACKUP_FILE
 from raft_zmq.storage.errors import RestartError
 
 GC_THRESHOLDS = (50_000, 50, 1000)  # a full collection traverses the whole log and state, so it must be rare
 _METAVARS = {"boolean": "true|false", "integer": "INT", "number": "FLOAT", "string": "TEXT"}
 RECOVER = "NODE_RECOVER"  # environment variable of the next start, which continues the cluster with this node's data
+MACHINE_SETTINGS = ("state_machine", "on_apply_error")  # all that --recover needs
 GIL_SWITCH_S = 0.0005  # limits how long snapshot and HTTP threads delay the main loop
 
 
@@ -69,7 +74,7 @@ def _options(command: click.Command) -> click.Command:
     type=click.Path(path_type=Path),
     help="Continue a cluster that lost half or more of its disks, with the data directory of one stopped node. First "
     "stop all nodes, and use --check-data: choose the data whose last entry has the highest term, then index. "
-    "Writes that it lacks are lost.",
+    "Writes that it lacks are lost. With a custom state machine, also pass --config or --state-machine.",
 )
 @command_line.version_option()
 def run(config: Path | None, check_config: bool, directory: Path | None, recovered: Path | None, **flags: Any) -> None:
@@ -80,7 +85,8 @@ def run(config: Path | None, check_config: bool, directory: Path | None, recover
         click.echo(check_data(directory))
         return
     if recovered is not None:
-        click.echo(recover(recovered))
+        machine_settings = load(flags, os.environ, config, only=MACHINE_SETTINGS)
+        click.echo(recover(recovered, replica=new_replica(machine_settings)))
         return
     settings = load(flags, os.environ, config)
     if check_config:
@@ -88,21 +94,42 @@ def run(config: Path | None, check_config: bool, directory: Path | None, recover
         click.echo(f"The settings are valid. {ports_hint(settings)}".rstrip())
         return
     process_faults.wait_for_start()
-    if os.environ.pop(RECOVER, ""):
-        recover(Path(settings.data_dir))
+    gc.set_threshold(*GC_THRESHOLDS)
     node = _new_node(settings)
     sys.setswitchinterval(GIL_SWITCH_S)
     gc.freeze()  # exclude the objects that exist until the end
-    gc.set_threshold(*GC_THRESHOLDS)
     try:
         node.run()
     except RestartError as error:
         process_faults.start_again(**{RECOVER: "1"} if error.recover else {})
 
 
+class _RebuildingHost(NodeHost):
+    """Responds to /livez until the node does.
+
+    A restore or a recovery starts the node again inside its container, so the liveness probe applies instead of the
+    startup probe. It would kill a node with much data before it is done.
+    """
+
+    def __init__(self, settings: Settings) -> None:
+        super().__init__()
+        self._pages = starting_pages(settings.bind_host, settings.http_port)
+
+    def serve_pages(self, *arguments: Any, **options: Any) -> Callable[[], None]:
+        self._pages.close()
+        return super().serve_pages(*arguments, **options)
+
+
 def _new_node(settings: Settings) -> Node:
-    use_backup(settings)
-    node = Node(settings, make_raft=_implementation(settings.implementation))
+    host = NodeHost()
+    recovers = bool(os.environ.pop(RECOVER, ""))
+    if recovers or Path(settings.data_dir, BACKUP_FILE).exists():
+        host = _RebuildingHost(settings)
+        if recovers:
+            recover(Path(settings.data_dir), replica=new_replica(settings))
+        use_backup(settings)
+        gc.collect()  # a state machine may refer to itself, and the memory is too small for a second copy
+    node = Node(settings, make_raft=_implementation(settings.implementation), host=host)
     for name in (signal.SIGTERM, signal.SIGINT):
         signal.signal(name, lambda number, _: node.stop(signal.Signals(number).name))
     return node

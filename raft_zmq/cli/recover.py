@@ -10,7 +10,8 @@ from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.wire.client_messages import NodeStatus, RecoverCluster
 
-LEADER_S = 60.0  # for a node with much data
+LEADER_S = 60.0  # until the node leads, and in addition …
+KEYS_PER_S = 20_000  # … to rebuild its data twice
 
 
 @click.command()
@@ -30,9 +31,10 @@ def recover(control: Control, yes: bool) -> None:
         click.echo(f"To save a copy of this data first: {_copy_command(control, chosen.node_id)}")
         _confirm(chosen.node_id)
     client.ask(RecoverCluster, type(None), client.address_of(chosen.node_id), retry=False)
-    if not wait_for_leader(client, lambda leader: leader.node_id == chosen.node_id, LEADER_S):
+    timeout_s = LEADER_S + chosen.keys // KEYS_PER_S
+    if not wait_for_leader(client, lambda leader: leader.node_id == chosen.node_id, timeout_s):
         raise NotDoneError(
-            f"{chosen.node_id} does not lead the cluster after {LEADER_S:g} s. Its log shows the reason."
+            f"{chosen.node_id} does not lead the cluster after {timeout_s:g} s. Its log shows the reason."
         )
     click.echo(f"The cluster runs with the data of {chosen.node_id}. Nodes with empty disks join it by themselves.")
 

@@ -16,6 +16,7 @@ from raft_zmq.wire.node_messages import LoggedEvent
 
 CLUSTER_PAGE: Final = Path(__file__).with_name("cluster.html")  # refreshes every second with the data of GET /cluster
 REPLY_TIMEOUT_S: Final = 1.5  # longer than the time between two refreshes of the page
+_PORT_FIX: Final = "Set RAFT_HTTP_PORT to a free port, or stop the other program."
 
 
 class MemberReport(msgspec.Struct, frozen=True):
@@ -51,7 +52,15 @@ class HttpServer(PageServer):
             "/metrics": lambda _: (HTTPStatus.OK, CONTENT_TYPE_PLAIN_0_0_4, metrics()),
             "/status": lambda _: (HTTPStatus.OK, JSON, msgspec.json.format(msgspec.json.encode(status())) + b"\n"),
         }
-        super().__init__(bind_host, http_port, pages, "Set RAFT_HTTP_PORT to a free port, or stop the other program.")
+        super().__init__(bind_host, http_port, pages, _PORT_FIX)
+
+
+def starting_pages(bind_host: str, http_port: int) -> PageServer:
+    """Serve a node that is alive, but still rebuilds its data. Raises SettingsError."""
+    busy = text_response(HTTPStatus.SERVICE_UNAVAILABLE, "not ready: the node is restoring its data")
+    pages: dict[str, Page] = dict.fromkeys(("/", "/cluster", "/readyz", "/metrics", "/status"), lambda _: busy)
+    pages["/livez"] = lambda _: text_response(HTTPStatus.OK, "ok")
+    return PageServer(bind_host, http_port, pages, _PORT_FIX)
 
 
 def _alive(_: NodeStatus) -> Response:

@@ -1,5 +1,6 @@
 """The key-value store, with the operations of wire/commands.py."""
 
+import heapq
 from collections.abc import Callable, Iterable, Iterator
 from itertools import islice
 from typing import Any, Final
@@ -15,6 +16,7 @@ from raft_zmq.wire import commands
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 CHUNK_BYTES = 64 << 10
+SORTED_KEYS_MAX = 1 << 15  # in one call, when a snapshot is restored
 SCAN_BYTES_MAX = (4 << 20) - (64 << 10)  # of several pairs in one response, which clients of version 0.1.0 accept
 PAGE_PAIRS_MAX = 1000
 INTEGER_DIGITS_MAX = 20  # length of "-9223372036854775808"
@@ -103,7 +105,10 @@ class KeyValueStore:
                     f"Cannot read chunk {number} of the key-value store's snapshot: {error}. "
                     "Use the version of raft-zmq and the state machine that wrote it."
                 ) from error
-        self._keys.update(self._values)
+        # One sort of all keys would hold the GIL for seconds, while the node's loop runs in another thread.
+        keys = iter(self._values)
+        for key in heapq.merge(*iter(lambda: sorted(islice(keys, SORTED_KEYS_MAX)), [])):
+            self._keys.add(key)
 
     def _store(self, key: bytes, value: bytes) -> None:
         if self._values.put(key, value):
