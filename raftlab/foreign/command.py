@@ -4,13 +4,14 @@ import shlex
 import tempfile
 from collections.abc import Iterable
 from pathlib import Path
+from string import Template
 
 import click
 
 from raft_zmq.errors import SettingsError
 from raftlab.foreign.cluster import local_cluster
 from raftlab.foreign.file import describes_pods, read_server
-from raftlab.foreign.sources import SOURCE, SOURCES
+from raftlab.foreign.sources import SOURCES
 from raftlab.foreign.trial import begin
 from raftlab.foreign.workflow import ADDRESS, workflow_for
 
@@ -50,7 +51,7 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
         if template.is_file()  # pip adds a __pycache__ folder
     }
     if like and source:
-        templates[file] = templates[file].replace(SOURCE, SOURCES[like](source, file.parent))
+        templates[file] = Template(templates[file]).substitute(SOURCES[like](source, file.parent))
     texts = {} if workflow and file.exists() and not like else templates
     if workflow:
         texts |= workflow_for(file)

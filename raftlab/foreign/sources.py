@@ -11,7 +11,6 @@ from raftlab.foreign.programs import FOLDER
 from raftlab.mit.build import build
 from raftlab.mit.solution import require_solution
 
-SOURCE = "$SOURCE"  # in a template
 MIT_NODE = "mit-node"
 INTERPRETERS = {".py": "python3", ".rb": "ruby", ".js": "node", ".mjs": "node", ".jar": "java -jar"}
 
@@ -22,8 +21,14 @@ def build_mit_node(solution: Path, folder: Path, environment: Mapping[str, str] 
     return folder / MIT_NODE
 
 
-def _mit_solution(path: Path, home: Path) -> str:
-    return json.dumps(_relative(require_solution(path).folder, home), ensure_ascii=False)  # also valid YAML
+def _mit_solution(path: Path, home: Path) -> dict[str, str]:
+    solution = require_solution(path)
+    quoted = json.dumps(_relative(solution.folder, home), ensure_ascii=False)  # JSON is valid YAML
+    return {"solution": quoted, "lacks": "[]" if solution.has_snapshots else "[snapshots]"}
+
+
+def _maelstrom_node(path: Path, home: Path) -> dict[str, str]:
+    return {"command": _maelstrom_command(path, home)}
 
 
 def _maelstrom_command(path: Path, home: Path) -> str:
@@ -41,5 +46,5 @@ def _relative(path: Path, home: Path) -> str:
     return os.path.relpath(path.parent.resolve() / path.name, home.resolve())
 
 
-# By kind of server: the text for SOURCE, given the user's path and the folder of server.yaml.
-SOURCES: dict[str, Callable[[Path, Path], str]] = {"mit": _mit_solution, "maelstrom": _maelstrom_command}
+# By kind of server: the values of the $variables in its server.yaml, given the user's path and that file's folder.
+SOURCES: dict[str, Callable[[Path, Path], dict[str, str]]] = {"mit": _mit_solution, "maelstrom": _maelstrom_node}

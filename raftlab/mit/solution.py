@@ -11,6 +11,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.texts import Text
 
 MAKE = re.compile(rb"^func Make\([^)]*labrpc\.ClientEnd", re.MULTILINE)
+SENDS_SNAPSHOT = re.compile(rb"^(?!\s*//).*\bSnapshotValid\b.*[:=]\s*true", re.MULTILINE)
 MODULE = re.compile(r"^module\s+\"?([^\s\"]+)", re.MULTILINE)
 DEPTH_MAX = 4  # of the package below the given folder, as in repository/labs/src/raft1
 # The course's tester is part of the package. A student may use these file names too, so the content decides.
@@ -31,6 +32,11 @@ class Solution(msgspec.Struct, frozen=True):
     def go_mod(self) -> Path | None:
         """None for the labs before 2021, and for a package that was handed in alone."""
         return next(filter(Path.is_file, (above / "go.mod" for above in (self.folder, *self.folder.parents))), None)
+
+    @property
+    def has_snapshots(self) -> bool:
+        """Whether any code sends a snapshot to the service."""
+        return any(SENDS_SNAPSHOT.search(file.read_bytes()) for file in source_files(self.folder))
 
     def package_folder(self, import_path: str, importer: Path) -> Path | None:
         """The folder of an imported package, if it is part of the student's repository."""

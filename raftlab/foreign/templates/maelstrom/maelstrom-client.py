@@ -6,53 +6,61 @@ file VALUES, which all clients of a run share, and which also decodes the number
 
 import hashlib
 import json
-import os
 import socket
 import sys
+from pathlib import Path
 from typing import Any
 
-VALUES = "maelstrom-values.txt"
+VALUES = Path("maelstrom-values.txt")
 KEY_BYTES = 6  # JavaScript's numbers are exact up to 53 bits
-KEY_DOES_NOT_EXIST = 20
+KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 20, 22
 DEFINITE = {1, 10, 11, 12, 14, 20, 21, 22, 30}  # Maelstrom's error codes for an operation that did not happen
 
 Body = dict[str, Any]
 
 
 def to_number(value: str) -> int:
-    line = f"{value}\n".encode()
-    with open(VALUES, "ab", buffering=0) as file:  # noqa: PTH123 - pathlib takes long to import
-        file.write(line)
-        return os.lseek(file.fileno(), 0, os.SEEK_CUR)
+    """The offset at which the value's first line ends."""
+    line = f"\n{value}\n".encode()
+    if line not in read_values():
+        with VALUES.open("ab") as file:
+            file.write(line)
+    return read_values().index(line) + len(line)
+
+
+def read_values() -> bytes:
+    return VALUES.read_bytes() if VALUES.exists() else b""
 
 
 def to_value(number: object) -> str | None:
     """The value that ends at this offset. A number that no client wrote stays visible as it is."""
     if number is None:
         return None
-    with open(VALUES, "a+b") as file:  # noqa: PTH123
-        if isinstance(number, int) and 0 < number <= file.tell():
-            file.seek(max(0, number - 256))
-            before = file.read(number - file.tell())
-            if before.endswith(b"\n"):
-                return before.splitlines()[-1].decode()
-    return json.dumps(number)
+    before = read_values()[:number] if isinstance(number, int) else b""
+    value = before.removesuffix(b"\n").rpartition(b"\n")[2]
+    return value.decode() if value and len(before) == number and before.endswith(b"\n") else json.dumps(number)
 
 
 def to_body(request: Body) -> Body:
     key = int.from_bytes(hashlib.sha256(request["key"].encode()).digest()[:KEY_BYTES], "big")
     if request["op"] == "put":
         return {"type": "write", "key": key, "value": to_number(request["value"])}
+    if request["op"] == "cas":
+        return {"type": "cas", "key": key, "from": to_number(request["expected"]), "to": to_number(request["value"])}
     return {"type": "read", "key": key}
 
 
 def to_result(request: Body, response: Body) -> Body:
     """A result without "ok" means that the operation may have happened."""
-    if response.get("type") == f"{request['type']}_ok":
-        return {"ok": True, "value": to_value(response.get("value"))} if request["type"] == "read" else {"ok": True}
+    kind = request["type"]
+    is_ok = response.get("type") == f"{kind}_ok"
     code = response.get("code") if response.get("type") == "error" else None
-    if code == KEY_DOES_NOT_EXIST and request["type"] == "read":
-        return {"ok": True, "value": None}
+    if kind == "read" and (is_ok or code == KEY_DOES_NOT_EXIST):
+        return {"ok": True, "value": to_value(response.get("value")) if is_ok else None}
+    if kind == "cas" and (is_ok or code in (KEY_DOES_NOT_EXIST, PRECONDITION_FAILED)):
+        return {"ok": True, "swapped": is_ok}
+    if is_ok:
+        return {"ok": True}
     return {"ok": False, "error": response} if code in DEFINITE else {"error": response}
 
 

@@ -2,9 +2,12 @@
 # The command of your node is at the end. Add its arguments there.
 node: >-
   python3 maelstrom-bridge.py {i} {client} {peers}
-  $SOURCE
+  $command
 between: ","
 client: python3 maelstrom-client.py
+operations: [cas]
+rate: 30    # operations per second; a node in a compiled language can take 200
 
 # Maelstrom never restarts a node. Remove this line if yours keeps its state in its working directory.
 in_memory: true
+lacks: [snapshots]

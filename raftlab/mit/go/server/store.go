@@ -7,6 +7,7 @@ import (
 	"io"
 	"log"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -22,6 +23,7 @@ const (
 // An operation is a command in the log. Reads go through the log too, as in the course's key-value lab.
 type operation struct {
 	ID, Method, Key, Value string
+	Expected               []string // one value for a compare-and-swap
 }
 
 type response struct {
@@ -52,7 +54,6 @@ func (s *store) restore(snapshot []byte) {
 	}
 	s.index, s.values = index, map[string]string{}
 	check(json.Unmarshal(content, &s.values))
-	log.Printf("restored a snapshot up to index %d", index)
 }
 
 func (s *store) apply(message peer.Applied) {
@@ -61,6 +62,7 @@ func (s *store) apply(message peer.Applied) {
 	}
 	if message.IsSnapshot {
 		s.restore(message.Snapshot)
+		log.Printf("the service installed a snapshot up to index %d", s.index)
 		return
 	}
 	s.index = message.Index
@@ -80,22 +82,29 @@ func (s *store) apply(message peer.Applied) {
 }
 
 func (s *store) execute(op operation) response {
-	if op.Method == http.MethodPut {
-		s.values[op.Key] = op.Value
-		return response{http.StatusOK, ""}
-	}
-	if value, ok := s.values[op.Key]; ok {
+	value, exists := s.values[op.Key]
+	switch {
+	case op.Method == http.MethodGet && exists:
 		return response{http.StatusOK, value}
+	case op.Method == http.MethodGet:
+		return response{http.StatusNotFound, "no such key"}
+	case op.Method == http.MethodPost:
+		s.values[op.Key] += op.Value
+	case len(op.Expected) > 0 && (!exists || value != op.Expected[0]):
+		return response{http.StatusPreconditionFailed, "the key has another value"}
+	default:
+		s.values[op.Key] = op.Value
 	}
-	return response{http.StatusNotFound, "no such key"}
+	return response{http.StatusOK, ""}
 }
 
 func (s *store) ServeHTTP(writer http.ResponseWriter, request *http.Request) {
-	result := response{http.StatusMethodNotAllowed, "use GET or PUT"}
+	result := response{http.StatusMethodNotAllowed, "use GET, PUT or POST"}
 	if value, err := io.ReadAll(http.MaxBytesReader(writer, request.Body, valueBytesMax)); err != nil {
 		result = response{http.StatusBadRequest, err.Error()}
-	} else if request.Method == http.MethodGet || request.Method == http.MethodPut {
-		result = s.submit(operation{newID(), request.Method, request.URL.Path, string(value)})
+	} else if slices.Contains([]string{http.MethodGet, http.MethodPut, http.MethodPost}, request.Method) {
+		expected := request.URL.Query()["expected"]
+		result = s.submit(operation{newID(), request.Method, request.URL.Path, string(value), expected})
 	}
 	writer.WriteHeader(result.status)
 	io.WriteString(writer, result.body)
