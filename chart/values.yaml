@@ -8,7 +8,7 @@ fullnameOverride: ""
 replicas: 3
 
 # Whether to run `raftctl init` and the test client after the installation. Set this to false to restore a backup. With
-# GitOps or `helm template`, set it to false once the cluster runs, so that losing all disks does not start an empty one.
+# GitOps or `helm template`, set it to false once the cluster runs, so that losing all disks cannot start a new one.
 startCluster: true
 
 image:
@@ -35,8 +35,8 @@ raft: {}
 auth:
   # curve: nodes encrypt all connections and accept only known keys. none: no encryption and no keys, for experiments.
   mode: curve
-  # Name of a Secret with the key `cluster.secret`, a random string of at least 32 characters (default: the chart creates
-  # one)
+  # Name of a Secret with the key `cluster.secret`, a random string of at least 32 characters (default: the chart
+  # creates one)
   existingSecret: ""
   # Accepted clients by name. The role is admin, read-write, read-only, or none to revoke the client. Running nodes
   # apply changes within two minutes.

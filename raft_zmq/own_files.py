@@ -15,7 +15,7 @@ def check_target(file: Path, begins: bytes, what: str) -> None:
     if not file.exists():
         return
     if not file.is_file():
-        raise SettingsError(f"{file} is no regular file. Choose another name for {what}.")
+        raise SettingsError(f"{file} is not a regular file. Choose another name for {what}.")
     with file.open("rb") as content:
         if content.read(len(begins)) not in (b"", begins):
             raise SettingsError(f"{file} exists, and is not {what}. Choose another name.")

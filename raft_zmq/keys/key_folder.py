@@ -92,7 +92,7 @@ def generate(folder: Path, clients: Mapping[str, Role]) -> list[str]:
     secret_file, clients_file = folder / SECRET_FILE, folder / CLIENTS_FILE
     if secret_file.exists():
         raise SettingsError(
-            f"The keys folder {folder} has a cluster secret already: {secret_file}. Choose another one."
+            f"The keys folder {folder} already has a cluster secret: {secret_file}. Choose another one."
         )
     listed = read_clients(folder, _ListedClient) if clients_file.exists() else {}
     roles = {name: record.role for name, record in listed.items()} | dict(clients)
@@ -178,8 +178,8 @@ def read_secrets(folder: Path) -> tuple[str, list[str]]:
         raise SettingsError(f"{path}: expected text, found other bytes. Copy the file of another node.") from error
     if not lines or any(words[:-1] not in ([], ["next"]) or len(words[-1]) < SECRET_CHARACTERS_MIN for words in lines):
         raise SettingsError(
-            f"{path}: expected random text of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
-            f"{'something else' if lines else 'nothing'}. `openssl rand -hex 32` prints such text."
+            f"{path}: expected a random string of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
+            f"{'something else' if lines else 'nothing'}. `openssl rand -hex 32` generates one."
         )
     used = [words[-1] for words in lines if len(words) == 1]
     if not used:

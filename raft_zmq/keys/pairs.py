@@ -103,7 +103,7 @@ def checked_key(what: str, text: str) -> bytes:
     try:
         z85.decode(key)
     except (KeyError, ValueError, struct.error) as error:
-        raise SettingsError(f"{what} contains characters that Z85 does not have. Copy the whole key again.") from error
+        raise SettingsError(f"{what} contains characters that are not valid Z85. Copy the whole key again.") from error
     return key
 
 

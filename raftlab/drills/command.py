@@ -57,7 +57,7 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
         if (directory / STATE).exists():
             _load(directory).end()
         elif own_files(directory):
-            raise SettingsError(f"{directory} exists, and is no drill. Choose another folder with --dir.")
+            raise SettingsError(f"{directory} exists and is not a drill. Choose another folder with --dir.")
     state = State(name, time.time())
     if place == "kubernetes":
         state.context, state.namespace = lab_context(), namespace
@@ -80,7 +80,7 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
 @drill.command()
 @_dir_option
 def check(directory: Path) -> None:
-    """Say whether the problem is solved, what was lost, and how long customers waited.
+    """Say whether the problem is solved, what was lost, and how long the outage lasted.
 
     Exit code 1: it is not solved yet. Otherwise, the drill ends, and its nodes stop.
     """
@@ -94,7 +94,7 @@ def check(directory: Path) -> None:
     minutes, seconds = divmod(round(time.time() - situation.state.started_s), 60)
     lost, total = len(situation.lost_orders()), len(situation.orders())
     click.echo(f"Solved in {minutes} min {seconds} s.\n")
-    click.echo(f"  Customers waited {situation.longest_wait_s():.1f} s at most.")
+    click.echo(f"  The longest outage lasted {situation.longest_wait_s():.1f} s.")
     click.echo(f"  {lost} of {total} acknowledged writes are lost{_because(chosen, lost)}.")
     click.echo(f"  A short way: {_fill(chosen.ways[_place(situation.state)], situation)}")
     situation.end()
@@ -103,7 +103,7 @@ def check(directory: Path) -> None:
 @drill.command()
 @_dir_option
 def stop(directory: Path) -> None:
-    """End the drill without a solution, and show a short way to it."""
+    """Give up the drill and show its solution."""
     situation = _load(directory)
     place = _place(situation.state)
     click.echo(f"A short way: {_fill(_find(situation.state.drill, place).ways[place], situation)}")
@@ -141,7 +141,7 @@ def _problems(chosen: Drill[Situation], situation: Situation) -> list[str]:
 def _because(chosen: Drill[Situation], lost: int) -> str:
     if not lost:
         return ""
-    return ": those after the backup" if chosen.may_lose else ". With another repair, they would still exist"
+    return ": those after the backup" if chosen.may_lose else ". A different repair would have kept them"
 
 
 def _fill(text: str, situation: Situation) -> str:

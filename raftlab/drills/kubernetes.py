@@ -68,7 +68,7 @@ class KubernetesSituation(Situation):
         phase = self.kubectl("get", namespace, "--ignore-not-found", "--output=jsonpath={.status.phase}")
         if phase == "Active":
             raise SettingsError(
-                f"The {namespace} exists already. Choose another one with --namespace, or delete it with "
+                f"The {namespace} already exists. Choose another one with --namespace, or delete it with "
                 f"`kubectl delete {namespace}`."
             )
         if phase:  # of the previous drill
@@ -118,7 +118,7 @@ class KubernetesSituation(Situation):
         context, namespace = self.state.context, self.state.namespace
         selected = programs.run(["kubectl", "config", "current-context"])
         lines = [
-            f"Begin with: kubectl get pods -n {namespace}",
+            f"Start with: kubectl get pods -n {namespace}",
             f"The release {RELEASE} of ./chart has a namespace of its own: {namespace}",
         ]
         if selected.stdout.strip() != context:

@@ -58,7 +58,7 @@ class LocalSituation(Situation):
     def first_steps(self) -> str:
         folder = shlex.quote(str(self.directory))
         return (
-            f"Begin with: raftctl --config {folder}/client.yaml status\n"
+            f"Start with: raftctl --config {folder}/client.yaml status\n"
             f"The nodes run on this machine: raftctl local --help, with --dir {folder}"
         )
 

@@ -192,4 +192,4 @@ def load_state(directory: Path) -> State:
     try:
         return msgspec.json.decode((directory / STATE).read_bytes(), type=State)
     except (OSError, msgspec.DecodeError):
-        raise SettingsError(f"{directory} has no drill. Begin one: raftlab drill start NAME") from None
+        raise SettingsError(f"{directory} has no drill. Start one: raftlab drill start NAME") from None

@@ -16,7 +16,7 @@ from raftlab.drills.local import LocalSituation
 from raftlab.drills.situation import LEAKED, Situation
 
 VOTER_MISSING = "Alert RaftVoterMissing: Voters that do not respond to the leader: 1."
-NO_LEADER = "Alert RaftNoLeader: No node has a leader, so the cluster accepts no reads and writes."
+NO_LEADER = "Alert RaftNoLeader: The cluster has no leader, so it cannot serve reads or writes."
 START = "raftctl local start --dir {dir} NODE"
 UPGRADE = "helm upgrade raft ./chart -n {namespace} --reset-then-reuse-values"
 NEW_DISK = "kubectl delete pod/POD pvc/data-POD -n {namespace} --wait=false"

@@ -19,12 +19,12 @@ from raftlab.texts import LANGUAGES, Text, for_terminal, language_of_terminal
 
 QUESTIONS = 5
 _CHECKSUM = b"\n<!-- checksum "  # Markdown does not show it
-_TEST = "Find the mistake first: raftlab grade {file}"
+_TEST = "Fix the bug first: raftlab grade {file}"
 
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path))
-@click.option("--seed", default=0, help="Number for other questions about the same file.")
+@click.option("--seed", default=0, help="Seed that selects different questions about the same file.")
 @click.option(
     "--language",
     type=click.Choice(LANGUAGES),
@@ -64,10 +64,10 @@ def _check_unchanged(path: Path, starts: tuple[bytes, ...]) -> None:
     """Raise SettingsError if the file may have the answers of a student. Sheets of version 0.2.0 have no checksum."""
     found = path.read_bytes()
     if not found.startswith(starts):
-        raise SettingsError(f"{path} exists, and this command has not written it. Give it another name.")
+        raise SettingsError(f"{path} already exists and was not written by this command. Rename it.")
     content, has_checksum, _ = found.partition(_CHECKSUM)
     if has_checksum and found != _with_checksum(content):
-        raise SettingsError(f"{path} exists, and somebody has changed it. Give it another name, or delete it.")
+        raise SettingsError(f"{path} already exists and has been edited. Rename or delete it.")
 
 
 def draw(file: Path, seed: int = 0) -> Iterator[Situation]:

@@ -66,7 +66,7 @@ def test_notes_depend_on_the_values(notes, values, text):
     [
         (3, "no pod runs raft-3, raft-4, whose data is still on a volume"),
         (3, "the cluster tolerates fewer failures."),
-        (1, "the cluster has no majority, and accepts no reads or writes. Start them again with replicas=5."),
+        (1, "the cluster has no quorum and cannot serve reads or writes. Start them again with replicas=5."),
     ],
 )
 def test_notes_name_voters_without_a_pod(notes, replicas, text):

@@ -110,7 +110,7 @@ def test_own_answers_of_a_student_stay(tmp_path, monkeypatch):
     assert [CliRunner().invoke(raftlab, [*command, "--language", each]).exit_code for each in LANGUAGES] == [0, 0]
     own = (tmp_path / "my_raft-questions.md").read_bytes() + b"My answers"  # in a copy of the sheet
     (tmp_path / "my_raft-answers.md").write_bytes(own)
-    assert "has not written it" in str(CliRunner().invoke(raftlab, command).exception)
+    assert "was not written by this command" in str(CliRunner().invoke(raftlab, command).exception)
     assert (tmp_path / "my_raft-answers.md").read_bytes() == own
 
 

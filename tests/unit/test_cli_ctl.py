@@ -276,7 +276,7 @@ def test_generated_keys_make_a_client_configuration(run, tmp_path):
     generate = ("keys", "generate", "--dir", str(folder), "--client", "lab=admin")
     assert run(*generate, config=False)[0] == 0
     code, _, err = run(*generate, config=False)
-    assert (code, "has a cluster secret already" in err) == (2, True)
+    assert (code, "already has a cluster secret" in err) == (2, True)
     settings = tmp_path / "node.yaml"
     settings.write_text(f"members: n1=10.0.0.1:6001:6000\nkeys_dir: {folder}\n")
     code, out, _ = run("keys", "client", "lab", "--settings", str(settings), config=False)

@@ -87,7 +87,7 @@ def test_secrets_do_not_show_when_printed(folder: Path) -> None:
 
 def test_a_secret_is_never_overwritten(folder: Path) -> None:
     before = (folder / "cluster.secret").read_bytes()
-    with pytest.raises(SettingsError, match="has a cluster secret already"):
+    with pytest.raises(SettingsError, match="already has a cluster secret"):
         key_folder.generate(folder, {})
     assert (folder / "cluster.secret").read_bytes() == before
 
