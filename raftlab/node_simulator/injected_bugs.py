@@ -182,6 +182,49 @@ def unknown_write_is_repeated(sound: Any, *arguments: Any, **named: Any) -> Any:
         return sound(*arguments, **named)
 
 
+@_bug("state_machine.locks.Locks.advance_clock", "kill", load="store")
+def lock_expires_early(sound: Any, locks: Any, cluster_time_ms: int) -> None:
+    """A lock expires while its holder still relies on it."""
+    sound(locks, 3 * cluster_time_ms)
+
+
+@_bug("state_machine.locks.Locks.is_held", "kill", load="store")
+def fencing_token_is_ignored(*_: Any) -> bool:
+    """A transaction is applied although its lock has passed on."""
+    return True
+
+
+@_bug("state_machine.kv.KeyValueStore._transact", "kill", load="store")
+def failed_transaction_writes_a_key(sound: Any, store: Any, transaction: Any) -> Any:
+    """A transaction makes its first write even if a value differs."""
+    outcome = sound(store, transaction)
+    sound(store, msgspec.structs.replace(transaction, expected=(), writes=transaction.writes[:1]))
+    return outcome
+
+
+@_bug("client.store._update", "kill", load="store")
+def pages_of_different_revisions(*_: Any) -> None:
+    """A read of a prefix ignores the changes between its pages."""
+
+
+@_bug("state_machine.history.History.restart", "blackout", load="store")
+def watch_skips_a_snapshot(sound: Any, history: Any, _revision: int) -> None:
+    """After a restart, a node claims to know the changes before its snapshot."""
+    sound(history, 0)
+
+
+@_bug("state_machine.history.Feed.after", "kill", load="store")
+def watch_repeats_a_change(sound: Any, feed: Any, revision: int) -> Any:
+    """A watch resumes at its last revision instead of after it."""
+    return sound(feed, revision - 1)
+
+
+@_bug("state_machine.history.Feed.after", "kill", load="store")
+def watch_reorders_changes(sound: Any, feed: Any, revision: int) -> Any:
+    """A watcher gets the newest change first."""
+    return sound(feed, revision)[::-1]
+
+
 if __name__ == "__main__":
     for bug in BUGS:
         seed, failure = bug.find()

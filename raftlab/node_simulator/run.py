@@ -11,6 +11,7 @@ from raft_zmq.errors import InvariantError
 from raftlab.node_simulator.cluster import WAIT_S, SimulatedCluster
 from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.situations import Situations
+from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
@@ -19,7 +20,7 @@ KIB, MIB = 1 << 10, 1 << 20
 FAULTS_S = 6.0  # duration of the faults
 CATCH_UP_S = 2 * WAIT_S  # after the faults; a node waits up to 10 s after a snapshot has found no space
 CLOCK_DRIFT_MAX = 0.02  # two clocks then differ by less than leases allow
-LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling")
+LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB
 
@@ -30,7 +31,8 @@ class Plan(msgspec.Struct, frozen=True):
     - light: small writes, on tiny segments and snapshots;
     - large: also enough data for snapshots of several chunks;
     - heavy: also writes that saturate the network;
-    - filling: also more data than fits into the memory limit.
+    - filling: also more data than fits into the memory limit;
+    - store: locks, transactions and watches instead.
     """
 
     seed: int
@@ -55,7 +57,7 @@ def draw(seed: int, load: str = "") -> Plan:
     """The plan of a seed, optionally with this load."""
     rng = Random(f"{seed}/plan")
     load = rng.choice((load,) * len(LOADS) if load else LOADS)
-    scale = {"light": 4 * KIB, "large": 64 * KIB, "heavy": 256 * KIB, "filling": MIB}[load]
+    scale = {"light": 4 * KIB, "large": 64 * KIB, "heavy": 256 * KIB, "filling": MIB, "store": 4 * KIB}[load]
     settings = {
         "segment_bytes": scale * rng.choice((1, 2)),
         "snapshot_log_bytes": scale * rng.choice((2, 4, 8)),
@@ -114,7 +116,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
 
 
 def _workloads(plan: Plan) -> list[Workload]:
-    workloads = [new() for new in WORKLOADS]
+    workloads = [new() for new in ((LockHolders, Transfers, Watchers) if plan.load == "store" else WORKLOADS)]
     for workload in workloads:
         workload.timeout_s = plan.client_timeout_s
     match plan.load:

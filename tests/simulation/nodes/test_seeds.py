@@ -20,7 +20,7 @@ print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 
 
-@pytest.mark.parametrize("load", ["light", "large"])
+@pytest.mark.parametrize("load", ["light", "large", "store"])
 def test_cluster_survives_random_faults(load):
     result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
     print(*as_text(trace[-80:]), sep="\n")
