@@ -17,7 +17,8 @@ from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSna
 from raft_zmq.node.memory_gauge import MemoryGauge
 
 # Shares of the limit:
-FREE_SHARE: Final = 0.70  # above this, the log is compacted early; below it, memory is no longer full
+TIGHT_SHARE: Final = 0.60  # the log is compacted early, so that a snapshot frees it before memory is full
+FREE_SHARE: Final = 0.70  # memory is no longer full
 FULL_SHARE: Final = 0.75  # the rest is for snapshots and messages
 EXHAUSTED_SHARE: Final = 0.85  # with equal limits, the leader has rejected writes long before a follower gets here
 REUSED_SHARE: Final = 0.90  # up to this, memory is not full as long as new data reuses the memory of deleted data
@@ -61,7 +62,7 @@ class MemoryWatch:
 
     @property
     def tight(self) -> bool:
-        return 0 < FREE_SHARE * self.limit_bytes <= self.used_bytes
+        return 0 < TIGHT_SHARE * self.limit_bytes <= self.used_bytes
 
     @property
     def state(self) -> str:

@@ -17,13 +17,10 @@ from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import CLIENT_BATCH_MAX, PROTOCOL_VERSION, ClientHeader, batches
 
-# Messages that wait on one connection. ZeroMQ cannot limit their bytes, so the queues are shortened when a large one
-# arrives. They start long, because clients of version 0.2.0 send heartbeats of ZeroMQ, which can abort libzmq if the
-# queue is full (see sockets.py).
-_QUEUED_SMALL_MAX = 4096
-_QUEUED_LARGE_MAX = 16
-_SMALL_BYTES_MAX = 16 << 10
-_LARGE_SENDERS_MAX = 1000
+# Messages that wait on one connection, each with up to FRAME_BYTES_MAX. A longer queue takes more memory. A shorter one
+# is filled sooner by a client of version 0.2.0, whose ZeroMQ heartbeats can then abort libzmq (see sockets.py). Never
+# lower it on an open socket: libzmq then stops reading from existing connections.
+_QUEUED_REQUESTS_MAX = 128
 _QUEUED_RESPONSES_MAX = 64
 _FRAMES = 2  # the header and the requests
 _RESPONSES_BYTES_MAX = 1 << 20  # in one message with several responses: clients limit the size of a frame
@@ -60,9 +57,8 @@ class ClientPort:
         self.socket.set(zmq.ROUTER_MANDATORY, 1)  # report responses that cannot be sent, to count them
         # If the queue of requests is full, libzmq stops reading from that connection. If the queue of responses is
         # full, further responses are dropped.
-        self.socket.set(zmq.RCVHWM, _QUEUED_SMALL_MAX)
+        self.socket.set(zmq.RCVHWM, _QUEUED_REQUESTS_MAX)
         self.socket.set(zmq.SNDHWM, _QUEUED_RESPONSES_MAX)
-        self._large_senders: set[bytes] = set()  # routing IDs of connections whose queues are short
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
         sockets.bind(self.socket, settings.bind_host, settings.client_port, "client_port")
@@ -94,16 +90,7 @@ class ClientPort:
         """Close at once and drop unsent responses."""
         self.socket.close(linger=0)
 
-    def _shorten_queues(self, routing_id: bytes) -> None:
-        """The option applies to all open connections; later ones get the value that the socket was bound with."""
-        if len(self._large_senders) >= _LARGE_SENDERS_MAX:
-            self._large_senders.clear()
-        self._large_senders.add(routing_id)
-        self.socket.set(zmq.RCVHWM, _QUEUED_LARGE_MAX)
-
     def _accept(self, routing_id: bytes, frames: list[Frame]) -> wire.Batch | None:
-        if sum(map(len, frames)) > _SMALL_BYTES_MAX and routing_id not in self._large_senders:
-            self._shorten_queues(routing_id)
         user = self._keys.client_of(user_key(frames[0])) if self._keys else ANONYMOUS
         if user is None:
             found = "The key of this client was revoked. Ask an administrator for a new one."

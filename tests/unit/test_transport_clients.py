@@ -143,16 +143,11 @@ def test_client_that_does_not_read_never_blocks_nodes(plain: Node) -> None:
         assert plain.counters.responses_sent > 10
 
 
-def test_large_request_shortens_the_queue(plain: Node) -> None:
-    """ZeroMQ limits the number of waiting messages, not their size."""
+def test_connection_carries_large_requests_after_many_small_ones(plain: Node) -> None:
     with client_of(plain, None) as connection:
-        connection.send([Status(1)])
-        until(lambda: plain.batches, plain)
-        assert plain.port.socket.get(zmq.RCVHWM) > 1000
-        for _ in range(100):
-            connection.send([Read(2, bytes(100_000))])
-        until(lambda: len(plain.batches) == 101, plain)
-        assert plain.port.socket.get(zmq.RCVHWM) == 16
+        for count, request in enumerate([*[Status(1)] * 200, *[Read(2, bytes(100_000))] * 20], start=1):
+            connection.send([request])
+            until(lambda count=count: len(plain.batches) == count, plain)
 
 
 def test_node_reserves_open_files_for_itself(secure: Node, keys_dir: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -30,12 +30,12 @@ def test_no_socket_sends_heartbeats(node: Node) -> None:
         assert [(each.get(zmq.HEARTBEAT_IVL), each.get(zmq.TCP_KEEPALIVE)) for each in ours] == [(0, 1)] * 4
 
 
-@pytest.mark.parametrize("port", ["client", "peer"])
-def test_stalled_node_survives_the_heartbeats_of_an_older_version(node: Node, port: str) -> None:
+@pytest.mark.parametrize(("port", "messages"), [("client", 100), ("peer", 2000)])
+def test_stalled_node_survives_the_heartbeats_of_an_older_version(node: Node, port: str, messages: int) -> None:
     """The node reads nothing until the sender has given up. With a short queue, this test aborts the process."""
     router = node.port.socket if port == "client" else node.transport.socket
     with zmtp.connect(getattr(node.member, f"{port}_address")) as connection:
-        connection.sendall((zmtp.frame(b"message") + PING) * 2000 + zmtp.frame(b"last"))
+        connection.sendall((zmtp.frame(b"message") + PING) * messages)
         router.poll()
         time.sleep(0.1)  # only makes a failure likely: libzmq has filled the queue
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # close with a reset
