@@ -1,4 +1,4 @@
-"""Load from `python -m client bench` in other processes."""
+"""Load from `python -m client bench` in other processes, and data to start with."""
 
 import contextlib
 import os
@@ -7,7 +7,29 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from raft_zmq.client import config
+from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
+from raft_zmq.wire.commands import Put
+from raftlab.workload.loop import Loop, Requests, Steps
+
+FILL_WRITERS = 256
+FILL_WRITE_S = 60.0
+
+
+def fill(config_file: Path, keys: int, value_bytes: int) -> None:
+    """Write the keys with many requests at a time."""
+    engine = Engine(config.load(config_file))
+
+    def write(first: int) -> Steps[None]:
+        requests = Requests(engine, FILL_WRITE_S)
+        for number in range(first, keys, FILL_WRITERS):
+            yield from requests.execute(Put(b"key-%07d" % number, os.urandom(value_bytes)))
+
+    try:
+        Loop(engine, [write(first) for first in range(FILL_WRITERS)]).run()
+    finally:
+        engine.close()
 
 
 def bench_command(config_file: Path, **options: object) -> list[str]:

@@ -12,6 +12,7 @@ from tests.performance.rows import (
     overload,
     planned,
     release,
+    size,
     soak,
     watched,
 )
@@ -25,6 +26,7 @@ ROWS: dict[str, ModuleType] = {
     "watched": watched,
     "overload": overload,
     "backup": backup,
+    "size": size,
     "checker": checker,
     "soak": soak,
     "alerts": alerts,

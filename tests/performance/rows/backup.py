@@ -4,7 +4,6 @@ Each value has 100 bytes. Eight clients read and write, first during the backup 
 Memory is that of the largest node.
 """
 
-import os
 import statistics
 import subprocess
 import sys
@@ -13,19 +12,14 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from raft_zmq.client import config
-from raft_zmq.client.engine import Engine
-from raft_zmq.wire.commands import Put
-from raftlab.workload.loop import Loop, Requests, Steps
 from tests.performance.cluster import Cluster, resident_bytes
 from tests.performance.figures import Figure, Measured
+from tests.performance.load import fill
 from tests.performance.plan import Plan
 
 KEYS = 1_000_000
 VALUE_BYTES = 100
-WRITERS = 256
 PAUSE_MAX_S = 0.5  # more than without a backup
-WRITE_S = 60.0
 BACKUP_S = 600.0
 
 
@@ -33,7 +27,7 @@ def measure(plan: Plan) -> Measured:
     keys, rounds = plan.choose(KEYS, 10_000), plan.choose(3, 1)
     times_s, memory, with_backup_s, without_s = [], [], [], []
     with plan.cluster() as cluster:
-        _fill(cluster, keys)
+        fill(cluster.config_file, keys, VALUE_BYTES)
         cluster.wait_until_level()
         before = _largest(cluster)
         file = cluster.directory / "data.backup"
@@ -68,21 +62,6 @@ def measure(plan: Plan) -> Measured:
         ),
     ]
     return Measured(figures=figures, raw=raw)
-
-
-def _fill(cluster: Cluster, keys: int) -> None:
-    """Write the keys with many requests at a time."""
-    engine = Engine(config.load(cluster.config_file))
-
-    def write(first: int) -> Steps[None]:
-        requests = Requests(engine, WRITE_S)
-        for number in range(first, keys, WRITERS):
-            yield from requests.execute(Put(b"key-%07d" % number, os.urandom(VALUE_BYTES)))
-
-    try:
-        Loop(engine, [write(first) for first in range(WRITERS)]).run()
-    finally:
-        engine.close()
 
 
 def _largest(cluster: Cluster) -> int:
