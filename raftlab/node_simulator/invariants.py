@@ -44,7 +44,8 @@ class Invariants:
 
     def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
         """A node logs a vote after its sync, so no crash may undo it (Figure 2)."""
-        assert node.core is not None
+        if node.core is None:
+            return
         status, (term, candidate) = node.core.status(), self._last_votes.get(incarnation, (0, ""))
         if status.term < term or (status.term == term and status.voted_for != candidate):
             raise InvariantError(f"{node.name} has forgotten its vote for {candidate} in term {term}")

@@ -55,7 +55,7 @@ class SimulatedNode:
         self.before_start: list[Callable[[SimulatedNode], None]] = []
         self.host: SimulatedHost | None = None  # of the running process
         self.node: Node | None = None  # after the process has read its data
-        self.core: RaftCore | None = None
+        self.core: RaftCore | None = None  # a node with outdated data has none
         self.state_machine = new_machine()
         self._events: list[events.Event] = []
         self._network = network

@@ -21,7 +21,7 @@ from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
 from raft_zmq.local import cluster as local
-from raft_zmq.local.folder import LocalNode, load, save
+from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
 from raft_zmq.local.processes import process_id
 from raft_zmq.local.readiness import get_status
@@ -76,22 +76,6 @@ class RunningCluster:
         defaults = [f"--config={self.config_file}", f"--timeout-s={TIMEOUT_S / 2}"]
         command = [sys.executable, "-m", "raft_zmq.cli.ctl", *defaults, *arguments]
         return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
-
-    def rejection(self, text: str, *arguments: str) -> int:
-        """Return the exit code of raftctl when its error has this text. It must never succeed.
-
-        The error is another one while a node responds too late for a short `--timeout-s`.
-        """
-        results: list[subprocess.CompletedProcess[str]] = []
-
-        def has_text() -> bool:
-            results.append(self.raftctl(*arguments))
-            assert results[-1].returncode != 0, results
-            print(results[-1].stderr)
-            return text in results[-1].stderr
-
-        wait_until(has_text, f"the error {text!r}")
-        return results[-1].returncode
 
     def wait_for_health(self, text: str) -> None:
         """Wait until `raftctl status` prints this text. Each node has only a second to respond to that command."""
@@ -192,12 +176,6 @@ class RunningCluster:
         for name in names:
             local.start(self.directory, name)
 
-    def use_settings(self, settings: dict[str, Setting]) -> None:
-        """Replace the settings of all nodes, from their next start on."""
-        description = load(self.directory)
-        description.settings = settings
-        save(self.directory, description)
-
     def wipe(self, name: str) -> None:
         """Delete the data directory of a node that does not run."""
         shutil.rmtree(self.directory / name)
@@ -258,14 +236,6 @@ class RunningCluster:
             wait_until(moved, f"a leadership transfer to {target or 'another node'}")
         return self.leader()
 
-    def partition(self, *groups: list[str]) -> None:
-        """Let only nodes of the same group reach each other."""
-        with self.client() as client:
-            for group in groups:
-                for name in group:
-                    others = [other for other_group in groups if other_group is not group for other in other_group]
-                    client.fault(self.address(name), "partition", others)
-
     def elect_on_slow_disks(self, sync_s: tuple[float, float], random: Random) -> tuple[float, int]:
         """Pause the leader until another node leads. Return the seconds and the terms that this took.
 
@@ -287,12 +257,6 @@ class RunningCluster:
         terms = max(status["term"] for status in self.statuses().values()) - term
         self.resume(old)
         return seconds, terms
-
-    def heal(self) -> None:
-        """End all injected faults."""
-        with self.client() as client:
-            for name in self.statuses():
-                client.fault(self.address(name), "clear")
 
     # Checks
 

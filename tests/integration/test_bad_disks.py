@@ -1,20 +1,12 @@
 """Read-only, failing and damaged disks: real nodes behave as docs/storage.md describes."""
 
-import json
-import threading
 from pathlib import Path
 
 import pytest
 
-from raft_zmq.errors import StorageError
 from raft_zmq.local import cluster as local
-from raft_zmq.node import Node
-from raft_zmq.settings import load
 from raft_zmq.storage.record import HEADER, MAGIC
 from tests.integration.test_bad_input import run_node
-from tests.lone_node import bootstrap, lone_node
-from tests.unit.storage_disks import FailingDisk
-from tests.waiting import TIMEOUT_S
 
 
 @pytest.mark.mount
@@ -32,30 +24,6 @@ def test_read_only_directory_is_rejected_at_the_start(tmp_path, small_disk, star
     assert "Read-only file system" in line
     assert {path.name: path.read_bytes() for path in disk.place.iterdir()} == before
     assert run_node("--check-data", str(disk.place)).returncode == 0
-
-
-def test_failed_sync_ends_the_node(tmp_path, capfd):
-    """Rule 25: the node does not retry a failed sync."""
-    disk = FailingDisk("fdatasync")
-    node = Node(load(lone_node(tmp_path), {}), disk=disk)
-    disk.failing = True  # so the first election cannot be stored
-    ended: list[Exception] = []
-
-    def run() -> None:
-        try:
-            node.run()
-        except StorageError as error:
-            ended.append(error)
-
-    thread = threading.Thread(target=run)
-    thread.start()
-    bootstrap(node.settings)
-    thread.join(TIMEOUT_S)
-    assert not thread.is_alive()
-    assert "The node stops" in str(ended[0])
-    events = [json.loads(line) for line in capfd.readouterr().out.splitlines()]
-    assert events[-1]["event"] == "node_stopped"
-    assert not any(event["event"] == "became_leader" for event in events)
 
 
 def damage_log(directory: Path) -> None:

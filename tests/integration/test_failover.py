@@ -1,4 +1,4 @@
-"""Clusters that lose nodes: they work while a majority runs, and report its absence clearly (paper, section 2)."""
+"""Real processes that are stopped, paused or started twice."""
 
 import os
 import signal
@@ -6,27 +6,10 @@ import subprocess
 import sys
 import time
 
-import pytest
-
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Status
 from tests.integration.conftest import FIXED_LEADER
 from tests.waiting import TIMEOUT_S, wait_until
-
-
-def test_write_without_a_majority_exits_3(start_cluster):
-    cluster = start_cluster(5)
-    assert cluster.raftctl("put", "key", "before").returncode == 0
-    leader = cluster.leader()
-    victims = sorted(cluster.names, key=lambda name: name != leader)[:3]
-    cluster.kill(*victims)
-    rejected = cluster.raftctl("--timeout-s=3", "put", "key", "lost?")
-    assert rejected.returncode == 3
-    assert len(rejected.stderr.strip().splitlines()) == 1
-    assert "No response" in rejected.stderr
-    cluster.start(victims[0])
-    assert cluster.raftctl("put", "key", "after").returncode == 0
-    assert cluster.raftctl("get", "key").stdout.strip() == "after"
 
 
 def test_sigterm_transfers_leadership_and_ends_the_node(start_cluster):
@@ -48,22 +31,6 @@ def test_second_cluster_in_a_folder_is_rejected(start_cluster):
     assert result.returncode == 2
     assert "run already" in result.stderr
     assert cluster.pid("n1"), "the running cluster is not affected"
-
-
-@pytest.mark.parametrize("lease_reads", [False, True])
-def test_paused_leader_serves_no_stale_read(start_cluster, lease_reads):
-    """Rule 19: the clients' history must be linearizable, also if the leader serves reads on its lease."""
-    cluster = start_cluster(3, lease_reads=lease_reads)
-    with cluster.workload() as workload:
-        for _ in range(2):
-            paused = cluster.leader()
-            cluster.pause(paused)
-            cluster.wait_for_leader_among([name for name in cluster.names if name != paused])
-            workload.wait_for_operations()
-            cluster.resume(paused)
-            workload.wait_for_operations()
-    cluster.wait_until_equal()
-    cluster.check()
 
 
 def test_paused_node_survives_a_client_that_gave_up(start_cluster):

@@ -2,7 +2,6 @@
 
 import errno
 import os
-import threading
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
@@ -11,7 +10,6 @@ from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.storage import Storage
-from tests.waiting import TIMEOUT_S
 
 MEMBERS = Membership(voters=(Member("n1", "h:1", "h:2", "00"), Member("n2", "h:3", "h:4", "01")))
 
@@ -135,21 +133,6 @@ class FailingDisk(QuickDisk):
 
     def fdatasync(self, descriptor: int) -> None:
         self._check("fdatasync", descriptor)
-
-
-class HoldingDisk(Disk):
-    """Syncs of the log wait until they are released."""
-
-    def __init__(self) -> None:
-        self.released = threading.Event()
-        self.released.set()
-        self.waiting = threading.Event()
-
-    def fdatasync(self, descriptor: int) -> None:
-        if name_of(descriptor).startswith("wal-") and not self.released.is_set():
-            self.waiting.set()
-            assert self.released.wait(TIMEOUT_S), "the test did not release the disk"
-        super().fdatasync(descriptor)
 
 
 class TracingDisk(QuickDisk):
