@@ -13,8 +13,9 @@ from raftlab.texts import Text
 class Rule(msgspec.Struct, frozen=True):
     """A property of a correct run. Several rules may be parts of one property, which `title` names.
 
-    `section` says where the Raft paper (extended version) or Ongaro's thesis states it. If a learner's class can break
-    it, the `hint` helps, and `decided` is the attribute of the class that shows the decision.
+    `section` says where the Raft paper (extended version) or Ongaro's thesis states it. If a student's class can break
+    it, the `hint` helps, and `decided` is the attribute of the class that shows the decision. `failure` says what
+    happened if it is broken, after "Failed: ".
     """
 
     id: str  # also in files and for the page
@@ -23,6 +24,7 @@ class Rule(msgspec.Struct, frozen=True):
     claim: str
     hint: str = ""
     decided: str = ""
+    failure: str = ""
 
     @property
     def text(self) -> Text:
@@ -39,6 +41,7 @@ ELECTION_SAFETY = Rule(
     "At most one leader can be elected in a term.",
     "Count the votes by sender, and only those of the current term.",
     "role",
+    failure="two leaders were elected in the same term",
 )
 ONE_VOTE_PER_TERM = Rule(
     "one_vote_per_term",
@@ -47,6 +50,7 @@ ONE_VOTE_PER_TERM = Rule(
     "Each server votes for at most one candidate in a term, even if it crashes.",
     "Save voted_for, and forget it only when a new term begins.",
     "voted_for",
+    failure="a server voted for two candidates in one term",
 )
 VOTE_NEVER_CHANGES = Rule(
     "vote_never_changes",
@@ -55,6 +59,7 @@ VOTE_NEVER_CHANGES = Rule(
     "Each server votes for at most one candidate in a term.",
     "Grant a vote only if voted_for is None or the candidate.",
     "voted_for",
+    failure="a server changed its vote within a term",
 )
 WON_BY_A_MAJORITY = Rule(
     "won_by_a_majority",
@@ -63,6 +68,7 @@ WON_BY_A_MAJORITY = Rule(
     "A leader has the votes of a majority, and of both majorities in a joint configuration.",
     "A majority is more than half of all members, with the server itself.",
     "role",
+    failure="a candidate became the leader without a majority",
 )
 MAJORITY_MAKES_A_LEADER = Rule(
     "majority_makes_a_leader",
@@ -71,6 +77,7 @@ MAJORITY_MAKES_A_LEADER = Rule(
     "A server that receives the votes of a majority in its term becomes the leader.",
     "Count each vote of the current term as soon as it arrives.",
     "role",
+    failure="a candidate with a majority did not become the leader",
 )
 TERM_NEVER_GOES_BACK = Rule(
     "term_never_goes_back",
@@ -79,6 +86,7 @@ TERM_NEVER_GOES_BACK = Rule(
     "The current term never decreases.",
     "Ignore messages of older terms, and keep voted_for within a term.",
     "current_term",
+    failure="a server went back to an earlier term",
 )
 DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "durable_term_never_goes_back",
@@ -87,12 +95,14 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "The synced term never decreases, even across restarts.",
     "Start with the current_term that __init__ gets.",
     "current_term",
+    failure="a server's persisted term decreased",
 )
 PRE_VOTE_CHANGES_NOTHING = Rule(
     "pre_vote_changes_nothing",
     "Pre-votes change nothing",
     "Thesis 9.6",
     "A request for a pre-vote does not change the receiver's (term, vote).",
+    failure="a pre-vote request changed a server's term or vote",
 )
 
 # -- the log -----------------------------------------------------------------------------------------------------------
@@ -104,6 +114,7 @@ LEADER_APPEND_ONLY = Rule(
     "A leader only appends to its log and never overwrites or deletes entries.",
     "A leader only appends. It ignores AppendEntries of older terms.",
     "log",
+    failure="a leader deleted or overwrote its own entries",
 )
 LOG_MATCHING = Rule(
     "log_matching",
@@ -112,6 +123,7 @@ LOG_MATCHING = Rule(
     "Two logs with an entry of the same index and term are equal up to that entry.",
     "Check prev_log_index and prev_log_term before you append entries.",
     "log",
+    failure="two logs differ before an entry with the same index and term",
 )
 TRUNCATES_ONLY_A_CONFLICT = Rule(
     "truncates_only_a_conflict",
@@ -120,6 +132,7 @@ TRUNCATES_ONLY_A_CONFLICT = Rule(
     "A follower replaces entries only if the terms differ. A late, shorter request removes nothing.",
     "Delete entries only if a new entry has the same index and another term.",
     "log",
+    failure="a follower deleted entries that had no conflict",
 )
 COMMITTED_ENTRIES_STAY = Rule(
     "committed_entries_stay",
@@ -128,6 +141,7 @@ COMMITTED_ENTRIES_STAY = Rule(
     "No server replaces an entry that it knows to be committed.",
     "Delete entries only if a new entry has the same index and another term.",
     "log",
+    failure="a server deleted a committed entry",
 )
 SNAPSHOT_KEEPS_WHAT_MATCHES = Rule(
     "snapshot_keeps_what_matches",
@@ -136,12 +150,14 @@ SNAPSHOT_KEEPS_WHAT_MATCHES = Rule(
     "A log that contains the snapshot's last entry keeps the entries after it.",
     "Keep the entries after the last one of the snapshot, if it matches.",
     "log",
+    failure="a server discarded entries that follow a matching snapshot",
 )
 COMPACTION_IS_BOUNDED = Rule(
     "compaction_is_bounded",
     "The log stays short",
     "§7",
     "Compaction removes the entries before a snapshot, except for a limited number that followers may need.",
+    failure="a server did not compact its log after a snapshot",
 )
 MEMORY_EQUALS_DISK = Rule(
     "memory_equals_disk",
@@ -150,6 +166,7 @@ MEMORY_EQUALS_DISK = Rule(
     "The log in memory and the written log end with the same (index, term).",
     "Call node.save() after each change of the log.",
     "log",
+    failure="a server's log in memory differs from its log on disk",
 )
 COUNTS_ONLY_WHAT_IS_SYNCED = Rule(
     "counts_only_what_is_synced",
@@ -158,6 +175,7 @@ COUNTS_ONLY_WHAT_IS_SYNCED = Rule(
     "A server counts its own copy of an entry only after the sync of this entry.",
     "Call node.save() after each change of the log.",
     "log",
+    failure="a server counted its own replica of an entry before syncing it",
 )
 
 # -- commitment --------------------------------------------------------------------------------------------------------
@@ -169,6 +187,7 @@ COMMIT_INDEX_NEVER_GOES_BACK = Rule(
     "The value of commitIndex never decreases, and never exceeds the last index.",
     "Change commit_index only to a higher index in the log.",
     "commit_index",
+    failure="a server's commit index decreased or passed the end of its log",
 )
 LEADER_COMMITS_ITS_OWN_TERM = Rule(
     "leader_commits_its_own_term",
@@ -177,6 +196,7 @@ LEADER_COMMITS_ITS_OWN_TERM = Rule(
     "A leader counts copies only of entries of its own term, which commits all earlier entries.",
     "Compare the term of the entry with current_term.",
     "commit_index",
+    failure="a leader committed an entry from an earlier term",
 )
 COMMITS_WHAT_WAS_COMMITTED = Rule(
     "commits_what_was_committed",
@@ -185,6 +205,7 @@ COMMITS_WHAT_WAS_COMMITTED = Rule(
     "The last entry that a server regards as committed is the committed one.",
     "A follower commits only entries that this request has verified.",
     "commit_index",
+    failure="a server committed an entry that differs from the committed one",
 )
 ONLY_LEADERS_COMMIT_FIRST = Rule(
     "only_leaders_commit_first",
@@ -193,6 +214,7 @@ ONLY_LEADERS_COMMIT_FIRST = Rule(
     "The leader commits an entry before any follower does.",
     "A follower commits at most up to leader_commit.",
     "commit_index",
+    failure="a follower committed an entry before the leader did",
 )
 COMMITTED_IS_DURABLE = Rule(
     "committed_is_durable",
@@ -201,6 +223,7 @@ COMMITTED_IS_DURABLE = Rule(
     "A committed entry is synced on a majority, and on both in a joint configuration.",
     "Count the servers that have saved the entry: more than half of all.",
     "commit_index",
+    failure="an entry was committed before a majority had synced it",
 )
 LEADER_COMPLETENESS = Rule(
     "leader_completeness",
@@ -209,6 +232,7 @@ LEADER_COMPLETENESS = Rule(
     "The leaders of all higher terms have every committed entry.",
     "Vote only for candidates whose log is at least as up-to-date (§5.4.1).",
     "role",
+    failure="a server became the leader without a committed entry",
 )
 
 # -- the state machine and its clients ---------------------------------------------------------------------------------
@@ -220,12 +244,14 @@ STATE_MACHINE_SAFETY = Rule(
     "All servers apply the same entry at an index, in order and without gaps.",
     "Commit only entries that a majority has.",
     "commit_index",
+    failure="servers applied different sequences of entries",
 )
 EQUAL_STATES = Rule(
     "equal_states",
     "State Machine Safety",
     "Figure 3, §5.4.3, thesis 6.3",
     "Servers that applied the same entries have the same state.",
+    failure="servers that applied the same entries have different states",
 )
 READ_IS_FRESH = Rule(
     "read_is_fresh",
@@ -234,18 +260,21 @@ READ_IS_FRESH = Rule(
     "A read returns every write that was committed before the request.",
     "Before you respond to a read, let a majority confirm that this server still leads.",
     "response",
+    failure="a read returned a stale value",
 )
 LINEARIZABILITY = Rule(
     "linearizability",
     "Linearizability",
     "§8",
     "Each operation takes effect at one moment between its call and its response.",
+    failure="the history is not linearizable",
 )
 ACKNOWLEDGED_WRITES = Rule(
     "acknowledged_writes",
     "No acknowledged write lost",
     "§5.3, §8",
     "An acknowledged write never disappears.",
+    failure="an acknowledged write is lost",
 )
 
 # -- promises ----------------------------------------------------------------------------------------------------------
@@ -257,6 +286,7 @@ PROMISE_IS_DURABLE = Rule(
     "A server syncs terms, votes and entries before it sends a message about them.",
     "Call node.save() before node.send(), and acknowledge only entries of the log.",
     "sent",
+    failure="a server sent a message before syncing the state that it reports",
 )
 
 # -- membership --------------------------------------------------------------------------------------------------------
@@ -266,32 +296,52 @@ ONE_CHANGE_AT_A_TIME = Rule(
     "One membership change at a time",
     "§6, thesis 4.1 and its erratum",
     "A leader changes the configuration only after the previous change is committed.",
+    failure="a leader began a membership change before the last one was committed",
 )
 MAJORITIES_OVERLAP = Rule(
     "majorities_overlap",
     "Majorities overlap",
     "§6, thesis 4.1 and 4.3",
     "A step changes at most one voter or uses a joint configuration, so majorities overlap.",
+    failure="a membership change allowed two disjoint majorities",
 )
 LATEST_MEMBERSHIP_COUNTS = Rule(
     "latest_membership_counts",
     "The latest configuration counts",
     "§6",
     "A server uses the latest configuration in its log, even if it is not committed.",
+    failure="a server did not use the latest configuration in its log",
 )
 
 # -- the run itself ----------------------------------------------------------------------------------------------------
 
 NODE_LOGS = Rule(
-    "node_logs", "Node logs", "inputs", "The complete log of every member exists, and all its events are valid."
+    "node_logs",
+    "Node logs",
+    "inputs",
+    "The complete log of every member exists, and all its events are valid.",
+    failure="the log of a node is incomplete",
 )
-CLIENT_SCENARIO = Rule("client_scenario", "Client scenario", "inputs", "Every step of the client scenario passed.")
+CLIENT_SCENARIO = Rule(
+    "client_scenario",
+    "Client scenario",
+    "inputs",
+    "Every step of the client scenario passed.",
+    failure="a step of the client scenario failed",
+)
 SIMULATOR = Rule(
     "simulator",
     "Simulator",
     "inputs",
     "The simulator checked the rules after every step of a node, and stopped at the first violation.",
+    failure="the simulator stopped at an error",
 )
-EXPECTATION = Rule("expectation", "Expectation", "experiment file", "The run did what the experiment expected.")
+EXPECTATION = Rule(
+    "expectation",
+    "Expectation",
+    "experiment file",
+    "The run did what the experiment expected.",
+    failure="the run did not meet an expectation of the experiment",
+)
 
 RULES = tuple(rule for rule in list(globals().values()) if isinstance(rule, Rule))

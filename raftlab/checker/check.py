@@ -42,18 +42,18 @@ def check_run(run: Run) -> Verdict:
     """Run all checks. The run passes if all checks pass, and is inconclusive if one lacks evidence."""
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
     done = {rule: check(run) for rule, check in CHECKS.items() if rule not in not_checked}
-    findings = {rule.title: (rule, finding) for rule, finding in done.items() if finding}
+    results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
     if run.simulated and (broken := run.simulated.violation):
-        if broken.rule not in findings:  # the logs do not show every rule
-            rule = Rule(broken.rule_id, broken.rule, broken.section, broken.claim)
-            findings[rule.title] = rule, findings.pop(rules.SIMULATOR.title)[1]
-        _, finding = findings[broken.rule]
-        finding.violations = finding.violations or [broken]
-    findings = {name: (as_promised(rule, run), one) for name, (rule, one) in findings.items()}
+        if broken.rule not in results:  # the logs do not show every rule
+            rule = Rule(broken.rule_id, broken.rule, broken.section, broken.claim, failure=broken.failure)
+            results[rule.title] = rule, results.pop(rules.SIMULATOR.title)[1]
+        _, checked = results[broken.rule]
+        checked.violations = checked.violations or [broken]
+    results = {name: (as_promised(rule, run), one) for name, (rule, one) in results.items()}
     if run.primary:
         not_checked = ()  # rules of Raft
-    checks = tuple(to_check(*found) for found in findings.values())
-    violations = [one for found in findings.values() for one in _violations(run, *found)]
+    checks = tuple(to_check(*found) for found in results.values())
+    violations = [one for found in results.values() for one in _violations(run, *found)]
     statuses = {check.status for check in checks}
     result: Result = "failed" if "fail" in statuses else "inconclusive" if "inconclusive" in statuses else "passed"
     return Verdict(
@@ -72,11 +72,11 @@ def _order(one: Violation, has_primary: bool) -> tuple[bool, str]:
     return has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id, one.ts or "later"  # digits come first
 
 
-def _violations(run: Run, rule: Rule, finding: Checked) -> Iterator[Violation]:
+def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
     """The first violations of the rule, with its texts, the command that repeats the run, and the faults before it.
 
     The faults come last, because they are rarely the cause: Raft tolerates them.
     """
-    for one in sorted(finding.violations, key=lambda one: one.ts)[:VIOLATIONS_MAX]:
+    for one in sorted(checked.violations, key=lambda one: one.ts)[:VIOLATIONS_MAX]:
         why = (*one.why, *faults_before(run, one.ts))
         yield msgspec.structs.replace(one if one.rule else of(rule, one), why=why, repeat=run.repeat)

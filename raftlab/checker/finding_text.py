@@ -97,9 +97,10 @@ KINDS: dict[type[f.Finding], Kind] = {
 
 def render(finding: f.Finding, to_utc: Utc) -> Violation:
     """The finding with its sentences. `to_utc` converts the times of the history."""
-    causes, at_ns = KINDS[type(finding)].usual_causes, _moment_ns(finding)
+    (title, causes), at_ns = KINDS[type(finding)], _moment_ns(finding)
     return Violation(
         finding=finding,
+        failure=title[0].lower() + title[1:],
         ts="" if at_ns is None else to_utc(at_ns),
         what=headline(finding),
         why=_evidence(finding, to_utc),

@@ -7,14 +7,14 @@ from itertools import pairwise
 from raftlab.checker.facts import Run
 from raftlab.history import SERVICE, Operation
 
-OLD_MIN_S = 0.05  # younger answers are a matter of clocks and of the way to the client
+STALE_MIN_S = 0.05  # less staleness is within the network latency
 
 
 def summary(run: Run, lost: int, checked: int) -> str:
-    """What clients saw: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s old, no write for 19.5 s"."""
+    """What clients saw: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s stale, no write for 19.5 s"."""
     operations = run.histories.weighed.operations
     age_s = oldest_read_s(operations)
-    reads = f"reads up to {age_s:.1f} s old" if age_s > OLD_MIN_S else "no old reads"
+    reads = f"reads up to {age_s:.1f} s stale" if age_s > STALE_MIN_S else "no stale reads"
     services = sorted({one.node for one in operations if one.node.startswith(SERVICE)})
     writes = [one for one in operations if one.is_write and one.result == "ok"]
     gaps = [f"no write for {_gap_s(writes, writes):.1f} s"]

@@ -3,21 +3,21 @@
 import datetime
 import os
 import sys
+import textwrap
 from collections.abc import Iterator
 
-from rich import box
-from rich.console import Console, JustifyMethod
-from rich.table import Table
+from rich.console import Console
 from rich.text import Text
 
 from raftlab.checker.gather import REPORT_FILE
-from raftlab.checker.verdict import Coverage, Verdict, Violation
-from raftlab.checker.words import clock, counted
+from raftlab.checker.verdict import Check, Coverage, Verdict, Violation
+from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
-PLAIN_WIDTH = 200  # columns, if the output is not a terminal
-WIDE_TABLE = 120  # columns
+PLAIN_WIDTH = 80  # columns, if the output is not a terminal
+TEXT_WIDTH_MIN = 20  # beside a label, in a very narrow terminal
+CONTINUED = " \\"
 
 
 def new_console(*, soft_wrap: bool = False) -> Console:
@@ -26,77 +26,98 @@ def new_console(*, soft_wrap: bool = False) -> Console:
     return Console(highlight=False, width=None if has_width else PLAIN_WIDTH, soft_wrap=soft_wrap)
 
 
+def print_wrapped(console: Console, text: str, label: Text | str = "", style: str = "") -> None:
+    """Print the text beside the label. Lines break only between words, so a path or a URL stays whole."""
+    _print_lines(console, _wrap(text, console.width - len(label)), label, style)
+
+
+def _wrap(text: str, width: int) -> list[str]:
+    return textwrap.wrap(text, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
+
+
+def _print_lines(console: Console, lines: list[str], label: Text | str, style: str = "") -> None:
+    for number, line in enumerate(lines or [""]):
+        console.print(Text.assemble(" " * len(label) if number else label, (line, style)), soft_wrap=True)
+
+
 def show(verdict: Verdict) -> None:
     """Print everything, the result last."""
     console = new_console()
-    console.print(_checks(verdict, console))
+    _show_checks(verdict.checks, console)
     explain(verdict, console)
     for check in verdict.checks:
         for missing in check.missing:
-            console.print(Text(f"{check.name} lacks evidence: {missing}", STYLES["inconclusive"]), soft_wrap=True)
+            print_wrapped(console, f"Inconclusive ({check.name}): {missing}", style=STYLES["inconclusive"])
     if verdict.not_checked:
-        rules = ", ".join(verdict.not_checked)
-        console.print(Text(f"Not checked, because there are no log events of nodes: {rules}"), soft_wrap=True)
+        print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
     for line in covered(verdict.coverage):
-        console.print(Text(line), soft_wrap=True)
-    console.print(Text(conclusion(verdict), RESULT_STYLES[verdict.result]), soft_wrap=True)
+        print_wrapped(console, line)
+    print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
 
 
-def _checks(verdict: Verdict, console: Console) -> Table:
-    """A narrow table leaves the sections of the paper to the report, and the counts to the evidence."""
-    is_wide = console.width >= WIDE_TABLE
-    columns = ("check", "section", "status", "checked", "evidence") if is_wide else ("check", "status", "evidence")
-    table = Table(box=box.SIMPLE_HEAD if console.is_terminal else None, pad_edge=False)
-    for column in columns:
-        justify: JustifyMethod = "right" if column == "checked" else "left"
-        table.add_column(column, justify=justify, overflow="fold", no_wrap=column != "evidence")
-    for check in verdict.checks:
-        cells = {
-            "check": Text(check.name),
-            "section": Text(check.section),
-            "status": Text(check.status, STYLES[check.status]),
-            "checked": Text(str(check.checked)),
-            "evidence": Text(check.detail),
-        }
-        table.add_row(*(cells[column] for column in columns))
-    return table
+def _show_checks(checks: tuple[Check, ...], console: Console) -> None:
+    rows = [("status", "check", "evidence"), *((check.status, check.name, _evidence(check)) for check in checks)]
+    status_width, name_width = (max(len(row[column]) for row in rows) + 2 for column in (0, 1))
+    for status, name, evidence in rows:
+        style = "" if status in STYLES else "bold"
+        label = Text.assemble((status.ljust(status_width), STYLES.get(status, style)), (name.ljust(name_width), style))
+        print_wrapped(console, evidence, label, style)
+    console.print()
+
+
+def _evidence(check: Check) -> str:
+    return f"{check.detail}{_source(check.section)}"
+
+
+def _source(section: str) -> str:
+    """Where the paper or the thesis states a rule. Other sections, such as "inputs", only group the checks."""
+    return f" ({section})" if any(character.isdigit() for character in section) else ""
 
 
 def explain(verdict: Verdict, console: Console) -> None:
     """Print the first violation of each broken rule, in the order of time: the first one often causes the others."""
-    shown = {one.rule: one for one in reversed(verdict.violations)}
+    shown = {violation.rule: violation for violation in reversed(verdict.violations)}
     for violation in sorted(shown.values(), key=verdict.violations.index):
         show_violation(violation, verdict.coverage.begin, console)
     if rest := len(verdict.violations) - len(shown):
-        console.print(Text(f"verdict.json lists {counted(rest, 'more violation')} of these rules.\n"))
+        print_wrapped(console, f"verdict.json lists {counted(rest, 'more violation')} of these rules.")
+        console.print()
     if verdict.smallest_faults is not None:
         faults = ", ".join(verdict.smallest_faults) or "none is needed"
-        console.print(Text(f"Smallest set of faults that causes it: {faults}"), soft_wrap=True)
+        print_wrapped(console, f"Smallest set of faults that causes it: {faults}")
 
 
 def show_violation(violation: Violation, begin: str, console: Console) -> None:
     """Print one violation; `begin` is the start of the report's time axis, "" without a report."""
-    section = f" ({violation.section})" if violation.section else ""
-    head = Text.assemble(("FAILED", "bold red"), "  ", (f"{violation.rule}{section}", "bold"))
-    moment = ", ".join(filter(None, (f"term {violation.term}" * bool(violation.term), clock(violation.ts))))
-    console.print(head, Text(moment, "dim"), sep="    ", soft_wrap=True)
-    rows = Table.grid(padding=(0, 2))
-    rows.add_column(no_wrap=True, style="dim")
-    rows.add_column(overflow="fold")
-    for label, text in _rows(violation, begin):
-        rows.add_row(f"  {label}", Text(text))
-    console.print(Text(f"  {violation.what}"), soft_wrap=not console.is_terminal)
-    console.print(rows)
+    source = f" [{violation.finding.id}]" if violation.finding else _source(violation.section)
+    head = f"{capitalized(violation.failure or violation.rule)}{source}"
+    print_wrapped(console, head, Text.assemble(("FAILED", "bold red"), "  "), "bold")
+    print_wrapped(console, violation.what, "  ")
+    rows = list(_rows(violation, begin))
+    width = max((len(label) for label, _ in rows), default=0)
+    for label, text in rows:
+        padded = Text.assemble((f"  {label:<{width}}  ", "dim"))
+        wrap = _wrap_command if label == "Repeat" else _wrap
+        _print_lines(console, wrap(text, console.width - len(padded)), padded)
     console.print()
 
 
+def _wrap_command(command: str, width: int) -> list[str]:
+    """Lines that a shell reads as one command. A break inside quotes would change it."""
+    if len(command) <= width or any(quote in command for quote in "'\"\\"):
+        return [command]
+    *first, last = _wrap(command, width - len(CONTINUED))
+    return [*(line + CONTINUED for line in first), last]
+
+
 def _rows(violation: Violation, begin: str) -> Iterator[tuple[str, str]]:
-    if violation.finding:
-        yield "Finding", violation.finding.id
-    if violation.claim:
-        yield "Rule", violation.claim
+    moment = ", ".join(filter(None, (clock(violation.ts), f"term {violation.term}" * bool(violation.term))))
+    if moment:
+        yield "When", moment
+    if violation.claim and not violation.finding:
+        yield "Rule", f"{violation.rule}: {violation.claim[:1].lower()}{violation.claim[1:]}"
     for number, reason in enumerate(violation.why):
-        yield "" if number else "Why", reason
+        yield "" if number else "Evidence", reason
     for number, cause in enumerate(violation.usual_causes):
         yield "" if number else "Usual causes", cause
     if begin and violation.ts:

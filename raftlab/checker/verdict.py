@@ -12,7 +12,8 @@
                  "detail": "…", "missing": [], "violations": 1}],
      "smallest_faults": ["kill of the leader"]}
 
-Violations are in the order of time. An unknown text is "", and an unknown number is 0.
+A violation that clients saw also has `finding`, such as {"id": "lost-write", "read": {…}, "writes": [{…}]}
+(findings.py). Violations are in the order of time. An unknown text is "", and an unknown number is 0.
 """
 
 from typing import Literal
@@ -32,15 +33,16 @@ VIOLATIONS_MAX = 20  # kept for one check
 class Violation(msgspec.Struct, frozen=True, kw_only=True):
     """A broken rule: one sentence about what happened, and sentences that explain it from the logs.
 
-    `rule_id` names the rule in raftlab/rules.py, which has the texts `rule`, `section` and `claim`. `ts` is the moment
-    in UTC. `evidence` names the log lines. `repeat` is the command that runs the experiment again. If clients saw it,
-    the sentences are rendered from `finding`; `cause` is its `usual_causes` as one string.
+    `rule_id` names the rule in raftlab/rules.py, which has the texts `rule`, `section`, `claim` and `failure`. `ts` is
+    the moment in UTC. `evidence` names the log lines. `repeat` is the command that runs the experiment again. If
+    clients saw it, the sentences are rendered from `finding`; `cause` is its `usual_causes` as one string.
     """
 
     rule_id: str = ""
     rule: str = ""
     section: str = ""
     claim: str = ""
+    failure: str = ""
     ts: str = ""
     node: str = ""
     term: int = 0
@@ -56,7 +58,8 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
 
 def of(rule: Rule, violation: Violation) -> Violation:
     """The violation with the texts of its rule."""
-    return msgspec.structs.replace(violation, rule_id=rule.id, rule=rule.title, section=rule.section, claim=rule.claim)
+    texts = {"rule": rule.title, "section": rule.section, "claim": rule.claim}
+    return msgspec.structs.replace(violation, rule_id=rule.id, failure=violation.failure or rule.failure, **texts)
 
 
 class Checked(msgspec.Struct):

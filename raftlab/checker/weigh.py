@@ -1,7 +1,7 @@
-"""Weighs the answers of a foreign server before it is accused: they may not mean what its description says.
+"""Sets aside responses whose meaning server.yaml may describe wrongly, so that they cause no false failure.
 
-An answer is doubtful if it is unlike those whose meaning the history proves. A write that a read shows was done, and a
-key that nobody has written is missing. If the history is correct without the doubtful answers, nothing is proven.
+A response is ambiguous if it is unlike those whose meaning the history proves: a write that a read returns succeeded,
+and a key that nobody has written is missing. If the history is correct without these responses, it is inconclusive.
 """
 
 import re
@@ -22,14 +22,14 @@ PROVEN_MIN = 5  # answers that show what an answer looks like
 FORMS_SHARE_MAX = 0.25  # if answers with the same meaning differ more, a new form is no sign
 
 ASK = {
-    "done": "counts as done, but no read shows the write",
-    "not done": "counts as certainly not done, but reads show the write",
-    "missing": "counts as a key that does not exist, although the key was written",
+    "done": "counts as success, but no read returns the write",
+    "not done": "counts as a definite failure, but reads return the write",
+    "missing": "counts as a missing key, although the key was written",
 }
 
 
 class Weighed(NamedTuple):
-    """The result for each key, the operations without the effect of doubtful answers, and what to ask the user.
+    """The result for each key, the operations without the effect of ambiguous responses, and what to ask the user.
 
     `questions` decide the result, and `other_questions` only what else the answers seem to show.
     """
@@ -41,25 +41,25 @@ class Weighed(NamedTuple):
 
 
 def weigh(operations: Sequence[Operation]) -> Weighed:
-    """Check a history, and check broken keys again without doubtful answers."""
+    """Check a history, and check broken keys again without ambiguous responses."""
     verdicts = check_history(operations)
     if not any(one.answer for one in operations):
         return Weighed(verdicts, operations)
-    doubts = Doubts(operations)
+    responses = AmbiguousResponses(operations)
     broken = {one.key for one in verdicts if one.outcome is Outcome.NOT_LINEARIZABLE}
-    again = {one.key: one for one in check_history(one for one in doubts.credible if one.key in broken)}
+    again = {one.key: one for one in check_history(one for one in responses.credible if one.key in broken)}
     decided = {key for key, one in again.items() if one.outcome is not Outcome.NOT_LINEARIZABLE}
     others = {one.key for one in operations} - decided
     return Weighed(
         [again.get(one.key, one) for one in verdicts],
-        doubts.credible,
-        doubts.questions(decided),
-        doubts.questions(others),
+        responses.credible,
+        responses.questions(decided),
+        responses.questions(others),
     )
 
 
-class Doubts:
-    """The doubtful answers of a history."""
+class AmbiguousResponses:
+    """The ambiguous responses of a history."""
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._operations = operations
@@ -71,14 +71,14 @@ class Doubts:
 
     @cached_property
     def credible(self) -> list[Operation]:
-        """All operations; those with a doubtful answer count as if they had none."""
+        """All operations; those with an ambiguous response count as if they had none."""
         return [
             msgspec.structs.replace(one, result="unknown", return_=None, output=None) if self._meaning(one) else one
             for one in self._operations
         ]
 
     def _meaning(self, one: Operation) -> str:
-        """What the answer counts as, if this is doubtful."""
+        """What the answer counts as, if this is ambiguous."""
         if one.op == "put" and one.result == "fail":
             return "not done" if self._is_shown(one) else ""
         if one.result != "ok" or not one.answer:
@@ -113,7 +113,7 @@ class Doubts:
         return _form(one) not in forms
 
     def questions(self, keys: Iterable[str]) -> list[str]:
-        """What to ask about the doubtful answers on these keys, one question for each kind of answer."""
+        """What to ask about the ambiguous responses on these keys, one question for each kind of answer."""
         chosen = {*keys}
         groups: dict[tuple[str, str], list[Operation]] = defaultdict(list)
         for one in self._operations:
@@ -127,14 +127,14 @@ class Doubts:
         usual = self._of_done if meaning == "done" else self._of_missing
         others = [other for other in self._operations if other.op == one.op and _form(other) in usual]
         compared = (
-            f" Other answers with this meaning: `{shortened(others[0].answer)}`."
+            f" Other responses with this meaning: `{shortened(others[0].answer)}`."
             if meaning != "not done" and others
             else ""
         )
         nodes = listed(sorted({each.node for each in group}))
         return (
-            f"What does the answer `{shortened(one.answer)}` mean? {nodes} gave it to {what}, such as {one.name}. It "
-            f"{ASK[meaning]}.{compared} Say it in server.yaml, or in the client program."
+            f"What does the response `{shortened(one.answer)}` mean? {nodes} sent it for {what}, such as {one.name}. "
+            f"It {ASK[meaning]}.{compared} Describe it in server.yaml, or in the client program."
         )
 
 

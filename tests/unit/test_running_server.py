@@ -137,7 +137,7 @@ def test_loss_of_a_primary_is_counted_and_explained_without_votes():
     verdict = check_run(failover(asynchronous=False))
     assert verdict.result == "failed"
     lost = next(one for one in verdict.checks if one.rule_id == "acknowledged_writes")
-    assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s old, no write for 2.0 s"
+    assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s stale, no write for 2.0 s"
     loss = next(one for one in verdict.violations if one.rule_id == "acknowledged_writes")
     assert (loss.finding.id, loss.finding.writes[0].node, loss.finding.read.node) == ("lost-write", "a-0", "a-1")
     texts = " ".join((one.cause + one.section + "".join(one.why)) for one in verdict.violations)

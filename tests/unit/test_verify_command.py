@@ -11,6 +11,8 @@ from click.testing import CliRunner, Result
 
 from raftlab.checker import table
 from raftlab.checker.command import check_folder, verify
+from raftlab.checker.verdict import Violation, of
+from raftlab.rules import LEADER_COMMITS_ITS_OWN_TERM, RULES
 from tests.released import extract
 from tests.unit.histories import operation
 from tests.unit.verify_samples import Sample
@@ -18,6 +20,10 @@ from tests.unit.verify_samples import Sample
 
 def run(folder: Path) -> Result:
     return CliRunner().invoke(verify, [str(folder)])
+
+
+def unwrapped(output: str) -> str:
+    return " ".join(output.split())
 
 
 def checks_of(folder: Path) -> dict[str, dict[str, Any]]:
@@ -58,6 +64,24 @@ def test_narrow_terminal_cuts_no_text(
     shown = capsys.readouterr().out
     assert "evidence" in shown
     assert "…" not in shown
+
+
+def test_failure_says_what_happened_and_its_command_survives_wrapping(capsys: pytest.CaptureFixture[str]) -> None:
+    command = "raftlab experiment run leader-killed --server ../examples/my-server/server.yaml --seed 12345"
+    table.show_violation(of(LEADER_COMMITS_ITS_OWN_TERM, Violation(what="", repeat=command)), "", table.new_console())
+    shown = capsys.readouterr().out
+    assert shown.startswith("FAILED  A leader committed an entry from an earlier term (§5.4.2, Figure 8)\n")
+    assert max(map(len, shown.splitlines())) <= 80
+    assert shown.partition("Repeat")[2].replace("\\\n", "").split() == command.split()
+    assert all(rule.failure for rule in RULES)
+
+
+def test_log_with_dropped_lines_is_inconclusive(tmp_path: Path) -> None:
+    sample = Sample()
+    lines = sample.logs["raft-1"]
+    lines.insert(-2, {**lines[-3], "event": "log_lines_dropped", "lines": 12})
+    assert "dropped 12 lines" in unwrapped(run(sample.write(tmp_path)).output)
+    assert not_passed(tmp_path) == {"Node logs": "inconclusive"}
 
 
 def cut_leader_log(sample: Sample) -> None:
@@ -176,8 +200,9 @@ def test_manipulated_run_fails_the_right_check(tmp_path, manipulate, broken, mes
     result = run(sample.write(tmp_path))
     assert result.exit_code == 1
     assert not_passed(tmp_path) == dict.fromkeys(broken, "fail"), result.output
-    assert message in result.output
+    assert message in unwrapped(result.output)
     assert "VERDICT: failed" in result.output
+    assert max(map(len, result.output.splitlines())) <= 80
 
 
 @pytest.mark.parametrize(
@@ -189,14 +214,14 @@ def test_empty_file_is_named(tmp_path: Path, file: str, check: str) -> None:
     result = run(tmp_path)
     assert result.exit_code == 1
     assert any(file in missing and "empty" in missing for missing in checks_of(tmp_path)[check]["missing"])
-    assert f"{file} is empty" in result.output
+    assert f"{file} is empty" in unwrapped(result.output)
 
 
 def assert_inconclusive(folder: Path, checks: set[str], told: str) -> None:
     result = run(folder)
     assert result.exit_code == 1
     assert not_passed(folder) == dict.fromkeys(checks, "inconclusive"), result.output
-    assert told in result.output
+    assert told in unwrapped(result.output)
     assert "VERDICT: inconclusive" in result.output
     assert "FAILED" not in result.output
     assert json.loads((folder / "verdict.json").read_text())["result"] == "inconclusive"
@@ -269,7 +294,7 @@ def test_lines_without_events_are_counted(tmp_path: Path) -> None:
     log.write_text("Traceback (most recent call last):\n" + log.read_text() + "[]\n")
     result = run(tmp_path)
     assert result.exit_code == 0, result.output
-    assert "2 lines are not events, the first at raft-1.log:1" in result.output
+    assert "2 lines are not events, the first at raft-1.log:1" in unwrapped(result.output)
 
 
 NESTED = "[" * 100_000
@@ -305,7 +330,7 @@ def test_hostile_line_is_reported(tmp_path: Path, file: str, line: str, message:
     path.write_text(f"{path.read_text()}{line}\n")
     result = run(tmp_path)
     assert isinstance(result.exception, SystemExit | None), result.exception
-    assert message in result.output
+    assert message in unwrapped(result.output)
 
 
 def test_new_data_directory_starts_with_a_new_term(tmp_path: Path) -> None:

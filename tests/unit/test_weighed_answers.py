@@ -42,8 +42,10 @@ def test_acknowledgment_that_looks_unlike_the_others_is_asked_about():
     write = with_answer(put("n3", "k", 2), FORWARD % 1)
     violations, missing = check(write, *lost(write))
     assert violations == []
-    assert missing.startswith(f"What does the answer `{FORWARD % 1}` mean? n3 gave it to 1 write, such as put-n3-k#2.")
-    assert f"Other answers with this meaning: `{DONE % 0}`." in missing
+    assert missing.startswith(
+        f"What does the response `{FORWARD % 1}` mean? n3 sent it for 1 write, such as put-n3-k#2."
+    )
+    assert f"Other responses with this meaning: `{DONE % 0}`." in missing
 
 
 def test_doubtful_answers_are_no_writes_without_a_majority():
@@ -60,7 +62,7 @@ def test_doubtful_answers_are_no_writes_without_a_majority():
     experiment = read.read(read.find("three-writes"))
     results = expectations.check(experiment, expectations.Observed(evidence, [cut], BEGIN_S, BEGIN_S + 9))
     [found] = [one for one in results if one.expectation == expectations.MAJORITY]
-    assert (found.status, found.detail.partition("`")[0]) == ("inconclusive", "What does the answer ")
+    assert (found.status, found.detail.partition("`")[0]) == ("inconclusive", "What does the response ")
 
 
 def test_loss_after_ordinary_answers_is_proven():
@@ -74,7 +76,7 @@ def test_error_that_counts_as_missing_key_is_asked_about():
     write = with_answer(put("n1", "k", 2), DONE % 11)
     violations, missing = check(write, *lost(write, TIMEOUT), get("n2", "k", 9, write.value))
     assert violations == []
-    assert "It counts as a key that does not exist, although the key was written." in missing
+    assert "It counts as a missing key, although the key was written." in missing
 
 
 def test_write_that_took_effect_was_not_certainly_undone():
@@ -82,7 +84,7 @@ def test_write_that_took_effect_was_not_certainly_undone():
     violations, missing = check(write, get("n1", "k", 3, write.value))
     assert violations == []
     assert "`status 303: redirect to /k`" in missing
-    assert "It counts as certainly not done, but reads show the write." in missing
+    assert "It counts as a definite failure, but reads return the write." in missing
 
 
 def test_server_that_mixes_up_answers_has_not_lost_writes():

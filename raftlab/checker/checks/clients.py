@@ -88,7 +88,7 @@ def linearizability(run: Run) -> Checked:
     completed = sum(operation.result == "ok" for operation in operations)
     detail = (
         f"{counted(completed, 'operation')} of {counted(clients, 'client')} on "
-        f"{counted(len(run.histories.by_key), 'key')}, and {unknown} without a response"
+        f"{counted(len(run.histories.by_key), 'key')}; {unknown} more without a response"
     )
     limits = filter(None, [run.histories.limit])
     missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from raft_zmq.events import Event, MembershipChanged, NodeStarted
+from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.finding_text import render
 from raftlab.checker.times import to_utc
@@ -68,5 +68,8 @@ def _problems(log: NodeLog) -> Iterator[str]:
     elif not log.events[0].process:
         yield f"{log.node}.log does not begin with the event node_started: older lines are missing."
     yield from log.invalid_events
+    for line in log.events:
+        if isinstance(line.event, LogLinesDropped):
+            yield f"{line.place}: the node dropped {counted(line.event.lines, 'line')}, because nobody read its output."
     if others := sorted({line.node for line in log.events} - {log.node}):
         yield f"{log.node}.log: expected only lines of {log.node}, found lines of {', '.join(others)}"
