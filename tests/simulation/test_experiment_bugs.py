@@ -31,7 +31,7 @@ def test_failed_experiment_explains_and_writes_report(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     done = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice"])
     assert done.exit_code == 1, done.output
-    assert "FAILED  One vote per term" in done.output
+    assert "FAILED  A server voted for two candidates in one term" in done.output
     assert "Smallest set of faults that causes it: delay of all nodes, kill of the leader\n" in done.output
     (page,) = tmp_path.glob("artifacts/experiments/*/report.html")
     assert "was violated." in page.read_text()
@@ -42,4 +42,4 @@ def test_node_that_votes_twice_is_found(tmp_path, monkeypatch):
     example = Path(__file__).parents[2] / "examples" / "votes_twice.py"
     done = CliRunner().invoke(experiment, ["run", "split-votes", "--raft", str(example)])
     assert done.exit_code == 1, done.output
-    assert "FAILED  One vote per term" in done.output
+    assert "FAILED  A server voted for two candidates in one term" in done.output
