@@ -11,16 +11,18 @@ STALE_MIN_S = 0.05  # less staleness is within the network latency
 
 
 def summary(run: Run, lost: int, checked: int) -> str:
-    """What clients saw: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s stale, no write for 19.5 s"."""
+    """What clients saw: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s stale".
+
+    The outage of the whole database is left to the experiment, which knows when its faults began.
+    """
     operations = run.histories.weighed.operations
     age_s = oldest_read_s(operations)
-    reads = f"reads up to {age_s:.1f} s stale" if age_s > STALE_MIN_S else "no stale reads"
-    services = sorted({one.node for one in operations if one.node.startswith(SERVICE)})
-    writes = [one for one in operations if one.is_write and one.result == "ok"]
-    gaps = [f"no write for {_gap_s(writes, writes):.1f} s"]
-    for name in services:
-        gaps.append(f"{_gap_s([one for one in writes if one.node == name], writes):.1f} s through {name}")
-    return f"{lost:,} of {checked:,} acknowledged writes lost, {reads}, {', '.join(gaps)}"
+    parts = [f"reads up to {age_s:.1f} s stale" if age_s > STALE_MIN_S else "no stale reads"]
+    writes = [write for write in operations if write.is_write and write.result == "ok"]
+    for service in sorted({operation.node for operation in operations if operation.node.startswith(SERVICE)}):
+        gap_s = _gap_s([write for write in writes if write.node == service], writes)
+        parts.append(f"no write through {service} for {gap_s:.1f} s")
+    return f"{lost:,} of {checked:,} acknowledged writes lost, {', '.join(parts)}"
 
 
 def _gap_s(writes: Sequence[Operation], run: Sequence[Operation]) -> float:

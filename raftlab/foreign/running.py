@@ -91,11 +91,9 @@ class NoRelay:
     def change(self, *faults: object) -> None:
         """No fault of the relay can act."""
 
-    def messages(self) -> dict[str, int]:
-        """Their times are unknown."""
+    def broken(self) -> dict[str, int]:
+        """No message meets a fault of the relay."""
         return {}
-
-    broken = messages
 
     def close(self) -> None:
         """There is nothing to end."""
@@ -133,6 +131,12 @@ def volumes_of(pod: Object) -> list[str]:
     return [one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one]
 
 
+def containers_of(pod: Object) -> list[str]:
+    """The containers that run for the whole life of a pod, including sidecars among its init containers."""
+    sidecars = [found for found in pod["spec"].get("initContainers", ()) if found.get("restartPolicy") == "Always"]
+    return [container["name"] for container in (*pod["spec"]["containers"], *sidecars)]
+
+
 def owners_of(pods: Iterable[Object]) -> set[str]:
     """The kinds of what starts the pods again, such as StatefulSet."""
     return {str(owner["kind"]) for pod in pods for owner in pod["metadata"].get("ownerReferences", ())}
@@ -159,7 +163,7 @@ class RunningCluster(Cluster):
         found = find_pods(release, server.pods)
         self._pods = {name: _identify(pod) for name, pod in found.items()}
         self._machines: dict[str, Calls] = {}
-        nodes = [self._node(name, folder) for name in self._pods]
+        nodes = [self._node(name, containers_of(pod), folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, clients, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
         for one in self._pods.values() if means == "machines" else ():
@@ -167,10 +171,10 @@ class RunningCluster(Cluster):
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
         super().__init__(nodes, start_process(processes, str(folder.resolve())), NoRelay(self._traffic), client_calls)
 
-    def _node(self, name: str, folder: Path) -> Node:
+    def _node(self, name: str, containers: Sequence[str], folder: Path) -> Node:
         logs = [*self._release.command, "logs", name]
         address = self._address(name)
-        follow = (sys.executable, "-P", "-m", pod_log.__name__, *logs)
+        follow = (sys.executable, "-P", "-m", pod_log.__name__, ",".join(containers), *logs)
         return Node(name, follow, str(folder.resolve()), listens=address, serves=address)
 
     def _address(self, name: str) -> str:

@@ -1,18 +1,21 @@
-"""Prints the new lines of a pod, also those of the containers and pods that replace it, and each line only once.
+"""Prints the new lines of all containers of a pod, and of the pods that replace it, each line only once.
 
-python -m raftlab.remote.pod_log kubectl logs POD
+    python -m raftlab.remote.pod_log CONTAINER,CONTAINER kubectl logs POD
+
+Lines of the second and later containers begin with the container's name: `[sentinel] +switch-master`.
 """
 
 import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
+from threading import Lock, Thread
 
 RETRY_S = 1.0
 
 
 def follow(command: Sequence[str]) -> Iterator[bytes]:
-    """The lines from now on. For a container that has ended, kubectl prints the same ones each time."""
+    """The lines from now on. For a container that has exited, kubectl prints the same ones each time."""
     began_s = time.monotonic()
     seen: set[int] = set()
     while True:
@@ -25,7 +28,20 @@ def follow(command: Sequence[str]) -> Iterator[bytes]:
         time.sleep(RETRY_S)
 
 
+def main(containers: Sequence[str], command: Sequence[str]) -> None:
+    """Follow each container on its own: `kubectl logs --all-containers` does not notice that one of them restarts."""
+    printing = Lock()
+
+    def copy(container: str, prefix: str) -> None:
+        for line in follow([*command, f"--container={container}"]):
+            with printing:
+                sys.stdout.buffer.write(prefix.encode() + line.rstrip(b"\n") + b"\n")
+                sys.stdout.buffer.flush()
+
+    for container in containers[1:]:
+        Thread(target=copy, args=(container, f"[{container}] "), daemon=True).start()
+    copy(containers[0], "")
+
+
 if __name__ == "__main__":
-    for text in follow(sys.argv[1:]):
-        sys.stdout.buffer.write(text)
-        sys.stdout.buffer.flush()
+    main(sys.argv[1].split(","), sys.argv[2:])

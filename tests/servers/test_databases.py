@@ -96,7 +96,7 @@ def judge(tmp_path: Path, image: None) -> Callable[[Lab, str], tuple[int, str]]:
 def assert_loses(code: int, output: str) -> None:
     assert code == 1, output
     assert LOST.findall(output)[:1] not in ([], ["0"]), output
-    assert "became the primary without" in output
+    assert "lost-write" in output
     assert "bug-report" not in output
     assert not OF_RAFT.search(output.partition("Output of the nodes")[0]), output
 

@@ -1,6 +1,8 @@
 """A server that already runs on Kubernetes: its file, its pods, and the words for a primary with replicas."""
 
 import json
+import subprocess
+import sys
 from itertools import islice
 from pathlib import Path
 
@@ -18,7 +20,7 @@ from raftlab.experiments.platforms import choose
 from raftlab.experiments.pod_faults import PodFaults, find_impossible, renaming
 from raftlab.experiments.running_pods import RunningPods
 from raftlab.foreign.file import describes_pods, read_running
-from raftlab.foreign.running import database_of, owners_of
+from raftlab.foreign.running import containers_of, database_of, owners_of
 from raftlab.remote import pod_log
 from raftlab.remote.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
@@ -137,7 +139,7 @@ def test_loss_of_a_primary_is_counted_and_explained_without_votes():
     verdict = check_run(failover(asynchronous=False))
     assert verdict.result == "failed"
     lost = next(one for one in verdict.checks if one.rule_id == "acknowledged_writes")
-    assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s stale, no write for 2.0 s"
+    assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s stale"
     loss = next(one for one in verdict.violations if one.rule_id == "acknowledged_writes")
     assert (loss.finding.id, loss.finding.writes[0].node, loss.finding.read.node) == ("lost-write", "a-0", "a-1")
     texts = " ".join((one.cause + one.section + "".join(one.why)) for one in verdict.violations)
@@ -154,7 +156,7 @@ def test_gap_of_a_service_and_the_node_behind_it_are_found():
     ]
     run.histories = Histories([*run.histories.operations, *through_service], has_primary=True)
     verdict = check_run(run)
-    assert verdict.checks[0].detail.endswith("no write for 5.0 s, 7.0 s through service/a")
+    assert verdict.checks[0].detail.endswith("no write through service/a for 7.0 s")
     losses = [one for one in verdict.violations if one.rule_id == "acknowledged_writes"]
     assert len(losses) == 2
 
@@ -236,3 +238,18 @@ def test_deleted_primary_is_down_after_its_last_write():
     run = Run(outputs={"n1": Path()}, faults=[fault("restart", ("n1",), 2, 9)], histories=Histories(writes))
     states = [(round(one.at, 1), one.role) for one in states_of(run, "n1", BEGIN_S)]
     assert states == [(0.0, "running"), (1.0, "leader"), (2.0, "down"), (9.0, "running")]
+
+
+def test_logs_of_all_containers_are_followed():
+    spec = {
+        "containers": [{"name": "valkey"}, {"name": "sentinel"}],
+        "initContainers": [{"name": "setup"}, {"name": "proxy", "restartPolicy": "Always"}],
+    }
+    containers = ",".join(containers_of({"spec": spec}))
+    kubectl = ["sh", "-c", 'echo "2030-01-01T00:00:00Z $0"']
+    with subprocess.Popen(
+        [sys.executable, "-m", pod_log.__name__, containers, *kubectl], stdout=subprocess.PIPE
+    ) as log:
+        lines = set(islice(log.stdout, 3))
+        log.kill()
+    assert lines == {b"--container=valkey\n", b"[sentinel] --container=sentinel\n", b"[proxy] --container=proxy\n"}

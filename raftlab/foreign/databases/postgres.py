@@ -11,9 +11,15 @@ from psycopg import errors
 from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, complain, done, run
 
 TABLE = "raftlab_keys"
-CREATE = f"CREATE TABLE IF NOT EXISTS {TABLE} (key text PRIMARY KEY, value text)"
-PUT = f"INSERT INTO {TABLE} VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET value = excluded.value"  # noqa: S608
-GET = f"SELECT pg_is_in_recovery(), (SELECT value FROM {TABLE} WHERE key = %s)"  # noqa: S608
+# Since PostgreSQL 15, only the owner of a database may create tables in `public`. Crunchy's users do not own theirs.
+OWN_SCHEMA = "raftlab"
+CAN_USE_DEFAULT_SCHEMA = (
+    "SELECT has_schema_privilege(oid, 'CREATE') OR to_regclass(%s) IS NOT NULL "
+    "FROM pg_namespace WHERE nspname = current_schema()"
+)
+CREATE = "CREATE TABLE IF NOT EXISTS {} (key text PRIMARY KEY, value text)"
+PUT = "INSERT INTO {} VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
+GET = "SELECT pg_is_in_recovery(), (SELECT value FROM {} WHERE key = %s)"
 ANY = "*"  # the database in the Secret of an administrator, in CloudNativePG
 CONNECT_S = 2
 AGAIN_S = 0.5  # each rejected connection costs a server that starts or ends a process, and a line in its log
@@ -27,6 +33,7 @@ class Postgres:
         self._connections: dict[str, psycopg.Connection[Any]] = {}
         self._again_s: dict[str, float] = {}
         self._warnings: list[str] = []
+        self._table = ""  # known after the first connection
 
     def ask(self, node: str, op: str, key: str, value: str) -> Reply:
         """Execute one statement, which is a transaction."""
@@ -52,7 +59,7 @@ class Postgres:
     def _connect(self, node: str) -> psycopg.Connection[Any]:
         if node not in self._connections:
             host, _, port = node.rpartition(":")
-            self._connections[node] = psycopg.connect(
+            connection = psycopg.connect(
                 host=host,
                 port=port,
                 user=os.environ.get("PGUSER", "postgres"),
@@ -62,7 +69,9 @@ class Postgres:
                 connect_timeout=CONNECT_S,
                 tcp_user_timeout=SILENT_MS,
             )
-            self._connections[node].add_notice_handler(self._notice)
+            connection.add_notice_handler(self._notice)
+            self._table = self._table or _table_for(connection)
+            self._connections[node] = connection
         return self._connections[node]
 
     def _notice(self, notice: errors.Diagnostic) -> None:
@@ -74,29 +83,40 @@ class Postgres:
         if connection.info.parameter_status("in_hot_standby") == "on" and _is_replica(connection):
             return NOT_DONE
         try:
-            connection.execute(PUT, (key, value))
+            connection.execute(PUT.format(self._table), (key, value))
         except errors.ReadOnlySqlTransaction:
             return NOT_DONE
         except errors.UndefinedTable:
-            connection.execute(CREATE)
-            connection.execute(PUT, (key, value))
+            if self._table != TABLE:
+                connection.execute(f"CREATE SCHEMA IF NOT EXISTS {OWN_SCHEMA}")
+            connection.execute(CREATE.format(self._table))
+            connection.execute(PUT.format(self._table), (key, value))
         return done()
 
     def _get(self, connection: psycopg.Connection[Any], key: str) -> Reply:
         try:
-            is_replica, value = connection.execute(GET, (key,)).fetchone() or (True, None)
+            is_replica, value = connection.execute(GET.format(self._table), (key,)).fetchone() or (True, None)
         except errors.UndefinedTable:
             is_replica, value = _is_replica(connection), None
         return NOT_DONE if is_replica else done(value)
 
     def delete_all(self, node: str) -> bool:
-        """Drop the table."""
+        """Drop the table, and the schema if it is the lab's own."""
         try:
-            self._connect(node).execute(f"DROP TABLE IF EXISTS {TABLE}")
+            connection = self._connect(node)
+            connection.execute(f"DROP TABLE IF EXISTS {self._table}")
+            if self._table != TABLE:
+                connection.execute(f"DROP SCHEMA IF EXISTS {OWN_SCHEMA}")
         except psycopg.Error:
             self._connections.pop(node, None)
             return False
         return True
+
+
+def _table_for(connection: psycopg.Connection[Any]) -> str:
+    """The table in the user's default schema, or else in one of the lab."""
+    is_usable = connection.execute(CAN_USE_DEFAULT_SCHEMA, (TABLE,)).fetchone() == (True,)
+    return TABLE if is_usable else f"{OWN_SCHEMA}.{TABLE}"
 
 
 def _is_replica(connection: psycopg.Connection[Any]) -> bool:
