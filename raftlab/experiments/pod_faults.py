@@ -34,14 +34,14 @@ def find_impossible(release: Release, pods: Collection[Object], no_privileges: s
     if no_privileges:
         found |= dict.fromkeys(("kill", "pause"), f"Kubernetes rejects a privileged pod: {no_privileges}")
     if any(pod["spec"].get("hostNetwork") for pod in pods):
-        found["partition"] = "these pods use the network of their machines"
+        found["partition"] = "these pods use hostNetwork"
     elif no_privileges and (obstacle := policies.obstacle(release, pods)):
         found["partition"] = f"Kubernetes rejects a privileged pod, and {obstacle}"
     return found
 
 
 class PodFaults:
-    """Deletes pods and cuts them off. With special rights on their machines, it also kills and suspends them."""
+    """Deletes and partitions pods. With a privileged pod on their machines, it also kills and pauses them."""
 
     actions: ClassVar[frozenset[str]] = DELETING | {"kill", "pause", "partition"}
 
@@ -55,7 +55,7 @@ class PodFaults:
             return ""
         if action == "partition":
             problems = {name: self._cluster.cut(name, _reachable(fault, name), planned_s) for name in nodes}
-            return "; ".join(f"{name} was not cut off: {problem}" for name, problem in problems.items() if problem)
+            return "; ".join(f"{name} was not isolated: {problem}" for name, problem in problems.items() if problem)
         act = self._cluster.kill if action == "kill" else lambda names: self._cluster.pause(names, planned_s)
         return "; ".join(f"{name} had no process" for name, count in act(nodes).items() if not count)
 
@@ -64,14 +64,14 @@ class PodFaults:
         action, names = fault.step.action, listed(fault.nodes)
         if action in DELETING:
             problem = self._cluster.wait_for(fault.nodes)
-            return Effect("unknown", problem) if problem else Effect(what=f"Kubernetes started {names} again")
+            return Effect("unknown", problem) if problem else Effect(what=f"Kubernetes recreated {names}")
         if action == "kill":
-            return Effect(what="Kubernetes starts killed containers again at once")
+            return Effect(what="Kubernetes restarts killed containers at once")
         over = [name for name in fault.nodes if not self._cluster.end_fault(_NAMES[action], name)]
         if fault.effect.state == "skipped":
             return Effect()
         if over:
-            return Effect("unknown", f"the fault of {listed(over)} ended by itself, before its planned end")
+            return Effect("unknown", f"the fault of {listed(over)} timed out before its planned end")
         return Effect(what=_DID[action].format(names))
 
 
@@ -87,10 +87,10 @@ def _reachable(fault: Fault, name: str) -> list[str]:
 def in_words(actions: frozenset[str], count: int) -> str:
     """What will happen to that many pods, for the user who must agree."""
     words = {
-        "restart": "delete them, with the usual time to end",
+        "restart": "delete them with their grace period",
         "kill": "kill their processes",
         "pause": "suspend their processes",
-        "partition": "cut them off from each other and from Kubernetes",
+        "partition": "isolate them from each other and from the API server",
         "lose_disk": "DELETE THEM WITH THEIR VOLUMES",
     }
     return f"{counted(count, 'pod')}: " + "; ".join(text for action, text in words.items() if action in actions)

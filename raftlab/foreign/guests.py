@@ -1,9 +1,9 @@
 """Pods of the lab beside a server that already runs on Kubernetes. Each is a Job, and ends with its input.
 
 The lab copies its own Python into them, so they can have any image for Linux with a shell and tar, such as that of the
-server, which the cluster has already. A process of this machine deletes them when the lab ends, also by SIGKILL.
+server, which the cluster has already. A process of this machine deletes them when the lab ends, even by SIGKILL.
 
-The pods that break others have special rights. If the server's namespace forbids such pods, they get a namespace of
+The fault injection pods are privileged. If the server's namespace forbids such pods, they get a namespace of
 their own.
 """
 
@@ -51,7 +51,7 @@ class Guests:
         self._release, self._like, self._modules = release, like, modules
         self._image = image or like["spec"]["containers"][0]["image"]
         self._labels = {**LABELS, INSTANCE: release.namespace}
-        self._faults = release  # where the pods are that break others
+        self._faults = release  # the namespace of the fault injection pods
         self._calls: list[Calls] = []
         self._is_restricted = release.security_level() == "restricted"
         self._resources: Object = REQUESTS
@@ -94,7 +94,7 @@ class Guests:
         command = [sys.executable, "-P", "-m", portable.__name__, str(copy), *self._modules]
         if (done := subprocess.run(command, capture_output=True, text=True)).returncode:
             raise SettingsError(done.stderr.strip())
-        if strip := shutil.which("strip"):  # the names for debuggers can be half of a library
+        if strip := shutil.which("strip"):  # debug symbols can be half of a library
             libraries = [str(path) for path in copy.rglob("*.so*") if not path.is_symlink()]
             subprocess.run([strip, "--strip-unneeded", *libraries], check=True)
         with (
@@ -107,7 +107,7 @@ class Guests:
         shutil.rmtree(copy)
 
     def find_place_for_faults(self, machine: str) -> str:
-        """Choose the namespace of the pods that break others. Returns why no namespace accepts them, or ""."""
+        """Choose the namespace of the fault injection pods. Returns why no namespace accepts them, or ""."""
         pod = _as_pod(self._privileged(machine))
         problem = _rejection(self._release, pod)
         if LEVEL not in problem or _rejection(self._release, self._own_namespace):
@@ -121,7 +121,7 @@ class Guests:
 
     @property
     def own_namespace(self) -> str:
-        """The namespace that the lab creates for the pods that break others; "" if it needs none."""
+        """The namespace that the lab creates for the fault injection pods; "" if it needs none."""
         return "" if self._faults is self._release else self._faults.namespace
 
     @property
@@ -131,7 +131,7 @@ class Guests:
         return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
 
     def start(self, name: str, module: Any, config: object, environment: Sequence[Object] = (), tls: str = "") -> Calls:
-        """Run a module of the lab in a new pod without special rights, and return the connection to it.
+        """Run a module of the lab in a new unprivileged pod, and return the connection to it.
 
         `tls` is a Secret that the pod gets as files.
         """
@@ -144,7 +144,7 @@ class Guests:
         return self._start(self._release, name, module, config, described)
 
     def start_on(self, machine: str, name: str, module: Any, config: object) -> Calls:
-        """Run a module in a pod that can break others on the same machine."""
+        """Run a module in a privileged pod, which injects faults into others on the same machine."""
         return self._start(self._faults, name, module, config, self._privileged(machine))
 
     def _start(self, place: Release, name: str, module: Any, config: object, described: Object) -> Calls:
@@ -178,7 +178,7 @@ class Guests:
             said = " ".join(done.stderr.split())
             raise RaftLabError(
                 f"The lab's own Python does not run in a pod with the image {self._image}: {said}. The image needs "
-                "a shell and tar, and the machine the same kind of processor as this one. To use another image, add it "
+                "a shell and tar, and the machine the same CPU architecture as this one. To use another image, add it "
                 "to the file, such as image: busybox:stable"
             )
 

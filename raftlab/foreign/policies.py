@@ -1,4 +1,4 @@
-"""Cuts pods off with a NetworkPolicy, for users who may not start privileged pods.
+"""Isolates pods with a NetworkPolicy, for users who may not start privileged pods.
 
 A witness in a pod of its own checks each cut (remote/witness.py). The policies belong to its Job, so Kubernetes deletes
 them when the witness ends, and it ends with the lab.
@@ -26,7 +26,7 @@ def obstacle(release: Release, pods: Collection[Object]) -> str:
         selected = policy["spec"].get("podSelector", {}).get("matchLabels", {}).items()
         is_foreign = not LABELS.items() <= policy["metadata"].get("labels", {}).items()
         if is_foreign and any(selected <= pod["metadata"]["labels"].items() for pod in pods):
-            return f"no NetworkPolicy can forbid what the policy {policy['metadata']['name']} allows"
+            return f"policies are additive, so none can forbid what the policy {policy['metadata']['name']} allows"
     return ""
 
 
@@ -49,9 +49,9 @@ class Policies:
         self._owner = {"apiVersion": "batch/v1", "kind": "Job", "name": WITNESS, "uid": uid}
         self._addresses: dict[str, str] = {}  # of the pods that are cut off
 
-    def cut(self, name: str, address: str, reachable: Collection[str], limit_s: float) -> str:
+    def cut(self, name: str, address: str, reachable: Collection[str], timeout_s: float) -> str:
         """Let only the clients and these pods reach a pod. Returns what went wrong, or ""."""
-        problem: str = self._witness.connect(address, limit_s)
+        problem: str = self._witness.connect(address, timeout_s)
         if problem:
             return problem
         self._addresses[name] = address

@@ -75,7 +75,7 @@ class Connection:
                 self._send((name, arguments, options))
                 response = self._output.readline()
             if not response:
-                raise RaftLabError("The connection to the cluster ended. The message above tells why.")
+                raise RaftLabError("The connection to the cluster was closed. See the error above.")
             try:
                 return msgspec.json.decode(response, type=self._results.get(name, self._others))
             except msgspec.ValidationError as error:

@@ -1,4 +1,4 @@
-"""How late this process continues after a short pause: on a busy machine, everything that the lab does is as late."""
+"""Measures stalls of this process, as the delay of a short sleep. On a busy machine, they delay the whole lab."""
 
 import threading
 import time

@@ -1,9 +1,9 @@
-"""Breaks pods from a privileged pod on the same machine: ends and suspends their processes, and cuts their network.
+"""Injects faults into pods from a privileged pod on the same machine: kills, pauses and partitions them.
 
     python -m raftlab.remote.machine
 
 The first line of the input has no settings, the others are calls (calls.py). Each fault ends with the input, and
-also after its time limit, because a connection that nobody closes can stay open for hours.
+also after its timeout, because a connection that nobody closes can stay open for hours.
 """
 
 import asyncio
@@ -39,12 +39,12 @@ class Machine:
         """Kill all processes of the containers. Returns their number."""
         return self._signal(pod, signal.SIGKILL)
 
-    def pause(self, pod: str, limit_s: float) -> int:
+    def pause(self, pod: str, timeout_s: float) -> int:
         """Suspend all processes of the containers. Returns their number."""
-        self._begin("pause", pod, lambda: self._signal(pod, signal.SIGCONT), limit_s)
+        self._begin("pause", pod, lambda: self._signal(pod, signal.SIGCONT), timeout_s)
         return self._signal(pod, signal.SIGSTOP)
 
-    def cut(self, pod: str, allowed: Sequence[str], limit_s: float) -> str:
+    def cut(self, pod: str, allowed: Sequence[str], timeout_s: float) -> str:
         """Let packets of the pod reach only these addresses, and its gateway. Returns what is wrong, or "".
 
         The pod must have a network of its own, and not that of its machine.
@@ -57,13 +57,13 @@ class Machine:
             before = _inside(network, lambda: routes.cut([*allowed, *routes.gateways(pid)]))
         except OSError as error:
             os.close(network)
-            return f"Linux refused it: {error.strerror}"
+            return f"the kernel rejected the routing rules: {error.strerror}"
 
         def heal() -> None:
             _inside(network, lambda: routes.heal(before))
             os.close(network)
 
-        self._begin("cut", pod, heal, limit_s)
+        self._begin("cut", pod, heal, timeout_s)
         return ""
 
     def sent(self, pod: str) -> dict[str, int]:
@@ -85,8 +85,8 @@ class Machine:
                 undo()
             return undo is not None
 
-    def _begin(self, fault: str, pod: str, undo: Callable[[], object], limit_s: float) -> None:
-        timer = threading.Timer(limit_s, self.end, (fault, pod))
+    def _begin(self, fault: str, pod: str, undo: Callable[[], object], timeout_s: float) -> None:
+        timer = threading.Timer(timeout_s, self.end, (fault, pod))
         timer.daemon = True
         self._active[fault, pod] = undo, timer
         timer.start()
@@ -108,7 +108,7 @@ class Machine:
 def _processes(pod: str) -> Iterator[tuple[int, str]]:
     """The processes of a pod with their names. The paths of their control groups contain its UID."""
     for folder in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError):  # it has just ended
+        with contextlib.suppress(OSError):  # it has just exited
             groups = (folder / "cgroup").read_text(encoding="utf-8")
             if (pod in groups or pod.replace("-", "_") in groups) and MONITOR not in groups:
                 yield int(folder.name), (folder / "comm").read_text(encoding="utf-8").strip()

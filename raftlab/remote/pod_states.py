@@ -12,7 +12,7 @@ from raftlab.remote.release import Release
 Pod = dict[str, Any]
 
 POLL_S = 0.5
-START_S = 300.0  # for large images, and for clusters that start machines on demand
+START_S = 300.0  # for large images, and for clusters that add machines on demand
 PLACE_S = 45.0  # until Kubernetes must have created all pods, and has usually found a machine for each
 STARTING = ("ContainerCreating", "PodInitializing")
 LINES = 8  # of the log of a container that has ended
@@ -39,7 +39,7 @@ def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[P
         if problem:
             raise PodsError(problem)
         if not waiting and passed_s > PLACE_S and (waiting := _unscheduled(pods)):
-            click.echo(f"{waiting} Waiting up to {START_S:g} s, because some clusters start machines on demand …")
+            click.echo(f"{waiting} Waiting up to {START_S:g} s, because some clusters add machines on demand …")
         time.sleep(POLL_S)
 
 

@@ -89,7 +89,7 @@ def kill(pods: Sequence[str], context: str, namespace: str) -> None:
     For example, `raftlab kill raft-0` sends SIGKILL.
 
     Kubernetes then restarts the container. `kubectl delete pod` does not test this, even with --force: the node
-    receives SIGTERM, and a leader transfers its leadership before it ends.
+    receives SIGTERM, and a leader transfers its leadership before it exits.
 
     The chart's value raft.fault_injection must be true, as in the lab.
     """

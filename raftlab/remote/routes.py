@@ -1,9 +1,8 @@
-"""Cuts the network of a pod, in its own network namespace: packets to other addresses than the allowed ones vanish.
+"""Partitions a pod with policy routing in its network namespace: only the allowed addresses stay reachable.
 
-Linux asks its rules in their order for the way of a packet. The first rules here lead to the allowed addresses as
-usual, and the last one leads everything else to a device that nobody reads. The filter for the reverse path also drops
-what the others send. Linux deletes the device with the process that opened it, also after SIGKILL. Then the last rule
-finds no route, and the usual one is valid again.
+The first rules route these addresses through the main table, and the last one routes everything else to a TUN device
+that nobody reads. Reverse path filtering drops the incoming packets. Linux deletes the device with the process that
+opened it, even after SIGKILL. The last rule then finds no route, and the main table applies again.
 """
 
 import contextlib
@@ -66,12 +65,12 @@ def _open_device() -> int:
 
 def _add_rules(family: int, allowed: Iterable[bytes]) -> None:
     route = struct.pack("=8BI", family, 0, 0, 0, TABLE, STATIC, SCOPE_LINK, UNICAST, 0)
-    _ask(
+    _request(
         NEW_ROUTE, REPLACE | CREATE, route + _attribute(OUTPUT_DEVICE, struct.pack("=I", socket.if_nametoindex(DEVICE)))
     )
     for address in allowed:
-        _ask(NEW_RULE, CREATE, _rule(family, PRIORITY, MAIN, address))
-    _ask(NEW_RULE, CREATE, _rule(family, PRIORITY + 1, TABLE))
+        _request(NEW_RULE, CREATE, _rule(family, PRIORITY, MAIN, address))
+    _request(NEW_RULE, CREATE, _rule(family, PRIORITY + 1, TABLE))
 
 
 def heal(done: Cut) -> None:
@@ -81,7 +80,7 @@ def heal(done: Cut) -> None:
         for priority in (PRIORITY + 1, PRIORITY):
             with contextlib.suppress(_NoSuchFamily, FileNotFoundError):
                 while True:
-                    _ask(DELETE_RULE, 0, struct.pack("=8BI", family, *[0] * 7, 0) + _priority(priority))
+                    _request(DELETE_RULE, 0, struct.pack("=8BI", family, *[0] * 7, 0) + _priority(priority))
     FILTER.write_text(done.filter, encoding="utf-8")
 
 
@@ -109,7 +108,7 @@ def _attribute(kind: int, value: bytes) -> bytes:
     return struct.pack("=HH", 4 + len(value), kind) + value
 
 
-def _ask(kind: int, flags: int, body: bytes) -> None:
+def _request(kind: int, flags: int, body: bytes) -> None:
     """Send a request to the kernel. Raises OSError if it refuses."""
     with socket.socket(NETLINK, socket.SOCK_RAW, NETLINK_ROUTE) as kernel:
         kernel.send(struct.pack("=IHHII", 16 + len(body), kind, REQUEST | ACKNOWLEDGE | flags, 1, 0) + body)

@@ -17,15 +17,15 @@ LOCAL, REMOTE, STATE, INODE = 1, 2, 3, 9  # columns of these tables
 ESTABLISHED, LISTENS = "01", "0A"
 IPV4_IN_IPV6 = "0000000000000000FFFF0000"
 
-# A question to the kernel about sockets: man 7 sock_diag
+# A request to the kernel about sockets: man 7 sock_diag
 NETLINK, SOCK_DIAG = 16, 4  # the family of the socket, which Python names only on Linux, and its protocol
-BY_FAMILY = 20  # the kind of question, and of its answer
-REQUEST, ALL, DONE, ERROR = 0x1, 0x300, 3, 2  # flags, and kinds of the last answer
+BY_FAMILY = 20  # the kind of query, and of its reply
+REQUEST, ALL, DONE, ERROR = 0x1, 0x300, 3, 2  # flags, and kinds of the last reply
 HEADER = struct.Struct("=IHHII")  # length, kind, flags, number, sender
-QUESTION = struct.Struct("=BBBxI")  # family, protocol, further information, states
+QUERY = struct.Struct("=BBBxI")  # family, protocol, further information, states
 ENDS = struct.Struct("!HH16s16s")  # both ports and both addresses
 ANY_INTERFACE, NO_COOKIE = bytes(4), b"\xff" * 8
-REMOTE_AT, INODE_AT, INFO_AT = (HEADER.size + size for size in (24, 68, 72))  # in the answer
+REMOTE_AT, INODE_AT, INFO_AT = (HEADER.size + size for size in (24, 68, 72))  # in the reply
 INFO, ONLY_ESTABLISHED = 2, 1 << 1
 ATTRIBUTE = struct.Struct("=HH")  # length, kind
 SENT_AT = 156  # tcpi_data_segs_out in linux/tcp.h
@@ -49,7 +49,7 @@ def is_possible() -> bool:
 def find_inode(local: Address, remote: Address) -> int:
     """The inode of the socket with this local and this remote address; 0 if no process has it."""
     try:
-        return _ask_for_inode(local, remote)
+        return _query_inode(local, remote)
     except OSError:  # sandboxes lack netlink. The tables are slower, because they list all sockets.
         ends = [_plain(*address) for address in (local, remote)]
         return next((int(row[INODE]) for row in _rows() if [_address(row[LOCAL]), _address(row[REMOTE])] == ends), 0)
@@ -64,17 +64,17 @@ def _rows() -> list[list[str]]:
     return [line.split() for table in TABLES if table.exists() for line in table.read_text("ascii").splitlines()[1:]]
 
 
-def _ask_for_inode(local: Address, remote: Address) -> int:
+def _query_inode(local: Address, remote: Address) -> int:
     family = socket.AF_INET6 if ":" in local[0] else socket.AF_INET
     addresses = (socket.inet_pton(family, address).ljust(16, b"\0") for address, _ in (local, remote))
     ends = ENDS.pack(local[1], remote[1], *addresses) + ANY_INTERFACE + NO_COOKIE
-    question = QUESTION.pack(family, socket.IPPROTO_TCP, 0, 0xFFFFFFFF) + ends
+    query = QUERY.pack(family, socket.IPPROTO_TCP, 0, 0xFFFFFFFF) + ends
     with socket.socket(NETLINK, socket.SOCK_RAW, SOCK_DIAG) as kernel:
-        kernel.send(HEADER.pack(HEADER.size + len(question), BY_FAMILY, REQUEST, 0, 0) + question)
-        answer = kernel.recv(1 << 13)
-    if HEADER.unpack_from(answer)[1] != BY_FAMILY:
+        kernel.send(HEADER.pack(HEADER.size + len(query), BY_FAMILY, REQUEST, 0, 0) + query)
+        reply = kernel.recv(1 << 13)
+    if HEADER.unpack_from(reply)[1] != BY_FAMILY:
         return 0
-    inode: int = struct.unpack_from("=I", answer, INODE_AT)[0]
+    inode: int = struct.unpack_from("=I", reply, INODE_AT)[0]
     return inode
 
 
@@ -82,18 +82,18 @@ def sent() -> dict[str, int]:
     """How many packets with data the open connections have sent, by the address at their other end."""
     counts: Counter[str] = Counter()
     for family in (socket.AF_INET, socket.AF_INET6):
-        question = QUESTION.pack(family, socket.IPPROTO_TCP, INFO, ONLY_ESTABLISHED) + bytes(ENDS.size + 12)
+        query = QUERY.pack(family, socket.IPPROTO_TCP, INFO, ONLY_ESTABLISHED) + bytes(ENDS.size + 12)
         with socket.socket(NETLINK, socket.SOCK_RAW, SOCK_DIAG) as kernel:
-            kernel.send(HEADER.pack(HEADER.size + len(question), BY_FAMILY, REQUEST | ALL, 0, 0) + question)
-            for answer in _answers(kernel):
-                size = 4 if answer[HEADER.size] == socket.AF_INET else 16
-                address = ip_address(answer[REMOTE_AT : REMOTE_AT + size])
-                counts[str(getattr(address, "ipv4_mapped", None) or address)] += _sent_by(answer)
+            kernel.send(HEADER.pack(HEADER.size + len(query), BY_FAMILY, REQUEST | ALL, 0, 0) + query)
+            for reply in _replies(kernel):
+                size = 4 if reply[HEADER.size] == socket.AF_INET else 16
+                address = ip_address(reply[REMOTE_AT : REMOTE_AT + size])
+                counts[str(getattr(address, "ipv4_mapped", None) or address)] += _sent_by(reply)
     return dict(counts)
 
 
-def _answers(kernel: socket.socket) -> Iterator[bytes]:
-    """One answer for each socket."""
+def _replies(kernel: socket.socket) -> Iterator[bytes]:
+    """One reply for each socket."""
     while True:
         part = kernel.recv(1 << 16)
         while part:
@@ -104,13 +104,13 @@ def _answers(kernel: socket.socket) -> Iterator[bytes]:
             part = part[(length + 3) & ~3 :]
 
 
-def _sent_by(answer: bytes) -> int:
+def _sent_by(reply: bytes) -> int:
     """The number of packets in the further information; 0 if an old kernel does not count them."""
     at = INFO_AT
-    while at < len(answer):
-        length, kind = ATTRIBUTE.unpack_from(answer, at)
+    while at < len(reply):
+        length, kind = ATTRIBUTE.unpack_from(reply, at)
         if kind == INFO and length >= ATTRIBUTE.size + SENT_AT + 4:
-            count: int = struct.unpack_from("=I", answer, at + ATTRIBUTE.size + SENT_AT)[0]
+            count: int = struct.unpack_from("=I", reply, at + ATTRIBUTE.size + SENT_AT)[0]
             return count
         at += (length + 3) & ~3
     return 0

@@ -99,7 +99,7 @@ CALL_AT, PROCESSOR_AT, ARGUMENTS_AT = 0, 4, 16  # what it can load
 NO_NEW_PRIVILEGES = 38  # prctl: without it, only an administrator may set a filter
 SET_FILTER, WITH_LISTENER, ONLY_KILLABLE = 1, 8, 32  # seccomp; the last one needs Linux 5.19
 NEXT, REPLY = 0xC0502100, 0xC0182101  # ioctl
-QUESTION, RESPONSE = struct.Struct("=QIIiIQ6Q"), struct.Struct("=QqiI")
+NOTIFICATION, RESPONSE = struct.Struct("=QIIiIQ6Q"), struct.Struct("=QqiI")
 EXECUTE = 1  # flag of a response
 
 NEEDS_LINUX = "disk faults need Linux on x86-64 or ARM64. Run the lab in a Linux container or virtual machine"
@@ -188,7 +188,7 @@ def _filter(processor: Processor, asked: Mapping[str, Condition | None], missing
 
 
 def _set_filter(processor: Processor, program: bytes) -> int:
-    """Set it for this thread. Returns the descriptor that gets the questions. Raises NotAllowedError."""
+    """Set it for this thread. Returns the descriptor that gets the notifications. Raises NotAllowedError."""
     system = ctypes.CDLL(None, use_errno=True)
     system.prctl(NO_NEW_PRIVILEGES, 1, 0, 0, 0)
     described = ctypes.byref(_Filter(len(program) // 8, program))
@@ -207,8 +207,8 @@ def _answer_all(listener: int, processor: int, names: Mapping[int, str], answer:
     try:
         while not events.poll()[0][1] & POLLHUP:
             with suppress(FileNotFoundError, InterruptedError):  # the thread was killed, or does not wait any more
-                question = ioctl(listener, NEXT, bytes(QUESTION.size))
-                identity, thread, _, number, found, _, *arguments = QUESTION.unpack(question)
+                notification = ioctl(listener, NEXT, bytes(NOTIFICATION.size))
+                identity, thread, _, number, found, _, *arguments = NOTIFICATION.unpack(notification)
                 name = names[number] if found == processor else ""
                 error = answer(Call(name, thread, tuple(arguments)))
                 response = (0, EXECUTE) if error is None else (-error, 0)

@@ -1,4 +1,4 @@
-"""Finds out from another pod whether a NetworkPolicy has cut a pod off.
+"""Verifies from another pod that a NetworkPolicy has isolated a pod.
 
     python -m raftlab.remote.witness
 
@@ -21,7 +21,7 @@ from itertools import takewhile
 from raftlab.remote.calls import open_input, serve
 
 ATTEMPTS = 10  # a network needs some seconds for a new policy
-ANSWER_S = 1.0
+ACK_S = 1.0
 TCP_INFO = 11  # linux/tcp.h. Its first byte is the state of the connection …
 UNCONFIRMED = (4, 9, 11)  # … such as FIN_WAIT1, LAST_ACK and CLOSING
 
@@ -31,36 +31,36 @@ class Witness:
 
     def __init__(self) -> None:
         self._connections: dict[str, list[socket.socket]] = {}
-        self._limits: dict[str, threading.Timer] = {}
+        self._timeouts: dict[str, threading.Timer] = {}
 
-    def connect(self, address: str, limit_s: float) -> str:
+    def connect(self, address: str, timeout_s: float) -> str:
         """Open connections before a cut. Returns what is wrong, or "".
 
-        Without `release`, this process ends after the limit. Kubernetes then deletes the policy, which belongs to it.
+        Without `release`, this process exits after the timeout, and Kubernetes deletes the policy that it owns.
         """
         connections = [*takewhile(bool, (_connect(address) for _ in range(ATTEMPTS)))]  # a busy server accepts few
         if not connections:
-            return "it accepted no connection even before"
+            return "it accepted no connection even before the partition"
         self._connections[address] = [*filter(None, connections)]
-        limit = self._limits[address] = threading.Timer(limit_s, os._exit, (0,))
-        limit.daemon = True
-        limit.start()
+        timer = self._timeouts[address] = threading.Timer(timeout_s, os._exit, (0,))
+        timer.daemon = True
+        timer.start()
         return ""
 
     def wait_for_cut(self, address: str) -> str:
         """Wait until packets do not pass. Returns what still works, or ""."""
         connections = self._connections[address]
         for connection in connections:
-            time.sleep(ANSWER_S * (ATTEMPTS / len(connections) - 1))
+            time.sleep(ACK_S * (ATTEMPTS / len(connections) - 1))
             if not _passes(connection) and not _accepts(address):  # a single packet can be lost without a cut
                 return ""
         if _accepts(address):
-            return "the network of this cluster ignores a NetworkPolicy"
-        return "the network of this cluster applies a NetworkPolicy only to new connections"
+            return "the network of this cluster ignores NetworkPolicies"
+        return "the network of this cluster applies NetworkPolicies only to new connections"
 
     def release(self, address: str) -> str:
         """The cut has ended."""
-        self._limits.pop(address).cancel()
+        self._timeouts.pop(address).cancel()
         for connection in self._connections.pop(address):
             connection.close()
         return ""
@@ -69,7 +69,7 @@ class Witness:
 def _connect(address: str) -> socket.socket | None:
     host, _, port = address.rpartition(":")
     try:
-        return socket.create_connection((host, int(port)), 2 * ANSWER_S)
+        return socket.create_connection((host, int(port)), 2 * ACK_S)
     except OSError:
         return None
 
@@ -84,7 +84,7 @@ def _passes(connection: socket.socket) -> bool:
     """Whether the other end confirms the end of this connection."""
     with contextlib.suppress(OSError):  # it has reset the connection
         connection.shutdown(socket.SHUT_WR)
-    time.sleep(ANSWER_S)
+    time.sleep(ACK_S)
     return connection.getsockopt(socket.IPPROTO_TCP, TCP_INFO, 1)[0] not in UNCONFIRMED
 
 

@@ -95,17 +95,17 @@ def pod(network: None) -> Iterator[str]:
 
 def test_cut_leaves_only_the_allowed_addresses_and_ends_by_itself(pod: str) -> None:
     machine = Machine()
-    assert machine.cut(pod, [ALLOWED], limit_s=60) == ""
+    assert machine.cut(pod, [ALLOWED], timeout_s=60) == ""
     assert answers(ALLOWED)
     assert is_silent(OTHER)
     assert machine.end("cut", pod)
     assert answers(OTHER)
 
-    assert machine.cut(pod, [ALLOWED], limit_s=0.5) == ""
+    assert machine.cut(pod, [ALLOWED], timeout_s=0.5) == ""
     wait_until(lambda: not is_silent(OTHER))
     assert not machine.end("cut", pod)  # it was over
 
-    machine.cut(pod, [ALLOWED], limit_s=60)
+    machine.cut(pod, [ALLOWED], timeout_s=60)
     machine.close()  # as at the end of the lab
     assert answers(OTHER)
 
@@ -125,7 +125,7 @@ def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: p
     machine, watching, address = Machine(), witness.Witness(), f"{POD}:{PORT}"
 
     def problem_after(change: Callable[[], object]) -> str:
-        assert watching.connect(address, limit_s=600) == ""
+        assert watching.connect(address, timeout_s=600) == ""
         try:
             change()
             return watching.wait_for_cut(address)
@@ -137,23 +137,23 @@ def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: p
         machine.kill(pod)
         wait_until(lambda: not answers(OTHER))
 
-    assert problem_after(lambda: machine.cut(pod, [], limit_s=60)) == ""
-    assert "ignores" in problem_after(lambda: machine.pause(pod, limit_s=60))  # a silent server is not cut off
+    assert problem_after(lambda: machine.cut(pod, [], timeout_s=60)) == ""
+    assert "ignores" in problem_after(lambda: machine.pause(pod, timeout_s=60))  # a silent server is not cut off
     assert "only to new connections" in problem_after(reject_new_connections)
-    assert "no connection even before" in watching.connect(address, limit_s=600)
+    assert "no connection even before" in watching.connect(address, timeout_s=600)
 
 
 def test_witness_needs_only_few_connections() -> None:
     watching = witness.Witness()
     with socket.create_server(("127.0.0.1", 0), backlog=1) as busy:
         address = f"127.0.0.1:{busy.getsockname()[1]}"
-        assert watching.connect(address, limit_s=600) == ""
+        assert watching.connect(address, timeout_s=600) == ""
         watching.release(address)
 
 
 def test_processes_are_suspended_and_killed(pod: str) -> None:
     machine = Machine()
-    assert machine.pause(pod, limit_s=60) == 1
+    assert machine.pause(pod, timeout_s=60) == 1
     assert is_silent(OTHER)
     assert machine.end("pause", pod)
     assert answers(OTHER)

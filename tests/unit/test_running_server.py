@@ -108,7 +108,7 @@ class Namespace(Release):
         (Namespace([{"app": "db"}]), {"app": "db", "pod": "db-0"}, {}, "partition", "what the policy theirs allows"),
         (Namespace([{}]), {"pod": "db-0"}, {}, "partition", "what the policy theirs allows"),
         (Namespace(), {"app": "db"}, {}, "partition", "no label has the name of its pod"),
-        (Namespace(), {"pod": "db-0"}, {"hostNetwork": True}, "partition", "the network of their machines"),
+        (Namespace(), {"pod": "db-0"}, {"hostNetwork": True}, "partition", "use hostNetwork"),
         (Namespace(protected=["networkpolicies"]), {"pod": "db-0"}, {}, "partition", "you may not create"),
         (Namespace(protected=["pods"]), {}, {}, "restart", "you may not delete pods"),
         (Namespace(protected=["persistentvolumeclaims"]), {}, {}, "lose_disk", "you may not delete volumes"),

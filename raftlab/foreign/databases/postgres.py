@@ -8,7 +8,7 @@ from typing import Any
 import psycopg
 from psycopg import errors
 
-from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, complain, done, run
+from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
 
 TABLE = "raftlab_keys"
 # Since PostgreSQL 15, only the owner of a database may create tables in `public`. Crunchy's users do not own theirs.
@@ -22,8 +22,8 @@ PUT = "INSERT INTO {} VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET value = ex
 GET = "SELECT pg_is_in_recovery(), (SELECT value FROM {} WHERE key = %s)"
 ANY = "*"  # the database in the Secret of an administrator, in CloudNativePG
 CONNECT_S = 2
-AGAIN_S = 0.5  # each rejected connection costs a server that starts or ends a process, and a line in its log
-SILENT_MS = 5000  # after which a connection is given up
+RECONNECT_S = 0.5  # each rejected connection costs a server that starts or ends a process, and a line in its log
+TCP_TIMEOUT_MS = 5000  # after which a connection is given up
 
 
 class Postgres:
@@ -31,19 +31,19 @@ class Postgres:
 
     def __init__(self) -> None:
         self._connections: dict[str, psycopg.Connection[Any]] = {}
-        self._again_s: dict[str, float] = {}
+        self._reconnect_s: dict[str, float] = {}
         self._warnings: list[str] = []
         self._table = ""  # known after the first connection
 
     def ask(self, node: str, op: str, key: str, value: str) -> Reply:
         """Execute one statement, which is a transaction."""
-        if time.monotonic() < self._again_s.get(node, 0.0):
+        if time.monotonic() < self._reconnect_s.get(node, 0.0):
             return REFUSED
         try:
             connection = self._connect(node)
         except psycopg.Error as error:
-            complain(error)
-            self._again_s[node] = time.monotonic() + AGAIN_S
+            print_error(error)
+            self._reconnect_s[node] = time.monotonic() + RECONNECT_S
             return REFUSED
         self._warnings.clear()
         try:
@@ -67,7 +67,7 @@ class Postgres:
                 autocommit=True,
                 prepare_threshold=None,  # the address may be that of a pool of connections
                 connect_timeout=CONNECT_S,
-                tcp_user_timeout=SILENT_MS,
+                tcp_user_timeout=TCP_TIMEOUT_MS,
             )
             connection.add_notice_handler(self._notice)
             self._table = self._table or _table_for(connection)

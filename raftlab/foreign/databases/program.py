@@ -12,12 +12,12 @@ import time
 from collections.abc import Sequence
 from typing import Protocol
 
-TIDY_S = 25.0  # a database that has just lost its primary needs some time until it can delete anything
+CLEANUP_S = 25.0  # a database that has just lost its primary needs some time until it can delete anything
 RETRY_S = 0.5
 
 Reply = dict[str, object]
 
-# The answers of the protocol. Any other text means: perhaps done.
+# The responses of the protocol. Any other one means that the outcome is unknown.
 NOT_DONE: Reply = {"ok": False}
 REFUSED: Reply = {"ok": False, "refused": True}  # the node did not accept the client, so nothing was sent
 
@@ -28,7 +28,7 @@ def done(value: str | None = None) -> Reply:
 
 
 class Database(Protocol):
-    """Asks nodes. It never repeats an operation."""
+    """Sends requests to nodes. It never retries an operation."""
 
     def ask(self, node: str, op: str, key: str, value: str) -> Reply:
         """Let the node at this address execute an operation."""
@@ -40,7 +40,7 @@ class Database(Protocol):
 def run(database: Database, nodes: Sequence[str]) -> None:
     """Execute the operations of the input, or delete everything through one of these nodes."""
     if nodes:
-        until_s = time.monotonic() + TIDY_S
+        until_s = time.monotonic() + CLEANUP_S
         while time.monotonic() < until_s:
             deleted = [database.delete_all(node) for node in nodes]  # after a cut, there can be two primaries
             if any(deleted):
@@ -51,6 +51,6 @@ def run(database: Database, nodes: Sequence[str]) -> None:
         print(json.dumps(database.ask(**{"value": "", **json.loads(line)})), flush=True)
 
 
-def complain(error: Exception) -> None:
+def print_error(error: Exception) -> None:
     """Print an error for the user, on one line."""
     print(" ".join(str(error).split()), file=sys.stderr, flush=True)

@@ -8,7 +8,7 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from raftlab.foreign import certificates
-from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, complain, done, run
+from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
 
 HASH = "raftlab-keys"  # all keys of the lab are fields of this one, so they are easy to delete
 CONNECT_S = 2.0
@@ -25,7 +25,7 @@ class Redis:
         try:
             connection = self._connect(node)
         except redis.RedisError as error:
-            complain(error)
+            print_error(error)
             return REFUSED
         try:
             if op == "put":
