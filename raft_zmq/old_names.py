@@ -64,13 +64,16 @@ MOVED_MODULES = {  # with all modules below them, unless these have a line of th
     "raft_zmq.core.events": "raft_zmq.events",
     "raft_zmq.observability.events": "raft_zmq.events",
     "raft_zmq.storage.contacts_file": "raft_zmq.node.saved_addresses",
+    "raftlab.checker.causes": "raftlab.checker.anomalies",
     "raftlab.checker.results": "raftlab.checker.command",
     "raftlab.checker.rules": "raftlab.checker.check",
+    "raftlab.checker.traffic": "raftlab.checker.anomalies",
     **{f"raftlab.drills.{name}": "raftlab.drills.table" for name in ("drill", "kubernetes_drills", "local_drills")},
     "raftlab.experiments.connection": "raftlab.remote.connection",
     "raftlab.experiments.live": "raftlab.experiments.raft_nodes",
     "raftlab.experiments.release": "raftlab.remote.release",
     "raftlab.experiments.show": "raftlab.experiments.runner",
+    "raftlab.foreign.relay": "raftlab.foreign.proxy",
     **{
         f"raftlab.learning.{name}": f"raftlab.learning.{package}.{name}"
         for package, names in _LEARNING_PACKAGES.items()
@@ -95,6 +98,7 @@ MOVED_MODULES = {  # with all modules below them, unless these have a line of th
     "raftlab.server.platform": "raftlab.experiments.foreign",
     "raftlab.server.pod_states": "raftlab.remote.pod_states",
     "raftlab.server.random_faults": "raftlab.experiments.random_faults",
+    "raftlab.server.relay": "raftlab.foreign.proxy",
     "raftlab.service_lesson.cluster": "raftlab.learning.lessons.service_cluster",
     "raftlab.service_lesson.command": "raftlab.learning.command",
     "raftlab.service_lesson.grade": "raftlab.learning.lessons.grade",

@@ -54,7 +54,7 @@ class Sum:
             yield findings.LostWrite(last, ())
 
     def _required(self, read: Operation) -> int:
-        return bisect_left(self._acknowledged, read.call, key=lambda increment: increment.end)
+        return bisect_left(self._acknowledged, read.call, key=lambda increment: increment.return_ or 0)
 
     def _bounds(self, read: Operation, required: int) -> tuple[int, int]:
         possible = bisect_right(self._sent, read.end, key=lambda increment: increment.call)
@@ -99,7 +99,7 @@ class Set:
 
     def _missing(self, read: Operation) -> Iterator[Operation]:
         elements = _elements(str(read.output))
-        required = bisect_left(self._acknowledged, read.call, key=lambda addition: addition.end)
+        required = bisect_left(self._acknowledged, read.call, key=lambda addition: addition.return_ or 0)
         return (addition for addition in self._acknowledged[:required] if str(addition.value) not in elements)
 
 

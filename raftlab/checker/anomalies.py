@@ -41,7 +41,7 @@ class Anomalies:
             return [finding for finding in self._of_aggregates if not isinstance(finding, findings.LostWrite)]
         explanations = self._histories.explanations
         if self._allows_stale_reads:
-            return [*filter(None, (self._besides_staleness(found.key) for found in explanations))]
+            return [finding for found in explanations if (finding := self._besides_staleness(found.key))]
         return [self._of_key(found) for found in explanations]
 
     @cached_property
@@ -52,8 +52,9 @@ class Anomalies:
     def _besides_staleness(self, key: str) -> Finding | None:
         """A value that no order of the writes gives, or responses to the writes themselves that fit no order."""
         first_reads = {read.output: read for read in reversed([*self._reads(key)])}
-        if wrong := next(filter(None, map(self._wrong_value, first_reads.values())), None):
-            return wrong
+        for read in first_reads.values():
+            if wrong := self._wrong_value(read):
+                return wrong
         found = next((verdict.explanation for verdict in check_history(self._writes(key))), None)
         return findings.NotLinearizable(found.stuck, found.involved, found.value) if found else None
 

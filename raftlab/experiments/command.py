@@ -16,8 +16,9 @@ from raftlab.checker.gather import gather
 from raftlab.described_file import item_line
 from raftlab.experiments import read
 from raftlab.experiments.bug_report import ISSUE, write_bug_report
+from raftlab.experiments.described_server import NOT_FROM_OUTSIDE
 from raftlab.experiments.experiment import Experiment, length_s
-from raftlab.experiments.foreign import NOT_FROM_OUTSIDE, ForeignServer
+from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.json_output import json_output
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLACES, PLATFORMS, choose, options_of

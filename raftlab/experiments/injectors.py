@@ -9,7 +9,8 @@ import msgspec
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.experiment import Experiment, seconds
 from raftlab.experiments.targets import Effect, Fault, power_lost
-from raftlab.foreign.cluster import Cluster
+from raftlab.foreign.proxy import Proxy
+from raftlab.foreign.shortcuts import Shortcut
 from raftlab.remote.connection import Calls
 from raftlab.remote.disk import Loss
 
@@ -132,27 +133,27 @@ def _in_words(lost: Mapping[str, int]) -> str:
 
 
 class NetworkFaults:
-    """Holds back, delays and loses messages, which the relay carries."""
+    """Holds back, delays and loses messages, which the proxy carries."""
 
     actions: ClassVar[frozenset[str]] = frozenset(("partition", "delay", "drop"))
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    def __init__(self, proxy: Proxy, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
+        self._proxy, self._find_shortcuts = proxy, find_shortcuts
         self._active: list[Fault] = []
         self._before: dict[int, dict[str, int]] = {}  # the messages that had met faults, by fault
 
     def begin(self, fault: Fault) -> str:
-        self._before[id(fault)] = self._cluster.relay.broken()
+        self._before[id(fault)] = self._proxy.broken()
         self._active.append(fault)
         self._change()
         return ""
 
     def end(self, fault: Fault) -> Effect:
         """Repair it, as far as no other fault acts, and count the messages that met the fault."""
-        shortcuts = self._cluster.shortcuts()
+        shortcuts = self._find_shortcuts()
         self._active.remove(fault)
         self._change()
-        before, after = self._before.pop(id(fault)), self._cluster.relay.broken()
+        before, after = self._before.pop(id(fault)), self._proxy.broken()
         count = sum(after[pair] - before.get(pair, 0) for pair in after if _concerns(fault, *pair.split(">")))
         if past := next((one for one in shortcuts if _concerns(fault, one.sender, one.to)), None):
             return Effect("skipped", str(past))
@@ -162,7 +163,7 @@ class NetworkFaults:
 
     def _change(self) -> None:
         slow, lossy = ([one for one in self._active if one.step.action == action] for action in ("delay", "drop"))
-        self._cluster.relay.change(
+        self._proxy.change(
             [link for fault in self._active for link in fault.links],
             {name: seconds(fault.step.latency) for fault in slow for name in fault.nodes},
             {name: fault.step.share for fault in lossy for name in fault.nodes},

@@ -47,8 +47,8 @@ class Platform(Cluster):
     The keyword arguments of the constructor are the options of `raftlab experiment run` that the platform knows.
     """
 
-    time_factor: ClassVar[float] = 1.0  # other programs delay real nodes, so their limits are longer
-    starts_nodes: ClassVar[bool] = True  # so it can replace broken ones, and others can repeat a failure
+    time_factor = 1.0  # other programs delay real nodes, so their limits are longer
+    starts_nodes = True  # so it can replace broken ones, and others can repeat a failure
     cores: ClassVar[int] = 0  # that one experiment needs, if several can run side by side
     limits = Limits()
     actions: frozenset[str]

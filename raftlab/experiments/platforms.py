@@ -6,11 +6,10 @@ from typing import NamedTuple
 
 import click
 
-from raftlab.experiments.foreign import ForeignPods, ForeignServer
+from raftlab.experiments.foreign import ForeignPods, ForeignServer, RunningPods
 from raftlab.experiments.kubernetes import Kubernetes
 from raftlab.experiments.local import Local
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.running_pods import RunningPods
 from raftlab.experiments.simulator import Simulator
 
 

@@ -108,7 +108,7 @@ class RaftNodes(LivePlatform):
     """A cluster of these nodes, which report who leads, and log what the checks need. A platform starts them."""
 
     actions = NodeFaults.actions
-    time_factor: ClassVar[float] = 3.0
+    time_factor = 3.0
     limits = LIMITS
     control: "Control"
     _voters = 0

@@ -1,4 +1,4 @@
-"""Addresses of the relay, and of the nodes behind it."""
+"""Addresses of the proxy, and of the nodes behind it."""
 
 import msgspec
 
@@ -9,13 +9,13 @@ OUTSIDE = "outside"  # the sender of messages that no fault of the network conce
 
 
 class Link(msgspec.Struct, frozen=True):
-    """An address of the relay that leads to a node; `sender` is the only node that has it, "" if all have it."""
+    """An address of the proxy that leads to a node; `sender` is the only node that has it, "" if all have it."""
 
     port: int
     to: str
     to_port: int
     sender: str = ""
-    host: str = HOST  # of the relay
+    host: str = HOST  # of the proxy
     to_host: str = HOST
 
 

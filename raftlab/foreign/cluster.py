@@ -6,12 +6,12 @@ from pathlib import Path
 import msgspec
 
 from raftlab.checker.gather import HISTORY
-from raftlab.foreign import clients, layout, relay
+from raftlab.foreign import clients, layout, proxy
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.clients import Clients
 from raftlab.foreign.contract import Behavior, Server
 from raftlab.foreign.programs import find_files
-from raftlab.foreign.relay import Relay
+from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
 from raftlab.remote import processes
 from raftlab.remote.connection import Calls, start_process
@@ -21,17 +21,16 @@ from raftlab.remote.sockets import Connection
 class Cluster:
     """Several experiments can use it, one after the other. Its processes have started already, but not the server."""
 
-    has_relay = True  # whether the nodes talk to each other through the lab's proxy
     behavior = Behavior()
     address_fix = "Check the placeholders in `node`."  # if a node does not accept clients
 
-    def __init__(self, nodes: Sequence[Node], control: Calls, relay: Calls, clients: Calls) -> None:
+    def __init__(self, nodes: Sequence[Node], control: Calls, proxy: Calls | None, clients: Calls) -> None:
         self.nodes = nodes
         self.names = [node.name for node in nodes]
         self.control = control  # processes.py
-        self.relay: Relay = relay
+        self.proxy: Proxy | None = proxy  # between the nodes, if the lab starts them
         self.clients: Clients = clients
-        self._connections = relay, control, clients
+        self._connections = [calls for calls in (proxy, control, clients) if calls is not None]
         self._folder = Path()  # for the evidence of the present experiment
         self._processes: dict[str, int] = {}
         self.has_watched_disks = False  # whether the disks of its nodes can have faults
@@ -52,7 +51,7 @@ class Cluster:
         self._write_to(folder, tag)
         if not self._processes:
             self._processes = self.control.start(msgspec.to_builtins(self.nodes), self.has_watched_disks)
-            self.relay.know(self._processes)
+            self._tell_proxy()
 
     def _write_to(self, folder: Path, tag: str) -> None:
         self._folder = folder
@@ -62,7 +61,15 @@ class Cluster:
     def restart(self, names: Sequence[str]) -> None:
         """Start nodes that have ended."""
         self._processes |= self.control.restart(names)
-        self.relay.know(self._processes)
+        self._tell_proxy()
+
+    def _tell_proxy(self) -> None:
+        if self.proxy:
+            self.proxy.know(self._processes)
+
+    def traffic(self) -> dict[str, int]:
+        """The number of messages from one node to another in the last moments, by "n1>n2"."""
+        return self.proxy.traffic() if self.proxy else {}
 
     def shortcuts(self) -> list[Shortcut]:
         """The connections between nodes that no fault of the network reaches."""
@@ -76,7 +83,7 @@ def local_cluster(server: Server, home: Path, count: int, folder: Path) -> Clust
     planned, links = layout.plan(server, home, folder / processes.DATA, count)
     addresses = {node.name: node.serves for node in planned}
     setup = clients.setup_for(server, addresses, lambda words: find_files(words, home))
-    relays = start_process(relay, links)
-    cluster = Cluster(planned, start_process(processes, str(folder)), relays, start_process(clients, setup))
+    proxy_calls = start_process(proxy, links)
+    cluster = Cluster(planned, start_process(processes, str(folder)), proxy_calls, start_process(clients, setup))
     cluster.behavior = server
     return cluster

@@ -11,7 +11,7 @@ from raft_zmq.errors import RaftLabError
 from raftlab.checker.gather import HISTORY, OUTPUT
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
-from raftlab.foreign import clients, layout, manifest, pod, relay
+from raftlab.foreign import clients, layout, manifest, pod, proxy
 from raftlab.foreign.addresses import OUTSIDE, Link, Node
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
@@ -42,12 +42,12 @@ class PodCluster(Cluster):
                 msgspec.structs.replace(node, command=tuple(_locate(control[node.name], node.command)))
                 for node in layout.plan_pods(server, names)
             ]
-            relays = [self._start(f"pod/{name}", relay, pod_links(nodes, addresses, name)) for name in names]
-            relays.append(self._start(CLIENTS, relay, pod_links(nodes, addresses, OUTSIDE)))
+            proxies = [self._start(f"pod/{name}", proxy, pod_links(nodes, addresses, name)) for name in names]
+            proxies.append(self._start(CLIENTS, proxy, pod_links(nodes, addresses, OUTSIDE)))
             served = {node.name: node.serves for node in nodes}
             setup = clients.setup_for(server, served, lambda words: _locate(control[names[0]], words))
             attach = [*release.command, "attach", "--stdin", "--quiet", CLIENTS]
-            super().__init__(nodes, Everywhere([*control.values()]), Everywhere(relays), open_calls(attach, setup))
+            super().__init__(nodes, Everywhere([*control.values()]), Everywhere(proxies), open_calls(attach, setup))
         except BaseException:
             self._delete()
             raise
@@ -118,7 +118,7 @@ def _locate(calls: Calls, words: Sequence[str]) -> list[str]:
 
 
 def pod_links(nodes: Sequence[Node], addresses: dict[str, str], name: str) -> list[Link]:
-    """The links of the relay in this pod. Through them, each address of a node leads to it, as in its own pod."""
+    """The links of the proxy in this pod. Through them, each address of a node leads to it, as in its own pod."""
     links = []
     for node in nodes:
         ports = {GATE + number: _port(address) for number, address in enumerate((node.listens, *node.further))}

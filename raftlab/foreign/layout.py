@@ -1,12 +1,12 @@
 """Addresses of the nodes, and the commands that start them with these addresses.
 
-On this machine, no node knows the real address of another one: it gets an address of the relay. In a list that differs
-from node to node, there is one such address for each pair, so the relay knows who connects. If all nodes need the same
-list, the relay has one address for each node, and asks the operating system who connects (`senders.py`). A command may
+On this machine, no node knows the real address of another one: it gets an address of the proxy. In a list that differs
+from node to node, there is one such address for each pair, so the proxy knows who connects. If all nodes need the same
+list, the proxy has one address for each node, and asks the operating system who connects (`senders.py`). A command may
 use both kinds of lists.
 
 On Kubernetes, each pod has a network of its own. So an address leads to the same node in every pod: the node itself
-listens there in its own pod, and the relay in all others.
+listens there in its own pod, and the proxy in all others.
 """
 
 import shlex
@@ -29,7 +29,7 @@ FURTHER = 10  # from a port of a pod to its next one for other nodes; there are 
 
 
 def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node], list[Link]]:
-    """Choose ports for all nodes and for the relay. `home` is the folder of server.yaml, `data` that of all data."""
+    """Choose ports for all nodes and for the proxy. `home` is the folder of server.yaml, `data` that of all data."""
     names = [f"n{number}" for number in range(1, count + 1)]
     width = server.peer_ports
     pairs = [("", name) for name in names] if server.placeholders & {"advertise", "cluster"} else []
@@ -39,11 +39,11 @@ def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node]
     listens = {name: [ports.pop() for _ in range(width)] for name in names}
     serves = {name: ports.pop() if server.has_client_address else listens[name][0] for name in names}
     links = [Link(ports.pop(), to, port, sender) for sender, to in pairs for port in listens[to]]
-    relayed = {pair: [link.port for link in links if (link.sender, link.to) == pair] for pair in pairs}
-    same = {to: relayed.get(("", to), listens[to]) for to in names}
+    proxied = {pair: [link.port for link in links if (link.sender, link.to) == pair] for pair in pairs}
+    same = {to: proxied.get(("", to), listens[to]) for to in names}
     nodes = []
     for name in names:
-        own = {to: relayed.get((name, to), listens[to]) for to in names}
+        own = {to: proxied.get((name, to), listens[to]) for to in names}
         node = _describe(server, name, own, same, listens, serves, str((data / name).resolve()))
         nodes.append(msgspec.structs.replace(node, command=tuple(find_files(node.command, home))))
     return nodes, links

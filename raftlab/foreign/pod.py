@@ -33,7 +33,7 @@ class PodNode(Nodes):
         return await super().start([node for node in nodes if node["name"] == self._name], watched)
 
     def connections(self) -> dict[str, list[Connection]]:
-        """The connections to other pods. Those to the relay stay in the pod."""
+        """The connections to other pods. Those to the proxy stay in the pod."""
         found = super().connections()
         return {name: [one for one in own if not one.local.startswith("127.")] for name, own in found.items()}
 

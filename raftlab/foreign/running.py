@@ -7,7 +7,7 @@ import json
 import shlex
 import sys
 import time
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from importlib.util import find_spec
 from pathlib import Path
 from typing import Literal, NamedTuple
@@ -79,26 +79,6 @@ class Pod(NamedTuple):
     machine: str
 
 
-class NoRelay:
-    """The messages between the pods do not go through the lab. It can only count them."""
-
-    def __init__(self, traffic: Callable[[], dict[str, int]]) -> None:
-        self.traffic = traffic
-
-    def know(self, processes: object) -> None:
-        """There is nothing to know."""
-
-    def change(self, *faults: object) -> None:
-        """No fault of the relay can act."""
-
-    def broken(self) -> dict[str, int]:
-        """No message meets a fault of the relay."""
-        return {}
-
-    def close(self) -> None:
-        """There is nothing to end."""
-
-
 def database_of(server: RunningServer) -> Database | None:
     """The database, if the lab has a client program for it. Raises SettingsError if its library is not installed."""
     name = server.client if isinstance(server.client, str) else ""
@@ -152,7 +132,6 @@ class RunningCluster(Cluster):
     Processes on this machine follow the logs of the pods, because that of a deleted pod is gone.
     """
 
-    has_relay = False
     address_fix = (
         "Check `port` and `secret` in the file. A NetworkPolicy must admit pods with the label "
         f"{CLIENTS_LABEL}={CLIENTS}."
@@ -169,7 +148,7 @@ class RunningCluster(Cluster):
         for one in self._pods.values() if means == "machines" else ():
             self._machine(one.machine)
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
-        super().__init__(nodes, start_process(processes, str(folder.resolve())), NoRelay(self._traffic), client_calls)
+        super().__init__(nodes, start_process(processes, str(folder.resolve())), None, client_calls)
 
     def _node(self, name: str, containers: Sequence[str], folder: Path) -> Node:
         logs = [*self._release.command, "logs", name]
@@ -225,7 +204,7 @@ class RunningCluster(Cluster):
     def __exit__(self, *_: object) -> None:
         self.control.close()  # the guests end the other connections
 
-    def _traffic(self) -> dict[str, int]:
+    def traffic(self) -> dict[str, int]:
         """How many packets with data each pod has sent to each other one in the last moments, by "db-0>db-1"."""
         before = self._sent()
         time.sleep(COUNT_S if before else 0)

@@ -247,9 +247,9 @@ class Trial:
     def _check_proxy(self) -> None:
         """Network faults need nodes that talk to each other at the addresses of the proxy."""
         self.uses_proxy = True
-        if not self._cluster.has_relay:
+        if not self._cluster.proxy:
             return
-        if len(self._nodes) > 1 and not self._cluster.relay.traffic():
+        if len(self._nodes) > 1 and not self._cluster.proxy.traffic():
             self.uses_proxy = False
             self.notes.append(NO_PROXY)
             return

@@ -3,6 +3,7 @@
 import errno
 import os
 import stat
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -20,8 +21,8 @@ class SyncedFile:
 
     def __init__(self, path: Path) -> None:
         self._descriptor = os.open(path, os.O_RDONLY)  # as long as it is open, no other file gets this inode
-        # Preallocated space is a hole only until it is in the page cache, so it must not be read ahead.
-        os.posix_fadvise(self._descriptor, 0, 0, os.POSIX_FADV_RANDOM)
+        if sys.platform == "linux":  # preallocated space is a hole only until readahead puts it in the page cache
+            os.posix_fadvise(self._descriptor, 0, 0, os.POSIX_FADV_RANDOM)
         self._had_name = self._names > 0  # a file can also get its name later (O_TMPFILE)
         self._name = path.resolve().name
         self._chunks: dict[int, bytes] = {}  # by offset, without the zeros at their ends

@@ -9,6 +9,7 @@ import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
+import psycopg
 import pytest
 
 from tests.ports import free_port
@@ -17,18 +18,18 @@ from tests.waiting import wait_until
 pytestmark = pytest.mark.databases
 
 
-def ask(name: str, *requests: dict[str, str]) -> list[dict[str, object]]:
+def ask(name: str, *requests: dict[str, str], user: str = "postgres") -> list[dict[str, object]]:
     """The answers of a client program."""
     text = "".join(f"{json.dumps(one)}\n" for one in requests)
-    done = run(name, text=text)
+    done = run(name, text=text, user=user)
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()]
 
 
-def run(name: str, *arguments: str, text: str = "") -> subprocess.CompletedProcess[str]:
+def run(name: str, *arguments: str, text: str = "", user: str = "postgres") -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-P", "-m", f"raftlab.foreign.databases.{name}", *arguments]
     environment = {name: value for name, value in os.environ.items() if not name.startswith("PG")}
-    return subprocess.run(command, input=text, capture_output=True, text=True, env=environment)
+    return subprocess.run(command, input=text, capture_output=True, text=True, env=environment | {"PGUSER": user})
 
 
 @pytest.fixture
@@ -98,3 +99,16 @@ def test_postgres_client_writes_to_its_own_table_and_drops_it(postgres):
     assert ask("postgres", *operations(nothing)) == [{"ok": False, "refused": True}] * 2
     assert run("postgres", nothing, server).returncode == 0
     assert ask("postgres", operations(server)[1]) == [{"ok": True, "value": None}]
+
+
+def test_postgres_client_works_with_the_rights_that_operators_grant(postgres):
+    """Crunchy's users may create schemas, but no tables in `public`. Before version 15, the opposite was usual."""
+    server, _ = postgres
+    left = "SELECT nspname FROM pg_namespace UNION SELECT relname FROM pg_class"
+    with psycopg.connect(f"postgresql://postgres@{server}", autocommit=True) as admin:
+        admin.execute("REVOKE CREATE ON SCHEMA public FROM PUBLIC")
+        for user, grant in (("crunchy", "ALL ON DATABASE postgres"), ("classic", "CREATE ON SCHEMA public")):
+            admin.execute(f"CREATE USER {user}; GRANT {grant} TO {user}")
+            assert ask("postgres", *operations(server), user=user)[1] == {"ok": True, "value": "v"}
+            assert run("postgres", server, user=user).returncode == 0
+            assert not [name for (name,) in admin.execute(left) if "raftlab" in name]

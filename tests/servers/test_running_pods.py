@@ -118,7 +118,7 @@ def test_tenant_cuts_with_a_policy_or_learns_why_not(tmp_path, tenant):
     assert code == 1, output
     before, _, after = output.partition("Starting the clients")
     assert "No kill and no pause" in before
-    assert "A NetworkPolicy cuts pods off" in before
+    assert "A NetworkPolicy isolates pods" in before
     is_cut = "was not isolated: the network of this cluster" not in after
     assert ("while no majority could be reached" if is_cut else "inconclusive faults") in after
     assert not guests()

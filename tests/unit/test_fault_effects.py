@@ -51,7 +51,7 @@ def judge(fault, late_s=0.0, recovery=("passed", ""), gap="3s"):
         nodes=NODES,
     )
     experiment = Experiment(name="mine", lesson="-", steps=(STEP,), expect=Expectations(write_gap_above=gap))
-    results = check(experiment, Observed(evidence, [fault], 1.0, 8.0, {"relay": late_s}))
+    results = check(experiment, Observed(evidence, [fault], 1.0, 8.0, {"proxy": late_s}))
     return verdict(results), results[0]
 
 
@@ -62,10 +62,10 @@ def test_fault_without_effect_proves_nothing():
 
 
 def network_effect(step, messages, *shortcuts):
-    """What a fault of n1 did while the relay counted these messages that met a fault."""
+    """What a fault of n1 did while the proxy counted these messages that met a fault."""
     counts = iter([{"n1>n2": 5}, messages])
-    relay = SimpleNamespace(broken=lambda: next(counts), change=lambda *_: "")
-    faults = NetworkFaults(SimpleNamespace(relay=relay, shortcuts=lambda: shortcuts))
+    proxy = SimpleNamespace(broken=lambda: next(counts), change=lambda *_: "")
+    faults = NetworkFaults(proxy, lambda: shortcuts)
     fault = Fault(step, ("n1",), links(step, ("n1",), NODES))
     assert faults.begin(fault) == ""
     return faults.end(fault)
@@ -86,7 +86,7 @@ def test_partition_without_messages_has_no_effect():
     assert network_effect(STEP, {"n1>n2": 5, "n2>n3": 40}).state == "skipped"
 
 
-def test_connection_past_the_relay_makes_a_partition_ineffective():
+def test_connection_around_the_proxy_makes_a_partition_ineffective():
     """Only if it is between nodes that should be apart."""
     met = {"n1>n2": 205}
     past = network_effect(STEP, met, Shortcut("n3", "n1", "127.0.0.1:6001", "Use {advertise}."))
@@ -100,7 +100,7 @@ def test_connection_past_the_relay_makes_a_partition_ineffective():
 def test_late_lab_accuses_no_server():
     found, first = judge(isolate("n1"), late_s=0.5, recovery=("failed", "n2 did not answer"))
     assert (found, first.expectation) == ("inconclusive", "lab")
-    assert "relay 0.50 s" in first.detail
+    assert "proxy 0.50 s" in first.detail
 
 
 @pytest.mark.parametrize(("late_s", "status"), [(0.5, "passed"), (6.0, "inconclusive")])
@@ -230,7 +230,7 @@ def test_experiments_end_if_the_nodes_never_work(monkeypatch, kind, names):
         run_three(monkeypatch, kind("No such image"), names)
 
 
-def test_connection_past_the_relay_is_named():
+def test_connection_around_the_proxy_is_named():
     nodes = [Node(name, (), "", f"127.0.0.1:{6000 + i}", f"127.0.0.1:{7000 + i}") for i, name in enumerate(NODES)]
     connections = {name: [] for name in NODES}
     for port, to_port in ((40001, 6001), (40002, 7001), (40003, 9999)):  # for nodes, for clients, and an unknown one

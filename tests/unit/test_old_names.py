@@ -67,7 +67,7 @@ def test_old_name_is_the_new_one(old, new):
     ("old", "new"),
     [
         *MOVED_MODULES.items(),
-        ("raftlab.server.relay", "raftlab.foreign.relay"),
+        ("raftlab.server.layout", "raftlab.foreign.layout"),
         ("raftlab.questions.sheet", "raftlab.playground.sheet"),
     ],
 )

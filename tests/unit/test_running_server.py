@@ -5,6 +5,7 @@ import subprocess
 import sys
 from itertools import islice
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -16,9 +17,11 @@ from raftlab.checker.gather import gather
 from raftlab.experiments import running_pods, targets
 from raftlab.experiments.command import _choose_experiments
 from raftlab.experiments.experiment import Step
+from raftlab.experiments.foreign import RunningPods, ServerPlatform
 from raftlab.experiments.platforms import choose
-from raftlab.experiments.pod_faults import PodFaults, find_impossible, renaming
-from raftlab.experiments.running_pods import RunningPods
+from raftlab.experiments.pod_faults import find_impossible, renaming
+from raftlab.experiments.recovery import Responses, of_pods
+from raftlab.experiments.running_pods import RunningDatabase
 from raftlab.foreign.file import describes_pods, read_running
 from raftlab.foreign.running import containers_of, database_of, owners_of
 from raftlab.remote import pod_log
@@ -180,45 +183,46 @@ def test_log_of_an_ended_container_is_kept_once(tmp_path, monkeypatch):
     assert [*islice(pod_log.follow(["sh", "-c", kubectl]), 4)] == [b"same\n", b"same\n", b"1\n", b"2\n"]
 
 
-@pytest.mark.parametrize(("silent", "status"), [([], "passed"), (["a-0"], "inconclusive"), (["", "a-0"], "failed")])
-def test_slow_replica_is_not_accused(silent, status):
-    platform = RunningPods.__new__(RunningPods)
-    platform._silent, platform.faults = lambda: silent, []
-    assert platform._judge_recovery()[0] == status
+@pytest.fixture
+def platform(tmp_path, monkeypatch):
+    """Two pods of a StatefulSet, in a namespace where the user may do everything."""
+    owned = {"ownerReferences": [{"kind": "StatefulSet"}]}
+    pods = [{"metadata": {"name": name, **owned}, "spec": {}, "status": {"podIP": "x"}} for name in ("a-0", "a-1")]
+    release = Mock(kubectl=lambda *_: json.dumps({"items": pods}))
+    monkeypatch.setattr(running_pods, "Guests", lambda *_: Mock(find_place_for_faults=lambda _: ""))
+    return ServerPlatform(RunningDatabase(write(tmp_path, "pods: app=a\nclient: redis\n"), release, is_agreed=True))
 
 
-def test_pod_that_returns_late_is_no_damage(monkeypatch):
-    """It answers only during the last reads."""
-    monkeypatch.setattr(running_pods, "SETTLE_S", 0)
-    platform = RunningPods.__new__(RunningPods)
-    platform._silent, platform._not_back, platform.active = list, lambda: ["a-0"], []
-    platform._judge_recovery()
-    platform._not_back = list
-    platform._judge_recovery()
-    assert not platform.forbids(Step(action="restart"))
+@pytest.mark.parametrize(
+    ("has_written", "silent", "status", "found"),
+    [(True, [], "passed", []), (True, ["a-0"], "inconclusive", []), (False, ["a-0"], "failed", ["writes-unavailable"])],
+)
+def test_slow_replica_is_no_failure(has_written, silent, status, found):
+    result = of_pods(Responses(70.0, 0.0, 0.0, has_written, silent))
+    assert (result.status, [finding.id for finding in result.findings]) == (status, found)
 
 
-def test_no_fault_follows_one_that_did_not_end():
+def test_no_fault_follows_one_that_did_not_end(platform):
     """After an error of kubectl, two faults together could stop a correct server."""
-    platform = RunningPods.__new__(RunningPods)
     platform.active = [targets.Fault(Step(action="partition"), ("a-0",))]
     assert "may still act" in platform.forbids(Step(action="restart"))
 
 
-def test_volumes_are_deleted_last_and_only_until_a_pod_is_broken(monkeypatch):
-    platform = RunningPods.__new__(RunningPods)
-    platform.actions, platform._impossible = PodFaults.actions, {}
-    platform.nodes, platform.active = 2, []
+def test_volumes_are_deleted_last(platform):
     chosen, impossible = _choose_experiments("all", "kubernetes", platform)
     assert "minority-partition" in impossible
     deletes = [any(step.action == "lose_disk" for step in one.steps) for one in chosen.values()]
     assert deletes[-1]
     assert deletes == sorted(deletes)
 
-    monkeypatch.setattr(running_pods, "SETTLE_S", 0)
-    platform._silent, platform._not_back = list, lambda: ["a-0"]
-    assert "a-0 did not return" in platform._judge_recovery()[1]
-    assert "a-0 did not return" in platform.forbids(chosen["lost-disk"].steps[0])
+
+def test_no_fault_follows_while_a_pod_has_not_rejoined(platform):
+    """It may respond only during the final reads."""
+    waiting = Responses(70.0, 0.0, 0.0, True, ["a-0"], without_data=["a-0"], not_rejoined=["a-0"])
+    assert "a-0 did not rejoin" in platform._deployment.check_recovery(waiting).detail
+    assert "a-0 did not rejoin" in platform.forbids(Step(action="restart"))
+    platform._deployment.check_recovery(waiting._replace(silent=[], not_rejoined=[]))
+    assert not platform.forbids(Step(action="restart"))
 
 
 def test_asynchronous_database_may_lose_its_last_writes():

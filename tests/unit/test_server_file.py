@@ -145,7 +145,7 @@ def test_all_nodes_have_the_same_cluster(tmp_path):
 
 
 def test_several_ports_between_nodes(tmp_path):
-    """As ZooKeeper has them: each node has a second port, to which the others come through the relay too."""
+    """As ZooKeeper has them: each node has a second port, to which the others come through the proxy too."""
     nodes, links = planned(
         tmp_path, "cat {listen} {port2} {advertise} {cluster} {clients}", 'peer: "{peer}:{peer_port2}"\nbetween: ","'
     )

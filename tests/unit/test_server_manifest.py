@@ -79,16 +79,16 @@ def test_unusable_manifest_is_explained(tmp_path, text, error):
 
 @pytest.mark.parametrize("command", ["kv {peers}", "kv {listen} {cluster} {client}", "kv {peers} {port2}"])
 def test_address_leads_to_the_same_node_in_every_pod(command):
-    """Follow each address from each pod, through the relays of both pods."""
+    """Follow each address from each pod, through the proxies of both pods."""
     addresses = {"server-0": "10.0.0.1", "server-1": "10.0.0.2", "server-2": "10.0.0.3"}
     nodes = plan_pods(Server(node=command, client="cat"), [*addresses])
-    relays = {(addresses[name], link.port): link for name in addresses for link in pod_links(nodes, addresses, name)}
+    proxies = {(addresses[name], link.port): link for name in addresses for link in pod_links(nodes, addresses, name)}
     for node in nodes:
         for port in {int(address.rpartition(":")[2]) for address in (node.listens, node.serves, *node.further)}:
-            assert (addresses[node.name], port) not in relays, "the node itself listens there"
+            assert (addresses[node.name], port) not in proxies, "the node itself listens there"
             for other in {*addresses} - {node.name}:
-                to_pod = relays[addresses[other], port]
-                to_node = relays[to_pod.to_host, to_pod.to_port]
+                to_pod = proxies[addresses[other], port]
+                to_node = proxies[to_pod.to_host, to_pod.to_port]
                 assert (to_node.to, to_node.to_host, to_node.to_port) == (node.name, "127.0.0.1", port)
 
 

@@ -13,20 +13,21 @@ from raft_zmq.errors import RaftLabError
 from raftlab.experiments import foreign, read
 from raftlab.experiments.experiment import Step
 from raftlab.experiments.foreign import ForeignServer
+from raftlab.experiments.recovery import Recovery, with_primaries
 from raftlab.experiments.targets import Effect, Fault, choose
 from raftlab.foreign.clients import Clients, Setup
 from raftlab.foreign.shortcuts import Shortcut
 
 NODES = ["n1", "n2", "n3"]
-HANGS = "n1 runs, but gave no valid answer in the last 10 s"
+HANGS = "n1 kept running, but gave no valid response for 10 s"
 
 
 @pytest.mark.parametrize(
     ("more", "action", "detail"),
     [
         ("", "kill", HANGS),
-        ("", "lose_disk", f"{HANGS}. n3 had started again without data"),
-        ("in_memory: true", "kill", f"{HANGS}. n3 had started again without data"),
+        ("", "lose_disk", f"{HANGS}. n3 had restarted without data"),
+        ("in_memory: true", "kill", f"{HANGS}. n3 had restarted without data"),
     ],
 )
 def test_data_that_a_node_lost_is_named(tmp_path, more, action, detail):
@@ -48,10 +49,23 @@ def test_node_that_stops_soon_after_the_fault_fails(tmp_path, monkeypatch, stops
     assert platform._recovery[0] == status
 
 
+@pytest.mark.parametrize(
+    ("primaries", "have_diverged", "status", "found"),
+    [
+        (["n1"], True, "passed", []),
+        (NODES[:2], False, "inconclusive", []),
+        (NODES[:2], True, "failed", ["split-brain"]),
+    ],
+)
+def test_two_primaries_at_the_end_are_no_pass(primaries, have_diverged, status, found):
+    result = with_primaries(Recovery("passed", ""), primaries, have_diverged, 1.0)
+    assert (result.status, [finding.id for finding in result.findings]) == (status, found)
+
+
 def test_silent_node_without_data_is_not_said_to_answer(tmp_path):
     assert recovery(describe(tmp_path), "lose_disk", answering=("n1", "n2")) == (
         "passed",
-        "all nodes answered after the last fault, except n3, which had started again without data",
+        "all nodes responded after the last fault, except n3, which had restarted without data",
     )
 
 
@@ -90,14 +104,13 @@ def test_bridge_always_cuts_a_link_of_the_leader(tmp_path, leader):
     assert any(leader in link for link in fault.links)
 
 
-def test_leader_is_unknown_if_nodes_connect_past_the_relay(tmp_path):
-    """In NATS, the only node whose messages the relay carried looked like the leader, and was cut off in its place."""
+def test_leader_is_unknown_if_nodes_connect_around_the_proxy(tmp_path):
+    """In NATS, the only node whose messages the proxy carried looked like the leader, and was cut off in its place."""
     platform = describe(tmp_path)
     platform.active = []
     platform._last_leader = "n1"
-    platform._cluster = SimpleNamespace(has_relay=False, shortcuts=lambda: [Shortcut("n1", "n3", "127.0.0.1:1", "")])
+    platform._cluster = SimpleNamespace(shortcuts=lambda: [Shortcut("n1", "n3", "127.0.0.1:1", "")])
     platform._clients = SimpleNamespace(writes=lambda _: {"n1": [0.009], "n2": [0.09], "n3": [0.007]})
-    platform._relay = SimpleNamespace(traffic=lambda: {"n2>n1": 40, "n2>n3": 80})
     platform.leader()
     assert platform._led.state == "unknown"
     assert "bypassing the lab's proxy" in platform._led.what
@@ -119,7 +132,7 @@ def test_cluster_is_replaced_after_an_error(tmp_path, monkeypatch):
     """Otherwise, all later experiments would meet the same broken nodes."""
     platform, started = describe(tmp_path), []
     cluster = SimpleNamespace(names=NODES)
-    platform.start = lambda _: started.append(cluster) or nullcontext(cluster)
+    platform._deployment.start = lambda _: started.append(cluster) or nullcontext(cluster)
     monkeypatch.setattr(foreign, "begin", Mock(side_effect=RaftLabError("n1 ended")))
     with platform:
         for _ in range(2):
@@ -155,4 +168,4 @@ def recovery(platform, action, answering):
     platform._processes = SimpleNamespace(ended=dict)
     platform._ended_s, platform._asked_s, platform.now_s = 7.0, 7.0, lambda: 17.0
     platform.faults = [Fault(Step(action=action, target="follower"), ("n3",), end_s=5.0)]
-    return platform._judge_recovery()
+    return platform._deployment.check_recovery(platform._responses())[:2]

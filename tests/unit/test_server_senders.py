@@ -53,7 +53,7 @@ def test_sender_is_unknown_without_netlink_and_proc(ends, monkeypatch, tmp_path)
 
 
 def test_other_processes_do_not_delay_the_search(ends, monkeypatch):
-    """The relay carries no message meanwhile. To look into all processes of a busy machine takes too long."""
+    """The proxy carries no message meanwhile. To look into all processes of a busy machine takes too long."""
     examined = []
     monkeypatch.setattr(senders, "sockets_of", lambda pid: examined.append(pid) or set())
     found = Senders()

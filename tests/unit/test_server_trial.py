@@ -46,9 +46,8 @@ def run_trial(folder, answer):
         control=SimpleNamespace(ended=dict),
         behavior=Behavior(),
         start_s=0.0,
-        has_relay=True,
         address_fix="Check the placeholders.",
-        relay=SimpleNamespace(traffic=lambda: {"n1>n2": 1}),
+        proxy=SimpleNamespace(traffic=lambda: {"n1>n2": 1}),
         save=lambda: None,
         shortcuts=list,
     )

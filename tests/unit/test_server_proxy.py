@@ -1,4 +1,4 @@
-"""The relay between the nodes of a foreign server: its faults, and what it hides from the nodes."""
+"""The proxy between the nodes of a foreign server: its faults, and what it hides from the nodes."""
 
 import contextlib
 import socket
@@ -9,7 +9,7 @@ from socketserver import StreamRequestHandler, ThreadingTCPServer
 
 import pytest
 
-from raftlab.foreign import relay as relay_module
+from raftlab.foreign import proxy as proxy_module
 from raftlab.foreign.addresses import Link
 from raftlab.remote.connection import start_process
 from tests.ports import free_port
@@ -42,16 +42,16 @@ class Node(ThreadingTCPServer):
 
 @pytest.fixture(scope="module")
 def process():
-    """A relay with a link from n1 to n2 for each test."""
+    """A proxy with a link from n1 to n2 for each test."""
     links = [Link(free_port(), "n2", free_port(), "n1") for _ in range(6)]
-    relay = start_process(relay_module, links)
-    relay.traffic()  # it has started
-    yield relay, links
-    relay.close()
+    proxy = start_process(proxy_module, links)
+    proxy.traffic()  # it has started
+    yield proxy, links
+    proxy.close()
 
 
 @pytest.fixture
-def relay(process):
+def proxy(process):
     yield process[0]
     process[0].change([], {}, {})
 
@@ -63,11 +63,11 @@ def link(process):
 
 @contextmanager
 def connected(link, handler=Echo):
-    """A connection through the relay to a node that has just started."""
+    """A connection through the proxy to a node that has just started."""
     with Node(("127.0.0.1", link.to_port), handler) as node:
         threading.Thread(target=node.serve_forever).start()
         try:
-            wait_until(lambda: accepts(link.port), "the relay to accept connections")
+            wait_until(lambda: accepts(link.port), "the proxy to accept connections")
             with socket.create_connection(("127.0.0.1", link.port), TIMEOUT_S) as connection:
                 yield connection
         finally:
@@ -79,29 +79,29 @@ def accepts(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-def test_address_is_closed_while_the_node_is_down(relay, link):
+def test_address_is_closed_while_the_node_is_down(proxy, link):
     assert not accepts(link.port)
     with connected(link):
         pass
-    accepts(link.port)  # the relay notices that the node is down
-    wait_until(lambda: not accepts(link.port), "the relay to reject connections")
+    accepts(link.port)  # the proxy notices that the node is down
+    wait_until(lambda: not accepts(link.port), "the proxy to reject connections")
     with connected(link) as connection, connection.makefile("rb") as answers:  # it is back
         connection.sendall(b"hello\n")
         assert answers.readline() == b"hello\n"
 
 
-def test_connection_to_a_node_that_has_just_ended_is_closed(relay, link):
-    """The relay has accepted it already, and must not leave the other node waiting."""
+def test_connection_to_a_node_that_has_just_ended_is_closed(proxy, link):
+    """The proxy has accepted it already, and must not leave the other node waiting."""
     with connected(link):
         pass
     with (
-        contextlib.suppress(ConnectionRefusedError, ConnectionResetError),  # the relay can notice the end before
+        contextlib.suppress(ConnectionRefusedError, ConnectionResetError),  # the proxy can notice the end before
         socket.create_connection(("127.0.0.1", link.port), TIMEOUT_S) as connection,
     ):
         assert connection.recv(100) == b""
 
 
-def test_end_of_the_requests_leaves_the_response(relay, link):
+def test_end_of_the_requests_leaves_the_response(proxy, link):
     with connected(link) as connection, connection.makefile("rb") as answers:
         connection.sendall(b"hello\n")
         connection.shutdown(socket.SHUT_WR)
@@ -109,23 +109,23 @@ def test_end_of_the_requests_leaves_the_response(relay, link):
 
 
 @pytest.mark.parametrize("cut", [("n1", "n2"), ("n2", "n1")])
-def test_cut_link_holds_messages_back(relay, link, cut):
+def test_cut_link_holds_messages_back(proxy, link, cut):
     with connected(link) as connection:
-        before = relay.broken().get(">".join(cut), 0)
-        relay.change([cut], {}, {})
+        before = proxy.broken().get(">".join(cut), 0)
+        proxy.change([cut], {}, {})
         connection.sendall(b"hello\n")
-        wait_until(lambda: relay.broken().get(">".join(cut), 0) > before, "the relay to count the message")
+        wait_until(lambda: proxy.broken().get(">".join(cut), 0) > before, "the proxy to count the message")
         connection.settimeout(HELD_S)
         with pytest.raises(TimeoutError):
             connection.recv(100)
-        relay.change([], {}, {})
+        proxy.change([], {}, {})
         connection.settimeout(TIMEOUT_S)
         assert connection.recv(100) == b"hello\n"
 
 
-def test_messages_are_delayed_in_their_order(relay, link):
+def test_messages_are_delayed_in_their_order(proxy, link):
     with connected(link) as connection, connection.makefile("rb") as answers:
-        relay.change([], {"n1": HELD_S}, {"n2": 0.15})  # a packet that is lost nine times takes 102 s
+        proxy.change([], {"n1": HELD_S}, {"n2": 0.15})  # a packet that is lost nine times takes 102 s
         began_s = time.monotonic()
         lines = [b"%d\n" % number for number in range(20)]
         for line in lines:
@@ -138,34 +138,34 @@ def test_messages_are_delayed_in_their_order(relay, link):
 def test_messages_for_a_closed_connection_are_dropped(capfd):
     """The node closed it while the link was cut."""
     link = Link(free_port(), "n2", free_port(), "n1")
-    relay = start_process(relay_module, [link])
-    relay.change([("n1", "n2")], {}, {})
+    proxy = start_process(proxy_module, [link])
+    proxy.change([("n1", "n2")], {}, {})
     with connected(link, Closer) as connection:
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for number in range(20):
             connection.sendall(b"%d" % number)
-            wait_until(lambda sent=number + 1: relay.broken().get("n1>n2", 0) >= sent, "the relay to hold it back")
-        relay.change([], {}, {})
-        relay.traffic()
-    relay.close()
+            wait_until(lambda sent=number + 1: proxy.broken().get("n1>n2", 0) >= sent, "the proxy to hold it back")
+        proxy.change([], {}, {})
+        proxy.traffic()
+    proxy.close()
     assert capfd.readouterr().err == ""
 
 
-def test_relay_ends_silently_while_nodes_connect(capfd):
+def test_proxy_ends_silently_while_nodes_connect(capfd):
     link = Link(free_port(), "n2", free_port(), "n1")
-    relay = start_process(relay_module, [link])
+    proxy = start_process(proxy_module, [link])
     with connected(link):
         knocking = [threading.Thread(target=knock, args=(link.port,)) for _ in range(8)]
         for thread in knocking:
             thread.start()
-        relay.close()
+        proxy.close()
         for thread in knocking:
             thread.join()
     assert capfd.readouterr().err == ""
 
 
 def knock(port):
-    """Open connections until nothing accepts them, but too few to use up the descriptors of the relay."""
+    """Open connections until nothing accepts them, but too few to use up the descriptors of the proxy."""
     opened = []
     with suppress(OSError):
         for _ in range(50):

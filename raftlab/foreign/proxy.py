@@ -1,6 +1,6 @@
 """Carries the messages between the nodes of a server, and breaks this network on request.
 
-    python -m raftlab.foreign.relay
+    python -m raftlab.foreign.proxy
 
 The first line of the input is a list of links, the others are calls (calls.py). A link that is cut keeps what arrives,
 as TCP does: the data continues when the link is whole again. A lost packet arrives later, because TCP repeats it.
@@ -122,7 +122,7 @@ class Stream:
 
 
 class Endpoint(asyncio.Protocol):
-    """One of the two sockets of a connection through the relay."""
+    """One of the two sockets of a connection through the proxy."""
 
     def __init__(self) -> None:
         self.stream: Stream | None = None  # takes what this end receives
@@ -210,7 +210,7 @@ class Endpoint(asyncio.Protocol):
 
 
 class Listener:
-    """The relay's address of one link. It accepts connections only while the node behind it does."""
+    """The proxy's address of one link. It accepts connections only while the node behind it does."""
 
     def __init__(self, link: Link, connect: Callable[[Link, socket.socket], object]) -> None:
         self._link, self._connect = link, connect
@@ -240,7 +240,7 @@ class Listener:
         return True
 
 
-class Relay:
+class Proxy:
     """The calls of the lab."""
 
     def __init__(self, links: Sequence[Link]) -> None:
@@ -319,7 +319,7 @@ class Relay:
 
 
 def _bound(link: Link) -> socket.socket:
-    """A socket that has the address of the relay, but does not listen yet."""
+    """A socket that has the address of the proxy, but does not listen yet."""
     bound = socket.socket(socket.AF_INET6 if ":" in link.host else socket.AF_INET)
     bound.setblocking(False)
     bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -340,7 +340,7 @@ async def _listens(link: Link) -> bool:
 async def main() -> None:
     """Carry messages until the input ends."""
     links, calls = await open_input()
-    await serve(calls, Relay(msgspec.json.decode(links, type=list[Link])))
+    await serve(calls, Proxy(msgspec.json.decode(links, type=list[Link])))
     os._exit(0)  # nodes still connect, and asyncio would complain about each of these connections
 
 

@@ -1,0 +1,132 @@
+"""The deployments of a server that the lab starts from its server.yaml: as local processes, or in pods."""
+
+import os
+from abc import abstractmethod
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+
+import click
+
+from raftlab.actions import ENDS_PROCESS
+from raftlab.checker.facts import Primary
+from raftlab.checker.words import listed
+from raftlab.experiments import recovery
+from raftlab.experiments.deployment import DATA, Deployment, Pace
+from raftlab.experiments.experiment import Experiment, Step
+from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.platform import Injector
+from raftlab.foreign.cluster import Cluster, local_cluster
+from raftlab.foreign.contract import MORE_OPERATIONS, Server
+from raftlab.foreign.file import read_server
+from raftlab.foreign.image import find_registry, provide
+from raftlab.foreign.kubernetes import PodCluster
+from raftlab.foreign.manifest import Pod
+from raftlab.foreign.own_manifest import read_settings
+from raftlab.foreign.trial import NO_PROXY, Trial
+from raftlab.remote import sockets, system_calls
+from raftlab.remote.release import Release
+
+NOT_FROM_OUTSIDE = "is not possible from outside."
+NEEDS = {"failover": "failover", "old_leader_read": "failover", "snapshot_catch_up": "snapshots"}  # by situation
+IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this."
+
+
+class DescribedServer(Deployment):
+    """What server.yaml implies in any place. `impossible` are the actions that the place lacks, with the reasons."""
+
+    pace = Pace(time_factor=5.0, all_s=300.0, write_interval_s=1.0)
+    starts_nodes = True
+    is_raft = True
+
+    def __init__(self, server: Server, home: Path, impossible: dict[str, str]) -> None:
+        self._server, self._home, self._impossible = server, home, impossible
+        self.behavior = server
+        self.nodes = server.nodes or 0
+        self.primary = Primary(asynchronous=True) if server.asynchronous else None
+        self.actions = (ProcessFaults.actions | DiskFaults.actions | NetworkFaults.actions).difference(impossible)
+        self._uses_proxy = bool(server.placeholders & {"peers", "others", "cluster"})
+
+    def lacks(self, action: str) -> str:
+        return f"{action} {self._impossible.get(action, NOT_FROM_OUTSIDE)}"
+
+    def forbids(self, step: Step) -> str:
+        """Without disks, the data is gone when a majority stops at the same time, and no disk can have a fault."""
+        if not self._uses_proxy and step.action in NetworkFaults.actions:
+            return NO_PROXY
+        if self._server.in_memory and step.action in ENDS_PROCESS and step.target in ("all", "majority"):
+            return IN_MEMORY
+        if self._server.in_memory and step.action in DiskFaults.actions:
+            return "The server keeps nothing on disk, so this has no effect."
+        return ""
+
+    def cannot_reach(self, situation: str) -> str:
+        if NEEDS.get(situation) in self.behavior.lacks:
+            return f"The server has no {NEEDS[situation]}."
+        if self._server.in_memory and situation == "snapshot_catch_up":  # which restarts two of three nodes
+            return IN_MEMORY
+        return ""
+
+    def untested(self) -> list[str]:
+        missing = [op for op in MORE_OPERATIONS if op not in self.behavior.more_operations]
+        twice = ", so a write that is applied twice is invisible" * (len(missing) == len(MORE_OPERATIONS))
+        found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
+        found += ["stale reads: allowed by server.yaml"] * (self.behavior.stale_reads or self.behavior.asynchronous)
+        return found + ["lost writes: allowed by server.yaml"] * self.behavior.asynchronous
+
+    def agree(self, experiments: Sequence[Experiment]) -> None:
+        """The nodes are the lab's own."""
+
+    def open(self, cleanup: ExitStack) -> None:
+        """Local programs need no preparation."""
+
+    @abstractmethod
+    def start(self, count: int) -> Cluster: ...
+
+    def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:
+        assert cluster.proxy
+        self._uses_proxy = trial.uses_proxy
+        processes = cluster.control, cluster.restart
+        return ProcessFaults(*processes), DiskFaults(*processes), NetworkFaults(cluster.proxy, cluster.shortcuts)
+
+    def wipes(self, action: str) -> bool:
+        return action == "lose_disk" or (self._server.in_memory and action in ENDS_PROCESS)
+
+    def check_recovery(self, seen: recovery.Responses) -> recovery.Recovery:
+        return recovery.of_processes(seen)
+
+
+class ServerProcesses(DescribedServer):
+    """The nodes are processes of this machine."""
+
+    def __init__(self, file: Path) -> None:
+        server = read_server(file, runs_here=True)
+        impossible: dict[str, str] = {}
+        if problem := system_calls.problem():
+            impossible |= dict.fromkeys(DiskFaults.actions, f"is not possible: {problem}")
+        # If all nodes have the same addresses for each other, only the kernel knows who opens a connection.
+        if not sockets.is_possible() and server.placeholders & {"advertise", "cluster"}:
+            why = "needs Linux if all nodes get the same list. Use {peers}."
+            impossible |= dict.fromkeys(NetworkFaults.actions, why)
+        super().__init__(server, file.parent, impossible)
+
+    def start(self, count: int) -> Cluster:
+        return local_cluster(self._server, self._home, count, DATA / os.urandom(4).hex())
+
+
+class ServerPods(DescribedServer):
+    """The nodes are pods, with the image that the server's folder describes."""
+
+    def __init__(self, file: Path, release: Release, registry: str) -> None:
+        super().__init__(read_server(file, runs_here=False), file.parent, {})
+        self._release, self._registry = release, registry
+
+    def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
+        """Build the image."""
+        settings = read_settings(self._home / self._server.manifest) if self._server.manifest else ({}, {})
+        registry = find_registry(self._release.context, self._registry)
+        self._pod = Pod(provide(self._server, self._home, registry), registry.lab_image, *settings)
+
+    def start(self, count: int) -> Cluster:
+        click.echo(f"Starting {count} pods with the image {self._pod.image}")
+        return PodCluster(self._server, count, self._pod, self._release)

@@ -1,0 +1,98 @@
+"""Whether a server works again after the last fault, decided from what its clients and processes have shown."""
+
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from raftlab.checker.findings import Finding, NodeCrashed, NodeUnresponsive, SplitBrain, WritesUnavailable
+from raftlab.checker.words import listed
+from raftlab.experiments.expectations import Status
+
+
+class Responses(NamedTuple):
+    """The state of the nodes at `now_s`. The last fault ended at `ended_s`, and requests count from `asked_s` on."""
+
+    now_s: float
+    ended_s: float
+    asked_s: float
+    has_written: bool  # since the last fault
+    silent: Sequence[str] = ()  # the nodes without a valid response
+    without_data: Sequence[str] = ()  # restarted with an empty disk: no protocol says how such a node rejoins
+    not_rejoined: Sequence[str] = ()  # those of them that have not responded since
+    exit_codes: Mapping[str, int] = {}  # of the nodes that do not run
+
+    @property
+    def overdue(self) -> list[str]:
+        """The nodes that must respond, and have not."""
+        return [name for name in self.silent if name not in self.without_data]
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether waiting longer could change nothing."""
+        return self.has_written and not self.overdue
+
+
+class Recovery(NamedTuple):
+    """The result. The output of the nodes in `broken` helps to explain it."""
+
+    status: Status
+    detail: str
+    findings: tuple[Finding, ...] = ()
+    broken: Sequence[str] = ()
+
+
+def of_processes(seen: Responses) -> Recovery:
+    """Nodes that the lab has started itself must all run and respond."""
+    at_ns, silent_s = int(seen.now_s * 1e9), seen.now_s - seen.asked_s
+    hanging = [name for name in seen.overdue if name not in seen.exit_codes]
+    found: list[Finding] = [NodeCrashed(name, code, at_ns=at_ns) for name, code in seen.exit_codes.items()]
+    problems = [f"{name} exited with code {code}" for name, code in seen.exit_codes.items()]
+    if hanging:
+        found.append(NodeUnresponsive(tuple(hanging), silent_s, at_ns))
+        problems.append(f"{listed(hanging)} kept running, but gave no valid response for {silent_s:.0f} s")
+    if not seen.has_written:
+        found.append(_unavailable(seen))
+        problems.insert(0, _no_write(seen))
+    broken = [*seen.exit_codes, *hanging]
+    if not seen.is_complete or {*seen.exit_codes} - {*seen.without_data}:
+        wiped = f". {listed(seen.without_data)} had restarted without data" if seen.without_data else ""
+        return Recovery("failed", f"{'; '.join(problems)}{wiped}", tuple(found), broken)
+    but = f", except {listed(seen.silent)}, which had restarted without data" if seen.silent else ""
+    return Recovery("passed", "; ".join([f"all nodes responded after the last fault{but}", *problems]), (), broken)
+
+
+def of_pods(seen: Responses) -> Recovery:
+    """How long a replica takes depends on Kubernetes and on the data that it must copy, so it is never a failure."""
+    if not seen.has_written:
+        return Recovery("failed", _no_write(seen), (_unavailable(seen),))
+    if seen.overdue:
+        silent_s = seen.now_s - seen.asked_s
+        return Recovery(
+            "inconclusive", f"{listed(seen.overdue)} did not respond for {silent_s:.0f} s, and may be starting"
+        )
+    if seen.not_rejoined:
+        return Recovery("passed", f"the other pods responded after the last fault. {damage(seen)}")
+    return Recovery("passed", "all pods responded after the last fault")
+
+
+def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bool, at_s: float) -> Recovery:
+    """Several nodes still acknowledged writes when the lab stopped waiting. If they agree, they may only forward."""
+    if result.status != "passed" or not primaries[1:]:
+        return result
+    detail = f"{listed(primaries)} still acknowledged writes after the last fault"
+    if not have_diverged:
+        return Recovery("inconclusive", f"{detail}, although only one node did before it")
+    return Recovery("failed", f"{detail} (split brain)", (SplitBrain(tuple(primaries), int(at_s * 1e9)),))
+
+
+def damage(seen: Responses) -> str:
+    """What the user must repair; "" if nothing."""
+    lost = seen.not_rejoined
+    return f"{listed(lost)} did not rejoin without its volume, and may need a repair." if lost else ""
+
+
+def _unavailable(seen: Responses) -> WritesUnavailable:
+    return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9))
+
+
+def _no_write(seen: Responses) -> str:
+    return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s after the last fault"
