@@ -102,7 +102,7 @@ class LearnerRaft(Protocol):
         """Start with the state on the disk."""
 
     def on_timer(self) -> None:
-        """The time of `node.set_timer` is over."""
+        """The timer of `node.set_timer` has expired."""
 
     def on_message(self, sender: str, message: Message) -> None:
         """A message has arrived."""

@@ -1,6 +1,7 @@
 """What `raftlab grade` prints."""
 
 import shlex
+import textwrap
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -8,11 +9,14 @@ import click
 import msgspec
 
 from raftlab.learning.lessons.explain import Failure, Result
-from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, Lesson
+from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON
 from raftlab.learning.lessons.marks import LessonMarks, total
+from raftlab.learning.lessons.syllabus import Course
 from raftlab.texts import Text
 from raftlab.texts import for_terminal as say
 
+WIDTH = 80
+TITLE_WIDTH = 10
 NAMES_MAX = 4
 PASSED, FAILED = Text("passed"), Text("FAILED")
 
@@ -20,11 +24,12 @@ PASSED, FAILED = Text("passed"), Text("FAILED")
 class TextOutput:
     """Prints each result as soon as it is known, until one is a failure; and the points."""
 
-    def __init__(self, lessons: Sequence[Lesson], hint: bool, secret: str, only: str) -> None:
-        self._lessons = {lesson.number: lesson for lesson in lessons}
+    def __init__(self, course: Course, hint: bool, secret: str, only: str) -> None:
+        self._course = course
+        self._lessons = {lesson.number: lesson for lesson in course.lessons}
         self._hint, self._secret, self._only = hint, secret, only
         self._lesson = 0
-        self._passed = 0  # in this lesson
+        self._random_runs = 0  # that have passed in this lesson
         self._failed = False
 
     def show(self, result: Result, file: Path) -> None:
@@ -33,11 +38,10 @@ class TextOutput:
             return
         lesson = self._lessons[result.lesson]
         if result.lesson != self._lesson:
-            self._lesson, self._passed = result.lesson, 0
+            self._lesson, self._random_runs = result.lesson, 0
             click.secho(
                 "\n" + say(Text("Lesson {number}: {title}", number=lesson.number, title=lesson.title)), bold=True
             )
-        self._passed += 1
         if result.failure:
             self._failed = True
             _print_line(FAILED, f"{result.scenario}\n")
@@ -45,10 +49,14 @@ class TextOutput:
             if not self._only:
                 click.echo("\n" + say(Text("Counting the points …")))
             return
-        if self._passed == lesson.points:
-            _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
-        elif self._passed == 1 or not result.scenario.startswith("Random"):
+        if result.not_applicable:
+            _paragraph(Text("N/A"), f"{result.scenario}: {say(result.not_applicable)}", width=7)
+        elif self._only or not result.scenario.startswith("Random"):
             _print_line(PASSED, result.scenario)
+        else:
+            self._random_runs += 1
+            if self._random_runs == SEEDS:
+                _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
         if self._only:  # otherwise, the lines of all scenarios would hide the failure
             _show_printed(result)
 
@@ -59,19 +67,24 @@ class TextOutput:
         if self._failed:
             click.echo()
         for each in marks if self._failed else ():
-            names = [*each.failed[:NAMES_MAX], *["…"] * (len(each.failed) > NAMES_MAX)]
-            failed = "   " + say(Text("failed: {0}", ", ".join(names))) if names else ""
+            brief, explained = ("", each.remark) if each.unsafe else (each.remark, "")
             count = say(Text("{0} of {1}", f"{each.points:>3}", f"{each.possible:<2}"))
-            click.echo(f"  {each.lesson}  {say(each.title):<32}{count}{failed}".rstrip())
+            click.echo(f"  {each.lesson}  {say(each.title):<35}{count}  {say(brief)}".rstrip())
+            names = ", ".join([*each.failed[:NAMES_MAX], *["…"] * (len(each.failed) > NAMES_MAX)])
+            for remark in (explained, Text("failed: {0}", names) if names and each.attempted else ""):
+                for line in _wrap(say(remark), WIDTH - 7):
+                    click.echo(f"       {line}")
         points, possible = total(marks)
         click.echo("\n" + say(Text("{points} of {possible} points", points=points, possible=possible)))
+        if self._course.mark(marks) != (points, possible):
+            click.echo(say(Text("Mark: {0} of {1}", *self._course.mark(marks))))
 
 
 class JsonOutput:
     """Prints one object at the end."""
 
-    def __init__(self, submission: Path, lessons: Sequence[Lesson]) -> None:
-        self._submission, self._lessons = submission, lessons
+    def __init__(self, submission: Path, course: Course) -> None:
+        self._submission, self._course = submission, course
 
     def show(self, result: Result, file: Path) -> None:
         """Print nothing yet."""
@@ -80,13 +93,16 @@ class JsonOutput:
         """The results end with the first failure."""
         failed = next((number for number, each in enumerate(results, 1) if each.failure), None)
         shown: Sequence[object] = results[:failed]
-        if self._lessons == [SERVICE_LESSON]:
+        if list(self._course.lessons) == [SERVICE_LESSON]:
             shown = _as_released(results)
         points, possible = total(marks)
+        mark, maximum = self._course.mark(marks)
         report = {
             "file": str(self._submission),
             "points": points,
             "possible": possible,
+            "mark": mark,
+            "maximum": maximum,
             "lessons": marks,
             "results": shown,
         }
@@ -113,7 +129,7 @@ def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: s
     _paragraph(Text("Problem"), say(failure.problem))
     if failure.line:
         called = "".join("\n" + say(Text("called by {0}", caller)) for caller in failure.callers)
-        _paragraph(Text("Your code"), f"{file}:{failure.line}\n  {failure.code}{called}")
+        _paragraph(Text("Your code"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
     if failure.events:
         _paragraph(Text("Events"), "\n".join(map(say, failure.events)))
     _show_printed(result)
@@ -125,7 +141,7 @@ def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: s
         return
     command = f"raftlab grade {shlex.quote(str(file))} --lesson {result.lesson} --only {result.scenario}"
     command += " --hint" if failure.hint and not hint else ""
-    click.echo(f"  {click.style(say(Text('Repeat')).ljust(10), bold=True)} {command}")  # on one line
+    click.echo(f"  {click.style(say(Text('Repeat')).ljust(TITLE_WIDTH), bold=True)} {_continued(command)}")
 
 
 def _show_printed(result: Result) -> None:
@@ -133,12 +149,20 @@ def _show_printed(result: Result) -> None:
         _paragraph(Text("Printed"), "\n".join(result.printed))
 
 
-def _paragraph(title: str, text: str) -> None:
+def _paragraph(title: str, text: str, width: int = TITLE_WIDTH) -> None:
     """A title, and its text with a hanging indent."""
-    lines = [wrapped for line in text.splitlines() for wrapped in _wrap(line)]
+    lines = [wrapped for line in text.splitlines() for wrapped in _wrap(line, WIDTH - width - 3)]
     for number, line in enumerate(lines):
-        click.echo(f"  {click.style((say(title) if number == 0 else '').ljust(10), bold=True)} {line}")
+        click.echo(f"  {click.style((say(title) if number == 0 else '').ljust(width), bold=True)} {line}")
 
 
-def _wrap(line: str) -> list[str]:
-    return click.wrap_text(line, width=100, subsequent_indent=" " * (len(line) - len(line.lstrip()) + 2)).splitlines()
+def _wrap(line: str, width: int) -> list[str]:
+    indent = " " * (len(line) - len(line.lstrip()) + 2)
+    return textwrap.wrap(line, width, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False)
+
+
+def _continued(command: str) -> str:
+    """The command, on two lines if it is long. A shell accepts them as one."""
+    indent = " " * (TITLE_WIDTH + 3)
+    first, option, rest = command.rpartition(" --lesson")
+    return command if len(indent + command) <= WIDTH else f"{first} \\\n{indent} {option}{rest}"

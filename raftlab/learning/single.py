@@ -9,12 +9,14 @@ import click
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.learning.classroom.archives import is_archive
-from raftlab.learning.classroom.class_table import Task
-from raftlab.learning.classroom.platforms import write_result
+from raftlab.learning.classroom.grading import by_file, find
+from raftlab.learning.classroom.platforms import Outcome, write_result
+from raftlab.learning.classroom.submissions import gather
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import Output
 from raftlab.texts import Text, for_terminal
 
@@ -22,14 +24,7 @@ RUNS = Path("artifacts") / "lessons"
 
 
 def grade_single(
-    submission: Path,
-    task: Task,
-    lessons: Sequence[Lesson],
-    output: Output,
-    *,
-    only: str = "",
-    secret: str = "",
-    platform: str | None = None,
+    submission: Path, course: Course, output: Output, *, only: str = "", secret: str = "", platform: str | None = None
 ) -> bool:
     """Run the scenarios, and print the results. Raises RaftLabError if the submission cannot run.
 
@@ -37,43 +32,45 @@ def grade_single(
     """
     results: list[Result] = []
     problem = ""
-    try:
-        with (
-            _found(submission, task, as_handed_in=bool(platform)) as (file, shown),
-            in_child(file, RUNS / file.stem, kind=lessons[0].kind) as examine,
-        ):
-            for result in run_all(examine, lessons, only, secret):
-                results.append(result)
-                output.show(result, shown)
-    except RaftLabError as error:
-        if not platform and (submission.is_dir() or is_archive(submission)):
-            raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
-        if not platform:
-            raise
-        problem = str(error)
-    marks = marks_of(results, lessons, only)
+    for lessons in by_file(course.lessons):
+        try:
+            with (
+                _found(submission, lessons, as_handed_in=bool(platform)) as (file, shown),
+                in_child(file, RUNS / file.stem, kind=lessons[0].kind) as examine,
+            ):
+                for result in run_all(examine, lessons, only, secret):
+                    results.append(result)
+                    output.show(result, shown)
+        except RaftLabError as error:
+            if not platform and (submission.is_dir() or is_archive(submission)):
+                raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
+            if not platform:
+                raise
+            problem = problem or str(error)
+    marks = marks_of(results, course.lessons, only)
     failures = [result.failure for result in results if result.failure]
     if not problem:
         output.end(marks, results)
     if platform:
-        written = write_result(platform, marks, problem or (_summary(failures[0]) if failures else ""))
+        summary = problem or (_summary(failures[0]) if failures else "")
+        written = write_result(platform, Outcome(course, marks, results, summary))
         click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
     return bool(platform) or not failures
 
 
 @contextlib.contextmanager
-def _found(submission: Path, task: Task, *, as_handed_in: bool) -> Iterator[tuple[Path, Path]]:
-    """The file that counts, and its name for the learner.
+def _found(submission: Path, lessons: Sequence[Lesson], *, as_handed_in: bool) -> Iterator[tuple[Path, Path]]:
+    """The file that counts, and its name for the student.
 
     On a platform, notebooks and archives get the same points as in the table of a class.
     """
     if not as_handed_in or not submission.is_dir():
-        file = task.find(submission)
+        file = find(submission, lessons)
         yield file, file
         return
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         try:
-            file = task.gather([("", submission)], Path(folder))
+            file = find(Path(folder), lessons, gather([("", submission)], Path(folder)))
             yield file, submission / file.relative_to(folder)
         except RaftLabError as error:
             raise SettingsError(str(error).replace(folder, str(submission))) from error

@@ -39,7 +39,7 @@ class MyRaft:
         self.commit_index = 0
 
     def on_timer(self) -> None:
-        """The time of node.set_timer is over (Figure 2, Rules for Servers; §5.2)."""
+        """The timer of node.set_timer has expired (Figure 2, Rules for Servers; §5.2)."""
 
     def on_message(self, sender: str, message: Message) -> None:
         """Handle a message from another server."""

@@ -40,31 +40,33 @@ NOT_CODE = (".c", ".cpp", ".h", ".pyi", ".typed")  # files of packages that no p
 LINE_MAX, ERROR_LINES = 300, 6  # of an error; Node.js also prints the line of code, which may have a megabyte
 
 
-def is_current(folder: Path) -> bool:
-    """Whether the folder has the site of these sources."""
+def is_current(folder: Path, course: str = "") -> bool:
+    """Whether the folder has the site of these sources and this course."""
     version = folder / VERSION_FILE
-    return version.is_file() and version.read_text(encoding="utf-8") == _version()
+    return version.is_file() and version.read_text(encoding="utf-8") == _version(course)
 
 
-def _version() -> str:
+def _version(course: str) -> str:
     """Identify the sources of the site."""
     documents = (guide.DOCS / name for name in guide.FILES.values())
-    digest = hashlib.sha256()
+    digest = hashlib.sha256(course.encode())
     for path in (*sources().values(), *map(read.find, read.names()), *documents):
         digest.update(path.read_bytes())
     return digest.hexdigest()
 
 
-def build(folder: Path) -> None:
-    """Write the site to this folder, where it replaces an earlier one. Raises SettingsError."""
+def build(folder: Path, course: str = "") -> None:
+    """Write the site to this folder, where it replaces an earlier one. `course` is JSON. Raises SettingsError."""
     check(folder, HERE / "page")  # before the work of a minute
-    version = _version()  # the sources may change while this runs
+    version = _version(course)  # the sources may change while this runs
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
         modules = _npm_packages(scratch)
         lab, stdlib = scratch / "lab", scratch / "stdlib"
         _unpack_wheels(scratch, lab)
         _copy_sources(lab)
+        if course:
+            (lab / "raftlab" / "site" / "course.json").write_text(course, encoding="utf-8")
         with zipfile.ZipFile(modules / "pyodide" / "python_stdlib.zip") as archive:
             archive.extractall(stdlib)
         for unused in (path for pattern in UNUSED for path in stdlib.glob(pattern)):

@@ -1,41 +1,79 @@
-"""Grade the Raft that a visitor has written. It runs in a worker of its own, which the page can end."""
+"""Grade the Raft that a visitor has written. It runs in a worker of its own, which the page can terminate."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.lessons.grade import LESSONS, examine, run_lesson
+from raftlab.learning.lessons.explain import Failure, Result
+from raftlab.learning.lessons.grade import LESSONS, Examine, Lesson, examine, run_all
+from raftlab.learning.lessons.lab import Scenario
+from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.lessons.syllabus import Course, select
+from raftlab.learning.runtime import endless
+from raftlab.learning.runtime.limits import FAILURES_MAX
 from raftlab.playground import own_raft
-from raftlab.texts import to_json
+from raftlab.texts import Text, to_json
 
 RUNS = Path("/home/runs")
+COURSE = Path(__file__).with_name("course.json")  # `build` writes it for a page with a course file
 
 _encode = msgspec.json.Encoder(enc_hook=to_json).encode
+
+
+class _Course(msgspec.Struct):
+    lessons: list[int]
+    weights: dict[int, float] | None
+    maximum: float | None
 
 
 class Grader:
     """What the page calls."""
 
-    def lessons(self) -> str:
-        """The titles of the lessons, and their points."""
-        return msgspec.json.encode([(lesson.title, lesson.points) for lesson in LESSONS]).decode()
-
     def grade(self, source: str, report: Callable[[str], None]) -> str:
-        """Run the lessons until a scenario fails. `report` gets each result. Returns what is wrong with the file."""
+        """Run the lessons. `report` gets each result with the points so far. Returns what is wrong with the file."""
+        course = _course()
         try:
             new_raft = own_raft.load(source)
         except SettingsError as error:
             return _encode(own_raft.problem_of(error)).decode()
-        for lesson in LESSONS:
-            for result in run_lesson(partial(examine, new_raft, runs=RUNS), lesson):
-                report(_encode(result).decode())
-                if result.failure:
-                    return "null"
+        results = []
+        limited = partial(_unless_looping, partial(examine, new_raft, runs=RUNS), endless.Limit.stopped_calls)
+        for result in run_all(limited, course.lessons):
+            results.append(result)
+            report(_encode(_progress(course, results)).decode())
         return "null"
 
     def page(self, path: str) -> str:
         """The page that shows the whole run of a failed cluster."""
         return Path(path).read_text(encoding="utf-8")
+
+
+def _course() -> Course:
+    if not COURSE.exists():
+        return Course()
+    given = msgspec.json.decode(COURSE.read_bytes(), type=_Course)
+    lessons = [each for each in select(given.lessons) if each in LESSONS]
+    is_whole = len(lessons) == len(given.lessons)  # the page has no editor for the service of lesson 8
+    return Course(lessons, given.weights or {}, given.maximum) if is_whole else Course(lessons or LESSONS)
+
+
+def _unless_looping(examine: Examine, stopped_before: int, lesson: Lesson, scenario: Scenario) -> Result:
+    """Give up after as many infinite loops as `raftlab grade` does."""
+    if endless.Limit.stopped_calls - stopped_before < FAILURES_MAX:
+        return examine(lesson, scenario)
+    problem = Text("The scenario did not run: {0} servers of {1} did not respond before.", FAILURES_MAX, "your class")
+    return Result(lesson=lesson.number, scenario=scenario.name, failure=Failure(problem=problem, rule="", hint=""))
+
+
+def _progress(course: Course, results: Sequence[Result]) -> dict[str, object]:
+    marks = marks_of(results, course.lessons)
+    begun = [each for each in marks if each.lesson <= results[-1].lesson]
+    points, possible = course.mark(marks)
+    return {
+        "result": results[-1],
+        "marks": [{**msgspec.structs.asdict(each), "remark": each.remark} for each in begun],
+        "total": {"points": points, "possible": possible},
+    }

@@ -100,7 +100,7 @@ def test_released_experiment_and_server_run(tmp_path):
 def test_released_marks_keep_their_corrections(tmp_path):
     files = extract("23e9ff46-files", tmp_path)
     code, output = raftlab(files, "grade", "submissions", "--table", "marks.csv", "--secret", "any text")
-    assert code == 0, output
+    assert (code, "The scale has changed" in output) == (0, True), output
     for table in ("marks.csv", "marks-earlier.csv"):
         rows = csv.DictReader((files / table).read_text(encoding="utf-8-sig").splitlines())
         assert [(row["submission"], row["points"], row["remark"]) for row in rows] == [

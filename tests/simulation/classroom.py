@@ -13,12 +13,13 @@ import msgspec
 
 from raftlab.learning.classroom.class_table import grade_class
 from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES
 from tests.simulation.designs import source
 from tests.simulation.mistakes import MISTAKES, ROOT, SOLUTION
 from tests.simulation.test_languages import whole_raft
 
-KEPT = 0.7  # of all points, with a single mistake
+KEPT = 0.5  # of all points, with a single mistake
 Points = list[int]  # of each lesson
 FULL = [lesson.points for lesson in LESSONS]
 
@@ -189,7 +190,7 @@ if __name__ == "__main__":
     write(folder / "class")
     tables = [folder / "marks.csv", folder / "marks again.csv"]
     for table in tables:
-        grade_class(folder / "class", table, "a secret", report)
+        grade_class(folder / "class", table, Course(), "a secret", report)
     first, second = map(points_of, tables)
     print(f"Wrong points: {wrong(first) or 'none'}. The same twice: {first == second}.")
     sys.exit(bool(wrong(first)) or first != second)

@@ -1,4 +1,4 @@
-"""Fixtures for tests of learners' programs."""
+"""Fixtures for tests of students' programs."""
 
 import pytest
 

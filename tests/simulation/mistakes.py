@@ -1,4 +1,4 @@
-"""Mistakes that learners make, each planted in examples/my_raft.py, and the scenario that finds it.
+"""Mistakes that students make, each planted in examples/my_raft.py, and the scenario that finds it.
 
 python -m tests.simulation.mistakes           print the table
 python -m tests.simulation.mistakes --write   update it in docs/write-your-own.md

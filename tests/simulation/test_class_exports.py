@@ -228,7 +228,7 @@ def test_any_folder_has_all_learners(tmp_path):
     found, left_out = read(files, tmp_path)
     assert [name for name, _ in found] == ["b.py", "env", "José Núñez", "test"]
     assert "found" not in " ".join(found.values())
-    assert left_out == {"they are no source files": ["notes.pdf"]}
+    assert left_out == {"they are not source files": ["notes.pdf"]}
 
 
 def test_equal_names_are_distinguished(tmp_path):

@@ -5,6 +5,7 @@ import io
 import shutil
 import signal
 import time
+from unittest.mock import patch
 
 import msgspec
 import openpyxl
@@ -12,13 +13,13 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning import command
-from raftlab.learning.classroom import class_table
-from raftlab.learning.classroom.class_table import RAFT, grade_class
-from raftlab.learning.classroom.submissions import find_raft
+from raftlab.learning.classroom import grading
+from raftlab.learning.classroom.class_table import grade_class
 from raftlab.learning.command import grade
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.syllabus import Course
+from raftlab.learning.runtime.languages import built
 from tests.simulation.mistakes import SOLUTION
 
 LESSON = LESSONS[0]
@@ -32,6 +33,7 @@ class Class:
     def __init__(self, folder):
         self.folder = folder / "class"
         self.table = folder / "marks.csv"
+        self.course = Course([LESSON])
         self.graded = []
         self.reports = []
 
@@ -39,19 +41,15 @@ class Class:
         (self.folder / name).mkdir(parents=True, exist_ok=True)
         (self.folder / name / "my_raft.py").write_text(text)
 
-    def run(self, file, _scratch, _secret):
+    def run(self, file, _lessons, _secret):
+        built(file)
         self.graded.append(file.read_text())
         yield from (Result(lesson=1, scenario=each.name) for each in LESSON.scenarios())
 
     def grade(self, secret=""):
         self.reports.clear()
-        school = self
-
-        class Task(class_table.Task, frozen=True):
-            def run(self, file, scratch, secret):
-                return school.run(file, scratch, secret)
-
-        grade_class(self.folder, self.table, secret, self.reports.append, Task((LESSON,), find_raft))
+        with patch.object(grading, "run", self.run):
+            grade_class(self.folder, self.table, self.course, secret, self.reports.append)
 
     def rows(self, file=None, encoding="utf-8-sig", delimiter=","):
         text = (file or self.table).read_text(encoding)
@@ -112,7 +110,7 @@ def test_student_id_keeps_its_zeros(tmp_path):
     school.grade()
     school.table.write_text(school.table.read_text("utf-8-sig").replace("id\n", "ID\n").replace(",0042", ",42"))
     school.grade()
-    assert [(row["ID"], len(row)) for row in school.rows(encoding="utf-8")] == [("0042", 8)]
+    assert [(row["ID"], len(row)) for row in school.rows(encoding="utf-8")] == [("0042", 11)]
 
 
 def test_accents_are_repaired(school):
@@ -170,7 +168,9 @@ def test_correction_stays_with_the_same_result(school):
     school.grade(secret="other")
     assert len(school.graded) == 2 * len(NAMES)
     assert [row["points"] for row in school.rows()] == [FULL, "7", FULL, FULL]
-    assert any(line.startswith("Your corrections stay") and line.endswith(": 3-1") for line in school.reports)
+    assert any(
+        line.startswith("Your corrections stay") and line.endswith(": 3-1 7 (computed: 16)") for line in school.reports
+    )
 
 
 def test_new_compiler_gives_another_try(school, monkeypatch, tmp_path):
@@ -223,24 +223,105 @@ def test_remarks_follow_a_changed_submission(school):
     assert [row["n"] for row in school.rows(earlier)] == list("abcd")
 
 
-def test_released_table_keeps_its_remarks(school):
+def test_released_table_keeps_its_corrections_and_remarks(school):
     """Its digests have no part for the learner."""
     header = ",".join(["submission", "points", "possible", "1. Leader election", "first problem", "broken rules"])
     school.table.write_text(
-        f"{header},digest,remark\n123456,2,16,0,,,c0c2f4b4b08b5007,kind\nJosé Núñez,16,16,16,,,1234567890123456,good\n"
+        f"{header},digest,remark\n123456,2,16,2,,,c0c2f4b4b08b5007,kind\nJosé Núñez,12,16,16,,,1234567890123456,good\n"
         "Ana,40,,,,,,on paper\n"
     )
     school.grade()
     assert {(row["submission"], row["points"], row["remark"]) for row in school.rows()} == {
         ("00123456", FULL, "kind"),
-        ("José Núñez", FULL, "good"),
+        ("José Núñez", "12", "good"),
         ("Ana", "40", "on paper"),
         ("3-1", FULL, ""),
         ("'=1+1", FULL, ""),
     }
     earlier = school.table.with_name("marks-earlier.csv")
-    assert [row["points"] for row in school.rows(earlier)] == ["2", "16"]
-    assert any("Other points than now: 123456 had 2." in line for line in school.reports)
+    assert [row["points"] for row in school.rows(earlier)] == ["2", "12"]
+    assert [row["previous scale"] for row in school.rows()] == ["2 of 16", "12 of 16", "", "", ""]
+    assert school.reports[-3].startswith("The scale has changed")
+    assert school.reports[-1].endswith("José Núñez 12 (computed: 16)")
+    assert "previous scale: 12 of 16" in school.table.with_suffix(".html").read_text()
+
+
+def correct(school, name, old, new):
+    text = school.table.read_text("utf-8-sig")
+    assert f"{name},{old}," in text
+    school.table.write_text(text.replace(f"{name},{old},", f"{name},{new},"))
+
+
+def fail_one(file, *_):
+    failure = Failure(problem="too slow", rule="§5.2", hint="", alone=True)
+    yield Result(lesson=1, scenario="NewerTerm", failure=failure)
+    yield from (Result(lesson=1, scenario=each.name) for each in list(LESSON.scenarios())[1:])
+
+
+def test_correction_follows_a_new_maximum(school):
+    correct(school, "3-1", FULL, "12")
+    school.course, school.run = Course([LESSON], maximum=10), fail_one
+    school.grade()
+    first, second = school.rows()[:2]
+    assert (first["points"], first["possible"], first["previous scale"]) == ("9.38", "10", "16 of 16")
+    assert (second["points"], second["computed points"], second["previous scale"]) == ("7.5", "9.38", "12 of 16")
+    assert any(line.startswith("The scale has changed") for line in school.reports)
+
+
+def test_correction_of_other_work_is_replaced(school):
+    correct(school, "3-1", FULL, "12")
+    school.write("3-1", "def on_message(): pass")
+    school.run = fail_one
+    school.grade()
+    assert school.rows()[1]["points"] == "15"
+    assert school.reports[-1].endswith("Changed points: 3-1 had 12.")
+
+
+def test_marks_have_the_decimal_sign_of_the_table(school):
+    school.table.write_text("submission;points;digest\n")
+    school.course, school.run = Course([LESSON], maximum=10), fail_one
+    school.grade()
+    assert {row["points"] for row in school.rows(delimiter=";")} == {"9,38"}
+    school.table = school.table.with_suffix(".xlsx")
+    school.grade()
+    assert openpyxl.load_workbook(school.table).active.cell(2, 2).value == 9.38
+
+
+@pytest.mark.parametrize(
+    ("encoding", "comment"),
+    [
+        ("cp1252", "solo mayúsculas"),
+        ("cp1252", "¡Bien! ¿Y el 2º caso? 5 € «más»"),
+        ("mac_roman", "solo mayúsculas"),
+        ("cp1251", "очень хорошо"),
+        ("cp1253", "πολύ καλά"),
+        ("cp932", "よくできました"),
+    ],
+)
+def test_comment_in_a_code_page_stays(encoding, comment, tmp_path):
+    """No name tells the code page, and the next run must save the table as UTF-8."""
+    school = Class(tmp_path)
+    school.run = fail_one
+    school.write("ana")
+    school.grade("secret")
+    header, row = school.table.read_text("utf-8-sig").splitlines()
+    school.table.write_bytes(f"{header},remark\r\n{row},{comment}\r\n".encode(encoding))
+    school.write("한")
+    school.grade("secret")
+    assert (school.rows()[0]["remark"], school.rows()[0]["first problem"]) == (comment, "NewerTerm: §5.2")
+
+
+def test_lesson_that_was_not_attempted_is_no_common_mistake(school):
+    def run(file, *_):
+        failure = Failure(problem="no reply", rule="§5.1", hint="", alone=True, attempted="begun" in file.read_text())
+        yield Result(lesson=1, scenario="NewerTerm", failure=failure)
+
+    school.run = run
+    school.write("3-1", "def on_message(): begun")
+    school.grade("other")
+    assert [row["broken rules"] for row in school.rows()] == ["", "1.NewerTerm", "", ""]
+    assert school.rows()[0]["first problem"] == "Lessons not attempted: 1"
+    assert "1 of 1</td><td>1.NewerTerm" in school.table.with_suffix(".html").read_text()
 
 
 def test_edits_during_a_run_stay(school):
@@ -296,8 +377,8 @@ def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
         file.write_bytes(content)
 
     school.write("new")
-    with monkeypatch.context() as patch:
-        patch.setattr("raftlab.learning.classroom.mark_table.write", refuse)
+    with monkeypatch.context() as locked:
+        locked.setattr("raftlab.learning.classroom.mark_table.write", refuse)
         with pytest.raises(SettingsError, match=r"marks-unsaved\.csv"):
             school.grade()
     graded = len(school.graded)
@@ -308,7 +389,7 @@ def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
 
 
 def test_no_submission_stops_the_others(school, monkeypatch):
-    monkeypatch.setattr(class_table, "SUBMISSION_S_MAX", 60.0)
+    monkeypatch.setattr(grading, "SUBMISSION_S_MAX", 60.0)
 
     def run(file, *_):
         text = file.read_text()
@@ -328,7 +409,7 @@ def test_no_submission_stops_the_others(school, monkeypatch):
     rows = {row["submission"]: row for row in school.rows()}
     assert [rows[name]["points"] for name in ("broken", "endless", "last")] == ["1", "1", "1"]
     assert "RecursionError: maximum depth" in rows["broken"]["first problem"]
-    assert "did not end within" in rows["endless"]["first problem"]
+    assert "did not finish within" in rows["endless"]["first problem"]
     assert rows["last"]["first problem"] == "NewerTerm: x"
 
 
@@ -349,7 +430,9 @@ def test_later_clusters_break_no_further_rule(school):
 
 def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     short = msgspec.structs.replace(LESSON, functions=LESSON.functions[:4])
-    monkeypatch.setattr(command, "RAFT", msgspec.structs.replace(RAFT, lessons=(short,)))
+    monkeypatch.setattr("raftlab.learning.lessons.grade.SEEDS", 0)
+    monkeypatch.setattr("raftlab.learning.command.read_course", lambda _: Course([short]))
+    monkeypatch.setattr("raftlab.learning.command.cores", lambda: 1)
     solution = SOLUTION.read_text()
     files = {
         "Ana García_1_file_/src/raft (2).py": solution,
@@ -360,6 +443,12 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
         "notes.txt": "",
         "pair/raft.py": f"from .terms import FIRST\n{solution}",
         "pair/terms.py": "FIRST = 0\n",
+        "package/raft/raft.py": f"from raft import terms\n{solution}",
+        "package/raft/terms.py": "from raft.more import FIRST\n",
+        "package/raft/more.py": "FIRST = 0\n",
+        "package/raft/__init__.py": "",
+        "plain folder/lab/node.py": f"import lab.terms\n{solution}",
+        "plain folder/lab/terms.py": "",
     }
     for name, text in files.items():
         (tmp_path / "class" / name).parent.mkdir(parents=True, exist_ok=True)
@@ -368,7 +457,7 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     shutil.make_archive("class", "zip", "class")
     packed = CliRunner().invoke(grade, ["class.zip", "--table", "packed.csv"])
-    assert packed.output.count(f" {short.points} points ") == 3, packed.output
+    assert packed.output.count(f" {short.points} points ") == 5, packed.output
     first = CliRunner().invoke(grade, ["class", "--table", "marks.csv"])
     assert first.exit_code == 0, first.output
     table = tmp_path / "marks.csv"
@@ -378,14 +467,16 @@ def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
         "Ana García_1_file_": str(short.points),
         "empty": "0",
         "late.zip": "0",
+        "package": str(short.points),
         "packed": "0",
+        "plain folder": str(short.points),
         "pair": str(short.points),
         "random.py": str(short.points),
     }
     assert "Cannot import =1+1.py, line 1: SyntaxError" in rows["'=1+1.py"]["first problem"]
     assert "found only homework.zip" in rows["packed"]["first problem"]
     assert "Cannot unpack late.zip" in rows["late.zip"]["first problem"]
-    assert "no source files: notes.txt\n" in first.output
+    assert "not source files: notes.txt\n" in first.output
     assert f"{short.points} of {short.points}" in table.with_suffix(".html").read_text()
 
     content = table.read_text()

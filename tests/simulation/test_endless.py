@@ -17,7 +17,7 @@ def call(monkeypatch, times_s):
 
 
 def test_call_that_goes_on_is_ended(monkeypatch):
-    with pytest.raises(EndlessLoopError, match="did not end within 2 s"):
+    with pytest.raises(EndlessLoopError, match="did not return within 2 s"):
         call(monkeypatch, [number / 10 for number in range(25)])
 
 

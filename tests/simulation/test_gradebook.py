@@ -43,7 +43,7 @@ def copied(folder, marks, file, column):
     if done.exception:
         raise done.exception
     assert (folder / "Grades.csv").read_text(encoding="utf-16") == file
-    return (folder / "Grades-filled.csv").read_text(encoding="utf-16").splitlines(), done.output
+    return (folder / "Grades-filled.csv").read_text(encoding="utf-16").splitlines(), " ".join(done.output.split())
 
 
 @pytest.mark.parametrize(
@@ -102,14 +102,14 @@ def test_learners_without_one_result_are_named(tmp_path):
     lines, output = copied(tmp_path, marks, BLACKBOARD, "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7"]
     assert "0042 has several submissions with different points." in output
-    assert "Grades.csv: Eva\n" in output
+    assert "Grades.csv: Eva " in output
 
 
 def test_only_numbers_are_points(tmp_path):
     lines, output = copied(tmp_path, "Ana,80 (late),83,x,0042\nBen,7,83,x,li_b\n", BLACKBOARD, "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7"]
-    assert "Ana has '80 (late)' points, which is no number." in output
-    assert "1 of 2 learners" in output
+    assert "Ana has '80 (late)' points, which is not a number." in output
+    assert "1 of 2 students" in output
 
 
 def test_formula_gives_its_value(tmp_path):
@@ -146,7 +146,7 @@ def test_first_name_of_two_learners_gets_no_points(tmp_path):
     ("marks", "column", "problem"),
     [
         ("Ana,7,83,x,55\n", "Lab", r"expected one column 'Lab', found 0\. It has: Student, ID"),
-        ("Ana,7,83,x,eva\n", "Raft", r"has no learner of .*marks\.csv"),
+        ("Ana,7,83,x,eva\n", "Raft", r"has no student of .*marks\.csv"),
         ("", "Raft", r"marks\.csv does not exist, or has no rows"),
     ],
 )
@@ -154,3 +154,42 @@ def test_unusable_request_changes_nothing(marks, column, problem, tmp_path):
     with pytest.raises(SettingsError, match=problem):
         copied(tmp_path, marks, CANVAS, column)
     assert len(list(tmp_path.iterdir())) == 2
+
+
+@pytest.mark.parametrize(
+    ("file", "column", "line"),
+    [
+        (MOODLE.replace("83.00", '"10,00"'), "Grade", ',8.31,"10,00"'),
+        (MOODLE.replace("83.00", "10").replace("Maximum Grade", "Bestwertung"), "Grade", ",8.31,10"),
+        (CANVAS.replace(",83,", ",10.00,"), "Raft", ",56,8.31,90"),
+        (BLACKBOARD.replace("83", "10"), "Raft", ",0042,8.31"),
+    ],
+    ids=["Moodle", "Moodle in another language", "Canvas", "Blackboard"],
+)
+def test_mark_is_converted_to_the_maximum_of_the_platform(file, column, line, tmp_path):
+    lines, output = copied(tmp_path, 'Ana,69,83,x,"48213, 55, 0042"\n', file, column)
+    assert sum(each.endswith(line) for each in lines) == 1, lines
+    assert "Marks out of 83 were converted to the platform's maximum of 10." in output
+
+
+def test_mark_above_the_maximum_is_named(tmp_path):
+    assert "Ana gets 90, which is above the maximum" in copied(tmp_path, "Ana,90,83,x,48213\n", MOODLE, "Grade")[1]
+
+
+@pytest.mark.parametrize("title", ["sep=,\n", "Grades of the Raft lab\n\n", "Grade,autumn 2026,,,\n"])
+@pytest.mark.parametrize("delimiter", ",;")
+def test_lines_above_the_header_are_left_out(title, delimiter, tmp_path):
+    lines, _ = copied(tmp_path, "Ana,80,83,x,48213\n", (title + MOODLE).replace(",", delimiter), "Grade")
+    assert lines[0].startswith("Identifier")
+    assert lines[1].endswith("Submitted,80,83.00".replace(",", delimiter))
+
+
+@pytest.mark.parametrize(("header", "option"), [("Feedback comments", ""), ("Kommentar", "Kommentar")])
+def test_feedback_follows_the_comment_of_the_teacher(header, option, tmp_path):
+    """It replaces that of an earlier import, and the platform shows it as text."""
+    marks, grades = tmp_path / "marks.csv", tmp_path / "Grades.csv"
+    marks.write_text("submission,points,id,automated feedback\nAna,7,1,Automated feedback: <b> & more\n")
+    grades.write_text(f"Identifier,Grade,{header}\nParticipant 1,,Good. Automated feedback: old\n")
+    filled, _ = fill(marks, grades, "Grade", option)
+    assert filled.read_text("utf-8-sig").endswith(",7,Good. Automated feedback: &lt;b&gt; &amp; more\n")
+    assert ("only in" in fill(marks, grades, "Grade")[1][-1]) == bool(option)

@@ -11,10 +11,11 @@ import pkgutil
 from importlib import import_module
 
 import raftlab.checker
-import raftlab.learning
+import raftlab.learning.lessons
+import raftlab.learning.runtime
 import raftlab.simulator
 
-for package in (raftlab.checker, raftlab.learning, raftlab.simulator):
+for package in (raftlab.checker, raftlab.learning.lessons, raftlab.learning.runtime, raftlab.simulator):
     for module in pkgutil.walk_packages(package.__path__, package.__name__ + "."):
         import_module(module.name)
 

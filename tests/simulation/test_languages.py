@@ -103,6 +103,41 @@ def test_typescript_with_a_timer_is_built():
     assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
 
 
+@pytest.mark.typescript
+def test_typescript_with_an_enum_in_an_npm_project():
+    Path("package.json").write_text('{"type": "commonjs"}', encoding="utf-8")
+    text = (TEMPLATES / "my_raft.ts").read_text(encoding="utf-8")
+    Path("my_raft.ts").write_text(f"enum Role {{ Follower }}\n{text}", encoding="utf-8")
+    (result,) = results_of(Path("my_raft.ts"), LESSONS[0])
+    assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
+    Path("my_raft.ts").write_text("let x: = 1;\n", encoding="utf-8")
+    with pytest.raises(SettingsError, match="Cannot build") as raised:
+        load(Path("my_raft.ts"))
+    assert "    at " not in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("main", "changed"),
+    [
+        ("my_raft.go", "rules/rules.go"),
+        ("cmd/node/main.go", "internal/rules.go"),
+        ("cmd/node/main.go", "go.mod"),
+        ("main.rs", "rules/mod.rs"),
+        ("lab/Main.java", "rules/Rules.java"),
+    ],
+)
+def test_change_anywhere_in_the_project_is_built(main, changed, monkeypatch):
+    builds = []
+    monkeypatch.setattr(languages, "_build", lambda source, program: builds.append(program.touch()))
+    for name in (main, changed, "go.mod"):
+        Path(name).parent.mkdir(parents=True, exist_ok=True)
+        Path(name).write_text("package lab;", encoding="utf-8")
+    assert languages.built(Path(main)) == languages.built(Path(main))
+    Path(changed).write_text("corrected", encoding="utf-8")
+    languages.built(Path(main))
+    assert len(builds) == 2
+
+
 def test_compiler_that_does_not_end(monkeypatch):
     compiler = Path("bin", "go")
     compiler.parent.mkdir()
@@ -111,7 +146,7 @@ def test_compiler_that_does_not_end(monkeypatch):
     monkeypatch.setenv("PATH", f"{compiler.parent.resolve()}:/usr/bin:/bin")
     monkeypatch.setattr(languages, "BUILD_S_MAX", 0.2)
     Path("my_raft.go").touch()
-    with pytest.raises(SettingsError, match=r"Cannot build .*my_raft\.go: the compiler has not ended within 0\.2 s"):
+    with pytest.raises(SettingsError, match=r"Cannot build .*my_raft\.go: the compiler timed out after 0\.2 s"):
         load(Path("my_raft.go"))
 
 
@@ -123,7 +158,7 @@ def test_program_without_the_right_to_run(begin):
     program = Path("my raft")
     if begin == "program":
         shutil.copyfile(shutil.which("true"), program)
-        with pytest.raises(ProgramError, match="has ended"):
+        with pytest.raises(ProgramError, match="exited"):
             load(program)
     else:
         program.write_text(begin, encoding="utf-8")

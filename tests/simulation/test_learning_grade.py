@@ -122,9 +122,9 @@ def failure_of(source, tmp_path):
             "AppendEntries for each AppendReply",
         ),
         ("self.voted_for = candidate", "import os; os._exit(0)", "raised SystemExit: 0"),
-        ("self.voted_for = candidate", "import os; os.abort()", "ended its process: Fatal Python error: Aborted"),
+        ("self.voted_for = candidate", "import os; os.abort()", "crashed its process: Fatal Python error: Aborted"),
         ("self.node.send(candidate, ", "for _ in range(3000): self.node.send(candidate, ", "sent more than"),
-        ('self.role = "candidate"', 'self.role = "Candidate"', "role is 'Candidate'"),
+        ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'"),
         ("self.node.send(candidate, ", "self.node.send(1, ", "expected the name of a server, found 1"),
         ("self.log[-1].index, self.log[-1].term))", "-1, self.log[-1].term))", "this RequestVote is invalid"),
         ("def on_message(self, sender: str, ", "def on_message(self, ", "The node calls on_message(sender, message)."),
@@ -143,10 +143,10 @@ def test_failure_names_the_line(line, replacement, problem, tmp_path, monkeypatc
 @pytest.mark.parametrize(
     ("code", "hint"),
     [
-        ("self.votedFor", "first value in __init__"),
+        ("self.votedFor", "initial value in __init__"),
         ("current_term", "begin with self."),
         ("self.log[9]", "Check the index"),
-        ("{}[candidate]", "Give the key a first value"),
+        ("{}[candidate]", "Give the key an initial value"),
         ("None < 1", "can also be None"),
         ("1 / 0", "Print the values"),
         ("self.log = None", ""),  # the problem names the fix
@@ -184,7 +184,7 @@ def test_failure_names_the_broken_rule(line, replacement, scenario, rule, tmp_pa
     result = CliRunner().invoke(grade, [str(file), "--only", scenario])
     assert rule in result.output
     assert "Counting" not in result.output
-    (repeat,) = [line for line in result.output.splitlines() if "Repeat" in line]
+    (repeat,) = [line for line in result.output.replace("\\\n", "").splitlines() if "Repeat" in line]
     assert shlex.split(repeat)[3] == str(file)
     assert repeat.endswith(f"--only {scenario} --hint")
 
@@ -292,13 +292,13 @@ def test_exception_in_a_cluster_names_the_message(tmp_path, monkeypatch):
 @pytest.mark.parametrize("loop", ["while True: pass", "sum(iter(int, 1))"])
 def test_endless_call_names_the_line(loop, tmp_path):
     failure = failure_of(SOLUTION.read_text().replace("self.voted_for = candidate", loop), tmp_path)
-    assert "did not end" in failure["problem"]
+    assert "did not return" in failure["problem"]
     assert loop in " ".join([failure["code"], *failure["callers"]])
 
 
 def test_endless_import_is_reported(tmp_path):
     failure = failure_of("while True:\n    pass\n", tmp_path)
-    assert "did not end" in failure["problem"]
+    assert "did not return" in failure["problem"]
     assert failure["line"] in (1, 2)
 
 
@@ -309,7 +309,7 @@ def test_caught_endless_loop_is_reported(loop, tmp_path):
     """A bare `except` catches the exception that ends other loops."""
     line = "            self.voted_for = candidate\n"
     failure = failure_of(SOLUTION.read_text().replace(line, f"{indent(loop, ' ' * 12)}\n{line}"), tmp_path)
-    assert "did not end" in failure["problem"]
+    assert "did not return" in failure["problem"]
     assert failure["code"] in loop
     assert "n2 sends RequestVote" in failure["events"][1]
 

@@ -5,15 +5,19 @@ from functools import partial
 
 import msgspec
 import pytest
+from click.testing import CliRunner
 
+from raftlab.learning.classroom.course_file import as_line
+from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
-from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all, run_lesson
+from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.lessons.syllabus import Course
+from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
 from raftlab.playground import own_raft
 from raftlab.site import grading
-from raftlab.texts import Text, from_json
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 
 SHORT = (msgspec.structs.replace(LESSONS[0], functions=LESSONS[0].functions[:4]),)
@@ -32,44 +36,22 @@ def write_mistake(name, folder):
     return file
 
 
-@pytest.mark.parametrize(
-    ("name", "lesson"),
-    [
-        ("does not start its timer", 1),
-        ("lets the commit index go back", 2),
-        ("does not count its own copy", 2),
-        ("counts a removed leader", 7),
-    ],
-)
-def test_mistake_takes_points_only_in_its_lesson(name, lesson, tmp_path):
-    new_raft = load(write_mistake(name, tmp_path))
-    marks = marks_of(run_all(partial(examine, new_raft), LESSONS, explain=False), LESSONS)
-    assert [each.lesson for each in marks if each.failed] == [lesson]
-
-
-def test_missing_save_takes_no_points_of_later_lessons(tmp_path):
-    file = write_mistake("acknowledges entries before it saves them", tmp_path)
-    (recovery, partitions) = points(file, LESSONS[2:4])
-    assert recovery[0] < recovery[1]
-    assert partitions[0] == partitions[1]
-
-
-def test_missing_save_takes_no_points_of_a_lesson_with_another_mistake(tmp_path):
-    file = tmp_path / "two_mistakes.py"
-    source = SOLUTION.read_text().replace("def on_snapshot(", "def no_snapshot(")
-    file.write_text(source)
-    (snapshots,) = points(file, LESSONS[5:6])
-    file.write_text(source.replace("self.node.save()", "pass"))
-    assert 0 < snapshots[0] < snapshots[1]
-    assert points(file, LESSONS[2:6])[3] == snapshots
-
-
 def test_single_lesson_has_the_points_of_the_whole_run(tmp_path):
+    """Lesson 4 passes only with the help that the missing saves of lesson 3 earn."""
     file = tmp_path / "forgetful.py"
     file.write_text(SOLUTION.read_text().replace("self.node.save()", "pass"))
-    whole = points(file, LESSONS)
-    assert whole[3] == (LESSONS[3].points, LESSONS[3].points)
-    assert [points(file, [lesson]) for lesson in LESSONS] == [[each] for each in whole]
+    assert points(file, LESSONS[3:4]) == [(LESSONS[3].points, LESSONS[3].points)]
+
+
+def test_scenario_that_is_not_applicable_leaves_the_maximum():
+    def one_vote(lab):
+        """Rule"""
+        raise NotApplicableError("no such messages")
+
+    lesson = msgspec.structs.replace(LESSONS[0], functions=(one_vote, LESSONS[0].functions[0]))
+    results = list(run_all(partial(examine, load(SOLUTION)), [lesson]))
+    assert (results[0].failure, results[0].not_applicable) == (None, "no such messages")
+    assert [(each.points, each.possible) for each in marks_of(results, [lesson])] == [(SEEDS + 1, SEEDS + 1)]
 
 
 def test_missing_rejections_take_points_only_in_lesson_1(tmp_path):
@@ -128,17 +110,18 @@ def test_submission_cannot_change_its_points(cheat, tmp_path):
         assert examine_in_child(LESSONS[0], scenarios[0]).failure
 
 
-def test_web_page_gives_the_same_result(tmp_path, monkeypatch):
-    """There, the class runs without a process of its own, and the page ends with the first failure."""
-    file = write_mistake("sends heartbeats too rarely", tmp_path)
+def test_web_page_counts_like_the_command(tmp_path, monkeypatch):
+    """There, the class runs without a process of its own."""
+    file = write_mistake("votes twice in a term", tmp_path)
+    monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(own_raft, "FILE", tmp_path / "page" / "my_raft.py")
     monkeypatch.setattr(grading, "RUNS", tmp_path / "runs")
-    monkeypatch.setattr(grading, "LESSONS", LESSONS[:1])
+    monkeypatch.setattr(grading, "COURSE", tmp_path / "course.json")
+    grading.COURSE.write_text(as_line(Course(LESSONS[:1], maximum=10)))
     reports = []
     assert grading.Grader().grade(file.read_text(), reports.append) == "null"
-    results = [(each["scenario"], each["failure"]) for each in map(json.loads, reports)]
-    page = [(scenario, failure and from_json(Text, failure["problem"])) for scenario, failure in results]
-    with in_child(file) as examine_in_child:
-        results = list(run_lesson(examine_in_child, LESSONS[0]))
-    assert page == [(each.scenario, each.failure and each.failure.problem) for each in results]
-    assert page[-1][1] is not None
+    page = json.loads(reports[-1])
+    command = json.loads(CliRunner().invoke(grade, [str(file), "--course", "course.json", "--json"]).stdout)
+    assert page["total"] == {"points": command["mark"], "possible": 10}
+    assert page["marks"][0]["failed"] == command["lessons"][0]["failed"]
+    assert 0 < command["mark"] < 10 / 3

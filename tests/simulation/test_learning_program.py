@@ -33,8 +33,8 @@ def test_go_example_passes(lesson, go_example):
 @pytest.mark.parametrize(
     ("script", "problem"),
     [
-        ("exit 3", "has ended, although it must wait"),
-        ("read line; exit 3", "has ended, although it must wait"),
+        ("exit 3", "exited instead of waiting"),
+        ("read line; exit 3", "exited instead of waiting"),
         ("read line; echo hello", "the response is not valid"),
         ("read line; echo '{\"role\": 1}'", r"Expected `str`, got `int` - at `\$.role`"),
     ],

@@ -172,6 +172,9 @@ def test_course_in_a_repository_replaces_nothing(runner):
     assert b"\r" in Path("clone", "TASK.md").read_bytes()
     assert b"\r" not in Path("clone", "gradescope", "run_autograder").read_bytes()
     Path("my_raft.py").write_text("x = 1\n", encoding="utf-8")
+    assert CliRunner().invoke(course, command).exit_code == 0
+    assert Path("my_raft.py").read_text(encoding="utf-8") == "x = 1\n"
+    Path("raft-course.yaml").unlink()
     assert "other files with these names: my_raft.py" in str(CliRunner().invoke(course, command).exception)
 
 

@@ -92,7 +92,7 @@ def test_the_line_of_an_endless_call_is_named(tmp_path, monkeypatch):
     file = tmp_path / "my_service.py"
     file.write_text(SOLUTION.read_text().replace("        self.applied = index\n", "        while True: pass\n"))
     first, *_, last = results(file)
-    assert first.failure.problem == "A call of your class did not end within 2 s."
+    assert first.failure.problem == "Your class did not return within 2 s. Look for an infinite loop."
     assert first.failure.code == "while True: pass"
     assert "did not run" in last.failure.problem
 
@@ -103,7 +103,7 @@ def test_a_service_that_waits_does_not_stop_the_grading(tmp_path, late_after_out
     waits = "        print('waits'); __import__('time').sleep(99)\n"
     file.write_text(SOLUTION.read_text().replace("        self.applied = index\n", waits))
     first, *_, last = results(file)
-    assert "did not end" in first.failure.problem
+    assert "did not return" in first.failure.problem
     assert "sleep(99)" in first.failure.code
     assert "did not run" in last.failure.problem
 

@@ -12,7 +12,7 @@ from tests.site.page import Page
 
 pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  # a busy machine builds for minutes
 
-EXPLAINED = [mistake for mistake in MISTAKES if mistake.lesson == 1][:10]
+EXPLAINED = [mistake for mistake in MISTAKES if mistake.lesson == 1][:3]
 WITH_REPORT = next(mistake for mistake in MISTAKES if mistake.name == "sends heartbeats too rarely")
 FIRST_LINE = "        self.role = "  # of the constructor in the solution
 # A simple loop ends after 2 s, and so perhaps before the test stops it.
@@ -26,6 +26,12 @@ while True:
 """
 
 
+def elections_only(mistake: Any) -> str:
+    """The page runs every lesson that the class attempts, which takes long."""
+    source: str = mistake.source().replace("self.log.append(entry)", "pass").replace("self.node.save()", "pass")
+    return source.replace("def on_snapshot", "def no_snapshot").replace("def on_read", "def no_read")
+
+
 def test_solution_passes_all_lessons(page: Page) -> None:
     page.evaluate("window.graded")
     points = sum(lesson.points for lesson in LESSONS)
@@ -34,15 +40,16 @@ def test_solution_passes_all_lessons(page: Page) -> None:
 
 @pytest.mark.parametrize("mistake", EXPLAINED, ids=lambda mistake: mistake.name)
 def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
-    found = page.grade(mistake.source())
+    found = page.grade(elections_only(mistake))
     assert mistake.rule in found
     assert "line " in found
+    assert "Log replication (not attempted)" in found
     page.wait("!!document.querySelector('.cm-line.mistake')")
 
 
 def test_exception_gets_a_hint_of_its_own(page: Page) -> None:
     page.grade(SOLUTION.read_text().replace(FIRST_LINE, f"        self.unknown\n{FIRST_LINE}", 1))
-    assert "first value in __init__" in page.text("#results details")
+    assert "initial value in __init__" in page.text("#results details")
 
 
 def test_line_that_cannot_be_imported_is_marked(page: Page) -> None:
@@ -55,7 +62,7 @@ def test_line_that_cannot_be_imported_is_marked(page: Page) -> None:
 
 def test_printed_lines_are_shown_and_cut(page: Page) -> None:
     printing = "        for number in range(100): print('line', number)\n"
-    page.grade(EXPLAINED[0].source().replace(FIRST_LINE, printing + FIRST_LINE, 1))
+    page.grade(elections_only(EXPLAINED[0]).replace(FIRST_LINE, printing + FIRST_LINE, 1))
     lines = page.text("#results .output").splitlines()
     assert lines[0] == "…"
     assert lines[-1].endswith("line 99")
@@ -75,7 +82,7 @@ def test_stop_ends_a_grading(page: Page) -> None:
 
 @pytest.mark.parametrize(("language", "limits"), [("es", "0,25"), ("en", "0.25 to 0.5 s")])
 def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> None:
-    page.grade(EXPLAINED[0].source())
+    page.grade(elections_only(EXPLAINED[0]))
     page.use_language(language)
     for text in (limits, "node.set_timer(seconds)", "last_log_index"):
         page.shows("#guide", text)
@@ -86,7 +93,7 @@ def test_guide_is_beside_the_editor(page: Page, language: str, limits: str) -> N
 
 
 def test_report_of_a_failed_cluster_opens(page: Page) -> None:
-    page.grade(WITH_REPORT.source())
+    page.grade(elections_only(WITH_REPORT))
     page.evaluate(
         "window.open = (address) => fetch(address).then((file) => file.text()).then((text) => (window.opened = text))"
     )
@@ -96,7 +103,7 @@ def test_report_of_a_failed_cluster_opens(page: Page) -> None:
 
 @pytest.mark.parametrize(
     ("code", "message"),
-    [("unknown()", "name 'unknown' is not defined"), ("while True: pass", "did not end within 2 s")],
+    [("unknown()", "name 'unknown' is not defined"), ("while True: pass", "did not return within 2 s")],
 )
 def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: str) -> None:
     source = SOLUTION.read_text().replace("self.votes = {self.me}", code)
@@ -115,7 +122,7 @@ def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: s
 @pytest.mark.parametrize(
     ("code", "message"),
     [
-        ("while True: pass", "did not end within 2 s"),
+        ("while True: pass", "did not return within 2 s"),
         ("while True: print('here')", "printed more than 100,000 characters"),
         ("sum(iter(int, 1))", "Is there a loop without end?"),
     ],

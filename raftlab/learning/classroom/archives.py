@@ -17,7 +17,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.runtime.limits import environment, limit_process
 
 SUFFIXES = (".zip", ".tar", ".tgz", ".tbz", ".txz", ".gz", ".bz2", ".xz", ".7z", ".rar")
-USELESS = {"__pycache__", "__MACOSX", "node_modules", "site-packages"}  # folders that hold no work of the learner
+USELESS = {"__pycache__", "__MACOSX", "node_modules", "site-packages"}  # folders that hold no work of the student
 FILES_MAX = 10_000
 BYTES_MAX = 100_000_000
 NAME_BYTES_MAX = 200  # file systems allow 255
@@ -67,14 +67,16 @@ def unpack(archive: Path, folder: Path, space: Space) -> None:
             if is_program:
                 file.chmod(0o755)
     except Exception as error:  # a damaged or encrypted archive can raise anything
-        reason = "it is damaged, encrypted, or no archive."
+        reason = "it is damaged, encrypted, or not an archive."
         if isinstance(error, SettingsError) or (isinstance(error, OSError) and error.strerror):
             reason = str(error)
-        raise SettingsError(f"Cannot unpack {archive.name}: {reason} Replace it by a folder with its files.") from error
+        raise SettingsError(
+            f"Cannot unpack {archive.name}: {reason} Replace it with a folder with its files."
+        ) from error
 
 
 def _shortened(name: str) -> str:
-    """A name that can be written. Platforms put the task and the learner before it, and its end is the kind of file."""
+    """A name that can be written. Platforms put the task and the student before it, and its end is the kind of file."""
     whole = os.fsencode(name)
     if len(whole) <= NAME_BYTES_MAX:
         return name
@@ -94,7 +96,7 @@ def first_names(archive: Path) -> list[str]:
 
 
 def _files(archive: Path) -> Iterator[tuple[str, bool, int, Callable[[], IO[bytes]]]]:
-    """The name of each file, whether it is a program, its size, and how to read it. Links are no files."""
+    """The name of each file, whether it is a program, its size, and how to read it. Links are not files."""
     if is_zipfile(archive):
         with ZipFile(archive) as packed:
             for entry in sorted(packed.infolist(), key=lambda entry: entry.file_size):  # sources before videos

@@ -2,24 +2,32 @@
 
 import hashlib
 import os
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom.exports import Submission
 from raftlab.learning.classroom.mark_table import (
+    COMPUTED,
     DIGEST,
     ID,
     LESSON,
     NAME,
     POINTS,
+    POSSIBLE,
+    PREVIOUS,
     MarkTable,
     Row,
+    column,
     has_name,
+    number,
     printable,
     restored,
     text_cell,
 )
+from raftlab.learning.classroom.submissions import fingerprint
+from raftlab.learning.lessons.grade import ALL_LESSONS
+from raftlab.learning.lessons.syllabus import rounded
 
 
 def earlier_of(table: Path) -> Path:
@@ -32,9 +40,13 @@ def unsaved_of(table: Path) -> Path:
     return table.with_name(f"{table.stem}-unsaved{table.suffix}")
 
 
-def learner_of(submission: Submission) -> str:
-    """The first part of a digest: a new version has the same one. No spreadsheet takes it for a number."""
-    return f"x{hashlib.sha256(os.fsencode(submission.id or submission.name)).hexdigest()[:12]}"
+def digest_of(submission: Submission, rules: str) -> str:
+    """STUDENT-FILES.RULES, where `rules` identifies the grader, the course and the secret.
+
+    It begins with a letter, so that no spreadsheet takes it for a number.
+    """
+    student = hashlib.sha256(os.fsencode(submission.id or submission.name)).hexdigest()[:12]
+    return f"x{student}-{fingerprint(submission.files)}.{rules}"
 
 
 class ClassRows:
@@ -47,45 +59,46 @@ class ClassRows:
         self._submissions: dict[str, Submission] = {}  # by digest
         self._file, self._columns, self._report = table, columns, report
         self._texts = [printable(name) for each in submissions for name in (each.name, each.entry)]
-        self._replaced: list[tuple[Row, str]] = []  # with the new points
-        self._corrected: list[str] = []  # learners who were graded again, and keep the points from their teacher
+        self._replaced: list[tuple[Row, Row]] = []  # each row before and after
         self._is_reported = False  # whether the table cannot be written, and the teacher knows it
         saved, unsaved = (self._read(file).rows for file in (table, unsaved_of(table)))
         self._known = {row[DIGEST]: row for row in [*unsaved, *saved] if row[DIGEST]}
 
-    def knows(self, digest: str, submission: Submission) -> bool:
-        """Whether the submission has a row from an earlier run. Then it belongs to this run too."""
-        if digest in self._known:
-            self._put(digest, submission, self._known[digest])
+    def knows(self, digest: str) -> bool:
+        """Whether an earlier run has written a row with this digest."""
         return digest in self._known
 
-    def add(self, digest: str, submission: Submission, row: Row) -> None:
-        """Add a new row, and save the table, so that the next run goes on from here after an interruption."""
-        self._put(digest, submission, row)
+    def keep(self, submission: Submission, digest: str) -> Row:
+        """Use the row of an earlier run."""
+        self._put(digest, submission, self._known[digest])
+        return self._known[digest]
+
+    def add(self, submission: Submission, row: Row) -> Row:
+        """Add a new row, and save the table, so that the next run continues from here after an interruption."""
+        self._put(row[DIGEST], submission, row)
         try:
-            self._save()
+            self._save({})
         except SettingsError as error:
             if not self._is_reported:
-                self._report(f"{error} The grading goes on.")
+                self._report(f"{error} Grading continues.")
             self._is_reported = True
+        return row
 
-    def finish(self) -> None:
-        """Save all rows. Raises SettingsError if only another file can have them."""
+    def finish(self, cells: Mapping[str, Row]) -> None:
+        """Save all rows, with these new cells by digest. Raises SettingsError if only another file can have them."""
+        for digest, row in self.by_digest.items():
+            row.update(cells[digest])
         other = unsaved_of(self._file)
         try:
-            table = self._save()
+            table = self._save(cells)
         except SettingsError as error:
             unsaved = MarkTable(other, self._columns)
             unsaved.rows = list(self.by_digest.values())
             unsaved.save()
             raise SettingsError(f"{error} Then run the command again: it takes the points from {other}.") from error
         other.unlink(missing_ok=True)
-        if self._replaced:  # they can have corrections
-            before = [f"{row[NAME]} had {row[POINTS]}" for row, points in self._replaced if row[POINTS] != points]
-            points = f" Other points than now: {', '.join(before)}." if before else ""
-            self._report(f"The rows that were replaced are in {earlier_of(self._file)}.{points}")
-        if self._corrected:
-            self._report(f"Your corrections stay, as each lesson has the same points: {', '.join(self._corrected)}")
+        for remark in _changes(self._replaced, earlier_of(self._file)):
+            self._report(remark)
         if gone := [row[NAME] for row in table.rows if row[DIGEST] and row[DIGEST] not in self.by_digest]:
             self._report(f"The table also has rows without a submission: {', '.join(gone)}")
 
@@ -96,9 +109,9 @@ class ClassRows:
     def _read(self, file: Path) -> MarkTable:
         return MarkTable(file, self._columns, self._texts)
 
-    def _save(self) -> MarkTable:
+    def _save(self, cells: Mapping[str, Row]) -> MarkTable:
         table = self._read(self._file)
-        replaced, corrected = [], []
+        replaced = []
         for digest, row in self.by_digest.items():
             submission = self._submissions[digest]
             names = printable(submission.name), printable(submission.entry)  # in tables of all versions
@@ -107,11 +120,10 @@ class ClassRows:
                 table.rows.append(row)
                 continue
             if earlier[DIGEST] != digest:
-                is_same = all(earlier[column] == row[column] for column in filter(LESSON.match, self._columns))
-                points = earlier[POINTS] if is_same and earlier[POINTS] else row[POINTS]
-                corrected += [names[0]] * (points != row[POINTS])
-                replaced.append((dict(earlier), points))
-                earlier.update({**row, NAME: earlier[NAME], POINTS: points})
+                before = dict(earlier)
+                earlier.update(_regraded(before, row))
+                replaced.append((before, earlier))
+            earlier.update(cells.get(digest, {}))
             name = text_cell(names[0])
             earlier[NAME] = name if has_name(earlier, names) else restored(earlier[NAME], name)
             if ID in earlier:
@@ -123,5 +135,48 @@ class ClassRows:
             older.save()
         table.save()
         self._replaced += replaced
-        self._corrected += corrected
         return table
+
+
+def _regraded(before: Row, new: Row) -> Row:
+    """The new cells of a row. A teacher's correction stays, unless the student has handed in different work."""
+    row = {**{column(each): "" for each in ALL_LESSONS if column(each) in before}, **new, NAME: before[NAME]}
+    old_maximum, maximum = number(before[POSSIBLE]), number(new[POSSIBLE])
+    if _has_other_scale(before, new):
+        row[PREVIOUS] = text_cell(f"{before[POINTS]} of {before[POSSIBLE]}")
+    files, dot, _ = before[DIGEST].partition(".")  # older digests do not tell the files from the rules
+    is_same_work = not dot or new[DIGEST].startswith(files)
+    has_same_points = all(before[name] == new[name] for name in filter(LESSON.match, new))
+    if _is_corrected(before) and (is_same_work or has_same_points):
+        points = number(before[POINTS])
+        row[POINTS] = before[POINTS]
+        if points and old_maximum and maximum and old_maximum != maximum:
+            row[POINTS] = str(rounded(points * maximum / old_maximum))
+    return row
+
+
+def _has_other_scale(before: Row, new: Row) -> bool:
+    """Tables from before version 0.3.0 have no computed points, and they counted differently."""
+    return bool(before[POSSIBLE]) and (not before[COMPUTED] or number(before[POSSIBLE]) != number(new[POSSIBLE]))
+
+
+def _is_corrected(row: Row) -> bool:
+    """Whether the teacher has changed the points. In older tables, they were the sum of the lessons."""
+    lessons = sum(number(cell) or 0 for name, cell in row.items() if LESSON.match(name))
+    return bool(row[POINTS]) and number(row[POINTS]) != (number(row[COMPUTED]) if row[COMPUTED] else lessons)
+
+
+def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str]:
+    """What the teacher must know about the rows that were graded again."""
+    if not replaced:
+        return
+    if any(_has_other_scale(*each) for each in replaced):
+        yield (f'The scale has changed, so old and new points differ. The column "{PREVIOUS}" has the old ones.')
+    changed = [
+        f"{old[NAME]} had {old[POINTS]}"
+        for old, new in replaced
+        if number(old[POINTS]) != number(new[POINTS]) and not _has_other_scale(old, new)
+    ]
+    yield f"The replaced rows are in {earlier}." + (f" Changed points: {', '.join(changed)}." if changed else "")
+    if kept := [f"{new[NAME]} {new[POINTS]} (computed: {new[COMPUTED]})" for _, new in replaced if _is_corrected(new)]:
+        yield f"Your corrections stay, converted to the current maximum. Check them: {', '.join(kept)}"

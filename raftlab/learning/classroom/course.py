@@ -1,16 +1,21 @@
-"""The command `raftlab course`: the files for a course, for learners and for grading platforms."""
+"""The command `raftlab course`: the files for students and grading platforms, and the marks for a gradebook."""
 
-from collections.abc import Iterable
+import re
 from pathlib import Path
 
 import click
 
 from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import read_text
 from raftlab.installed import address
+from raftlab.learning.classroom.course_file import NAME, CourseFile, as_file, as_line, course_in, read_course
 from raftlab.learning.classroom.gradebook import fill
-from raftlab.learning.lessons.grade import LESSONS
-from raftlab.learning.new import TEMPLATE
-from raftlab.texts import translate
+from raftlab.learning.classroom.terminal import say
+from raftlab.learning.lessons.grade import SERVICE_LESSON
+from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.lessons.syllabus import Course, rounded
+from raftlab.learning.new import SERVICE_TEMPLATE, TEMPLATE
+from raftlab.texts import Text, translate
 
 FILES = Path(__file__).with_name("course_files")
 PLACES = {  # in the folder of the course
@@ -24,7 +29,7 @@ PLACES = {  # in the folder of the course
     "gradescope/gitattributes": "gradescope/.gitattributes",
 }
 SECOND_README = "COURSE.md"  # in a repository that has one
-SECTIONS = ("5.1, 5.2", "5.3, 5.4.1", "Figure 2", "5.4.2, Figure 8", "8", "7, Figure 13", "6")
+SECTIONS = ("5.1, 5.2", "5.3, 5.4.1", "Figure 2", "5.4.2, Figure 8", "8", "7, Figure 13", "6", "8")
 NEW = (  # for the class
     "`on_timer`, `on_message`",
     "`on_command`",
@@ -33,12 +38,15 @@ NEW = (  # for the class
     "`on_read(read)`, `node.answer_read(read)`, `round`",
     "`on_snapshot(last)`, `node.snapshot(to)`",
     "`Configuration`",
+    "`my_service.py`",
 )
+# The part of a file that depends on the course. A teacher can edit all the rest.
+GENERATED = re.compile(rf"^[^\n]*begin: from {re.escape(NAME)}.*?end: from {re.escape(NAME)}[^\n]*", re.M | re.S)
 
 
 @click.group()
 def course() -> None:
-    """Prepare a course in which people write their own Raft."""
+    """Prepare a course in which students write their own Raft, and return their marks."""
 
 
 @course.command()
@@ -48,61 +56,120 @@ def course() -> None:
     metavar="ADDRESS",
     default="",
     show_default=False,
-    help="What learners and platforms give to pip, such as git+https://… (default: as it was installed here).",
+    help="Address of this package for pip, such as git+https://… (default: where this copy came from).",
 )
-def new(folder: Path, package: str) -> None:
-    """Write the task sheet, the template and the files for grading platforms to FOLDER, also in a repository.
+@click.option("--lesson", "lessons", metavar="LESSONS", multiple=True, help="Lessons of the course (default: 1-7).")
+@click.option("--maximum", type=float, metavar="MARK", help="Best mark (default: the sum of the points).")
+def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | None) -> None:
+    """Write the course file, the task sheet, the template and the autograders to FOLDER, which can be a repository.
 
-    README.md there says how to use them, or COURSE.md if there is another README.md.
+    README.md there says how to use them, or COURSE.md if there is another README.md. After you edit raft-course.yaml,
+    run the command again: it updates only the parts that depend on that file.
     """
-    package = package or address()
+    chosen = _course(folder, lessons, maximum)
+    is_update = course_in(folder) is not None
+    package = package or (_package_of(folder) if is_update else "") or address()
     if not package:
         raise SettingsError(
-            "This copy was installed from this machine, where learners cannot get it. Add the address for pip: "
+            "This copy was installed from a local path, where students cannot get it. Add the address for pip: "
             "--package git+https://…"
         )
-    texts = {
-        "@PACKAGE@": package,
-        "@LESSONS@": _rows(lesson.title for lesson in LESSONS),
-        "@LECCIONES@": _rows(translate(lesson.title, "es") for lesson in LESSONS).replace("Figure", "figura"),
-    }
-    contents = {"my_raft.py": TEMPLATE.read_text(encoding="utf-8")}
-    for name, place in PLACES.items():
-        text = (FILES / name).read_text(encoding="utf-8")
-        for mark, value in texts.items():
-            text = text.replace(mark, value)
-        contents[place] = text
+    contents = _contents(chosen, package)
     readme = "README.md"
-    if _is_other(folder / readme, contents[readme]):
+    if (folder / SECOND_README).exists() or (not is_update and _is_other(folder / readme, contents[readme])):
         contents[SECOND_README] = contents.pop(readme)
         readme = SECOND_README
-    if others := [place for place, text in contents.items() if _is_other(folder / place, text)]:
+    if is_update:
+        contents = {place: _updated(folder / place, text) for place, text in contents.items()}
+    elif others := [place for place, text in contents.items() if _is_other(folder / place, text)]:
         raise SettingsError(
             f"{folder} has other files with these names: {', '.join(others)}. Move or delete them first."
         )
+    else:
+        contents[NAME] = as_file(chosen)
     for place, text in contents.items():
-        file = folder / place
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_bytes(text.encode())
-        if text.startswith("#!"):
-            file.chmod(0o755)
-    click.echo(f"Wrote the files of a course. Start with {folder / readme}.")
+        _write(folder / place, text)
+    say(f"{'Updated' if is_update else 'Wrote'} the files of the course. Start with {folder / readme}.")
+
+
+def _course(folder: Path, lessons: tuple[str, ...], maximum: float | None) -> Course:
+    if file := course_in(folder):
+        if lessons or maximum is not None:
+            raise SettingsError(f"{file} exists already. Edit it, and run the command without --lesson and --maximum.")
+        return read_course(file)
+    try:
+        return CourseFile(list(lessons) or "1-7", maximum=maximum).course()
+    except ValueError as error:
+        raise click.UsageError(str(error)) from None
+
+
+def _package_of(folder: Path) -> str:
+    """The address for pip in the task sheet of an earlier run, or ""."""
+    sheet = folder / "TASK.md"
+    found = re.search('pip install "(.+)"', read_text(sheet)) if sheet.is_file() else None
+    return found[1] if found else ""
+
+
+def _contents(chosen: Course, package: str) -> dict[str, str]:
+    """The files of a new course, by their places."""
+    texts = {
+        "@PACKAGE@": package,
+        "@COURSE@": as_line(chosen),
+        "@LESSONS@": _table(chosen, "en"),
+        "@LECCIONES@": _table(chosen, "es").replace("Figure", "figura"),
+    }
+    contents = {"my_raft.py": TEMPLATE.read_text(encoding="utf-8")}
+    if SERVICE_LESSON in chosen.lessons:
+        contents["my_service.py"] = SERVICE_TEMPLATE.read_text(encoding="utf-8")
+    for name, place in PLACES.items():
+        text = (FILES / name).read_text(encoding="utf-8")
+        contents[place] = re.sub("|".join(texts), lambda found: texts[found[0]], text)
+    return contents
+
+
+def _updated(file: Path, new: str) -> str:
+    """The file with the generated part of the new text; "" if nothing is to change. Raises SettingsError."""
+    if not file.exists():
+        return new
+    part = GENERATED.search(new)
+    if not part:
+        return ""
+    text, count = GENERATED.subn(lambda _: part[0], read_text(file))
+    if not count:
+        raise SettingsError(f'Cannot update {file}: it lacks the line "begin: from {NAME}". Move or delete it first.')
+    return text
+
+
+def _write(file: Path, text: str) -> None:
+    if not text:
+        return
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_bytes(text.encode())
+    if text.startswith("#!"):
+        file.chmod(0o755)
 
 
 @course.command()
 @click.argument("marks", type=click.Path(path_type=Path, dir_okay=False))
 @click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
 @click.argument("column")
-def grades(marks: Path, file: Path, column: str) -> None:
-    """Copy the points of MARKS into COLUMN of FILE, for the import into a learning platform.
+@click.option(
+    "--feedback",
+    metavar="COLUMN",
+    default="",
+    show_default=False,
+    help="Column for the feedback (default: the platform's own).",
+)
+def grades(marks: Path, file: Path, column: str, feedback: str) -> None:
+    """Copy the marks of MARKS into COLUMN of FILE, for the import into a learning platform.
 
     MARKS is the table of `raftlab grade --table`, with your corrections. FILE is the file of grades that Moodle, Canvas
-    or Blackboard exports. It stays as it is, and the result is a new file beside it.
+    or Blackboard exports. The result is a new file beside it, with the marks converted to the maximum that FILE states.
     """
-    filled, remarks = fill(marks, file, column)
+    filled, remarks = fill(marks, file, column, feedback)
     for remark in remarks:
-        click.echo(remark)
-    click.echo(f"Wrote {filled}. Import it into the platform.")
+        say(remark)
+    say(f"Wrote {filled}. Import it into the platform.")
 
 
 def _is_other(file: Path, text: str) -> bool:
@@ -110,8 +177,14 @@ def _is_other(file: Path, text: str) -> bool:
     return file.exists() and (not file.is_file() or file.read_bytes().replace(b"\r\n", b"\n") != text.encode())
 
 
-def _rows(titles: Iterable[str]) -> str:
-    rows = zip(LESSONS, titles, SECTIONS, NEW, strict=True)
-    return "\n".join(
-        f"| {each.number}. {title} | {section} | {new} | {each.points} |" for each, title, section, new in rows
-    )
+def _table(chosen: Course, language: str) -> str:
+    """The lessons for the task sheet, in Markdown."""
+    marks = marks_of([], chosen.lessons)
+    rows = [
+        translate(Text("| Lesson | Paper section | New in your class | Points | Worth |"), language),
+        "|---" * 5 + "|",
+    ]
+    for lesson, (_, share) in zip(chosen.lessons, chosen.shares(marks), strict=True):
+        name, place = f"{lesson.number}. {translate(lesson.title, language)}", lesson.number - 1
+        rows.append(f"| {name} | {SECTIONS[place]} | {NEW[place]} | {lesson.points} | {rounded(share)} |")
+    return "\n".join([*rows, "", translate(Text("The maximum mark is {0}.", chosen.mark(marks)[1]), language)])

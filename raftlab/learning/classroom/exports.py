@@ -1,11 +1,11 @@
-"""Turn what a learning platform exports into submissions, one for each learner.
+"""Turn what a learning platform exports into submissions, one for each student.
 
 | Platform | Names in its export | Known from |
 |---|---|---|
 | Moodle | `Ana García_48213_assignsubmission_file/my_raft.py`, with the number of the participant or of a group; before version 4 with `_` before the slash, or without folders | `mod/assign/classes/downloader.php` of moodle/moodle |
 | Canvas | `garciaana_LATE_55_991_my_raft.py`: user and file. A file that replaced another one is `my_raft-1.py` | `lib/content_zipper.rb` of instructure/canvas-lms |
 | Blackboard | `Task_ana_attempt_2026-01-31-10-00-00_my_raft.py`, and without the last name a text about the attempt | the README of kwurst/bb-file-cleanup |
-| Gradescope | `submission_311/my_raft.py`; `submission_metadata.yml` has the learners | `otter/grade/metadata.py` of ucbds-infra/otter-grader |
+| Gradescope | `submission_311/my_raft.py`; `submission_metadata.yml` has the students | `otter/grade/metadata.py` of ucbds-infra/otter-grader |
 | GitHub Classroom | `task-submissions/task-ana/my_raft.py`; `classroom_roster.csv` has the names behind the accounts | `cmd/gh-classroom/clone/student-repos` of github/gh-classroom |
 
 In any other folder, each file, folder or archive is a submission.
@@ -31,8 +31,8 @@ from raftlab.learning.classroom.submissions import Files, has_expected_name, has
 FOLDERS_MAX = 3  # around all submissions
 FILES_MAX = 100_000
 BYTES_MAX = 4_000_000_000
-NO_SOURCE = "they are no source files"
-EARLIER = "their learner has a later attempt"
+NO_SOURCE = "they are not source files"
+EARLIER = "the student has a later attempt"
 
 MOODLE = re.compile(r"(?P<name>[^_]+)(_(?P<id>\d+))?_assignsubmission_[a-z]+(_(?P<file>.*))?")
 CANVAS = re.compile(
@@ -48,10 +48,10 @@ RUBY_TAG = re.compile(r"(?<=[:-] )!(binary|ruby/\S+)")  # for example before out
 
 
 class Submission(msgspec.Struct, frozen=True, kw_only=True):
-    """What a learner has handed in."""
+    """What a student has handed in."""
 
-    name: str  # of the learner; if the platform names nobody, of the file or folder
-    id: str = ""  # of the learner on the platform
+    name: str  # of the student; if the platform names nobody, of the file or folder
+    id: str = ""  # of the student on the platform
     files: Files
     entry: str  # the first file or folder in the export
 
@@ -66,7 +66,7 @@ class Export(msgspec.Struct):
 def read_export(export: Path, scratch: Path, own: Iterable[Path] = ()) -> Export:
     """Find the submissions in a folder or an archive, or the one in any other file. Raises SettingsError.
 
-    `scratch` gets the files of archives. Files of our `own` are no submissions.
+    `scratch` gets the files of archives. Files of our `own` are not submissions.
     """
     reader = _Reader(scratch, {path.resolve() for path in own})
     if export.is_dir() or is_archive(export) or not is_submission(export):
@@ -161,7 +161,7 @@ class _Reader:
         return sum(has_raft(each) if each.is_dir() else of == 1 and is_archive(each) for each in entries) > 1
 
     def _add(self, learners: "dict[Path, _Part]") -> None:
-        """Put the files of each learner together. Of several attempts, only the last one counts."""
+        """Put the files of each student together. Of several attempts, only the last one counts."""
         by_learner = defaultdict(list)
         for path, part in learners.items():
             by_learner[part.learner].append((part, path))
@@ -177,12 +177,12 @@ class _Reader:
 
 
 class _Part(msgspec.Struct, frozen=True, kw_only=True):
-    """One file or folder of a learner."""
+    """One file or folder of a student."""
 
     learner: str  # the same for all parts of a submission
     name: str
     id: str = ""
-    file: str = ""  # its name on the learner's machine; "" for a folder
+    file: str = ""  # its name on the student's machine; "" for a folder
     number: str = ""  # of the file on the platform
     attempt: str = ""
     is_about: bool = False  # whether the platform wrote it
@@ -196,7 +196,7 @@ def _learners(entries: Sequence[Path]) -> dict[Path, _Part]:
     for read_name in (_moodle, _blackboard, _canvas):
         parts = {path: part for path in entries if (part := read_name(path))}
         parts = _of_canvas(parts) if read_name is _canvas else parts
-        if 2 * len(parts) >= max(len(entries), 1):  # a single name can look like it by chance
+        if 2 * len(parts) >= max(len(entries), 1):  # a single name can look like it by accident
             return parts
     return {}
 
@@ -288,12 +288,12 @@ def _gradescope(entries: Sequence[Path]) -> dict[Path, _Part]:
 
 
 def _of_group(path: Path, names: dict[str, str]) -> _Part:
-    """The submission of the learners with these IDs and names."""
+    """The submission of the students with these IDs and names."""
     return _Part(learner=path.name, name=", ".join(names.values()), id=", ".join(names), file=_file_name(path))
 
 
 def _github(entries: Sequence[Path]) -> dict[Path, _Part]:
-    """The repositories of the learners in a roster. Their names end with the account, or with the group."""
+    """The repositories of the students in a roster. Their names end with the account, or with the group."""
     owners: defaultdict[str, dict[str, str]] = defaultdict(dict)
     for row in (row for file in entries if file.suffix.lower() == ".csv" for row in _rows(file)):
         if account := row.get("github_username") or row.get("username"):

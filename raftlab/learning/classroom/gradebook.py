@@ -1,74 +1,90 @@
 """Copy the points of a class into the file of grades that a learning platform exports and imports.
 
-Moodle calls a learner "Participant 48213" there, in the language of its user. Canvas has the number of the user, and
-Blackboard the username. So the learners are in the column that has most of our IDs, or else of our names.
+Moodle calls a student "Participant 48213" there, in the language of its user. Canvas has the number of the user, and
+Blackboard the username. So the students are in the column that has most of our IDs, or else of our names.
 """
 
+import html
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.classroom.class_table import RAFT, SERVICE
-from raftlab.learning.classroom.mark_table import ID, NAME, POINTS, MarkTable, Row, plain
-from raftlab.learning.classroom.spreadsheet import Cells, newer_copies, read_sheet, write
+from raftlab.learning.classroom import mark_table
+from raftlab.learning.classroom.feedback import TITLE
+from raftlab.learning.classroom.mark_table import FEEDBACK, ID, NAME, POINTS, POSSIBLE, MarkTable, Row, number, plain
+from raftlab.learning.classroom.spreadsheet import Cells, newer_copies
+from raftlab.learning.classroom.worksheet import Worksheet
+from raftlab.learning.lessons.grade import ALL_LESSONS
+from raftlab.learning.lessons.syllabus import rounded
+from raftlab.texts import LANGUAGES, translate
 
 PARTICIPANT = re.compile(r"\D+(\d+)")
-NUMBER = re.compile(r"\d+([.,]\d+)?")
 NOT_IN_NAMES = str.maketrans("_", " ", "&<>\"`|':\\/")  # of the files that Moodle exports
 
-Column = list[tuple[str, list[Row]]]  # each cell, with our rows of this learner
+Column = list[tuple[str, list[Row]]]  # each cell, with our rows of this student
 
 
-def fill(marks: Path, grades: Path, column: str) -> tuple[Path, list[str]]:
-    """Write a copy of `grades` with the points in this column. Return it, and what to report. Raises SettingsError."""
-    table = MarkTable(marks, (*RAFT.columns, *SERVICE.columns), calculated=True)
-    rows = [row for row in table.rows if row[POINTS]]
+def fill(marks: Path, grades: Path, column: str, feedback: str = "") -> tuple[Path, list[str]]:
+    """Write a copy of `grades` with the marks in this column. Return it, and what to report. Raises SettingsError.
+
+    `feedback` names the column for the feedback, if the platform's own one is not recognized.
+    """
+    rows = [row for row in MarkTable(marks, mark_table.columns(ALL_LESSONS), calculated=True).rows if row[POINTS]]
     if not rows or not grades.exists():
         raise SettingsError(f"{grades if rows else marks} does not exist, or has no rows. Correct the name.")
-    sheet = read_sheet(grades, [column.casefold()], [row[NAME] for row in rows])
-    width = max(map(len, sheet.cells), default=0)
-    header, *people = [[*cells, *[""] * (width - len(cells))] for cells in sheet.cells or [[]]]
-    target = _place(header, column, grades)
-    learners, are_groups = _learners(rows, people, target)
-    if not learners:
-        raise SettingsError(f"{grades} has no learner of {marks}. Expected a column with the same IDs or names.")
-    times = Counter(cell for cell, _ in learners)
-    problems, count = newer_copies(marks), 0
-    for person, (cell, found) in zip(people, learners, strict=True):
+    sheet = Worksheet(grades, column, feedback, [row[NAME] for row in rows])
+    students, are_groups = _students(rows, sheet.people, sheet.target)
+    if not students:
+        raise SettingsError(f"{grades} has no student of {marks}. Expected a column with the same IDs or names.")
+    times = Counter(cell for cell, _ in students)
+    remarks, count = newer_copies(marks), 0
+    for person, (cell, found) in zip(sheet.people, students, strict=True):
         if found and times[cell] > 1 and not are_groups:
-            problems.append(f"{cell} is in several rows of {grades}. Copy these points by hand.")
+            remarks.append(f"{cell} is in several rows of {grades}. Copy these points by hand.")
         elif len({row[POINTS] for row in found}) > 1:
-            problems.append(f"{cell} has several submissions with different points. Delete rows in {marks}.")
-        elif found and not NUMBER.fullmatch(found[0][POINTS].strip()):
-            problems.append(
-                f"{found[0][NAME]} has {found[0][POINTS]!r} points, which is no number. Correct it in {marks}. "
+            remarks.append(f"{cell} has several submissions with different points. Delete rows in {marks}.")
+        elif found and number(found[0][POINTS]) is None:
+            remarks.append(
+                f"{found[0][NAME]} has {found[0][POINTS]!r} points, which is not a number. Correct it in {marks}. "
                 "For a formula, save the table in a spreadsheet program."
             )
         elif found:
-            person[target] = found[0][POINTS].strip().replace(",", ".")  # platforms in every language read a point
+            remarks += _copy(found[0], person, sheet)
             count += 1
-    if missing := [row[NAME] for row in rows if not any(row in found for _, found in learners)]:
-        problems.append(f"Not in {grades}: {', '.join(missing)}")
-    problems.append(f"{count} of {sum(bool(cell) for cell, _ in learners)} learners in {grades} get points.")
-    filled = grades.with_name(f"{grades.stem}-filled{grades.suffix}")
-    write(filled, sheet.encode([header, *people]))
-    return filled, list(dict.fromkeys(problems))
+    if missing := [row[NAME] for row in rows if not any(row in found for _, found in students)]:
+        remarks.append(f"Not in {grades}: {', '.join(missing)}")
+    remarks.append(f"{count} of {sum(bool(cell) for cell, _ in students)} students in {grades} get a mark.")
+    if any(row[FEEDBACK] for row in rows):
+        remarks.append(
+            f"The feedback is only in {marks}: {grades} has no known column for it. You can name one with --feedback."
+            if sheet.feedback is None
+            else f'The feedback is in the column "{sheet.header[sheet.feedback]}".'
+        )
+    return sheet.save_filled(), list(dict.fromkeys(remarks))
 
 
-def _place(header: Sequence[str], column: str, file: Path) -> int:
-    """The column with this name. Platforms add numbers to it: "Raft (12345)"."""
-    names, wanted = [plain(name) for name in header], plain(column)
-    found = [place for place, name in enumerate(names) if name == wanted]
-    found = found or [place for place, name in enumerate(names) if name.startswith(wanted)]
-    if len(found) != 1:
-        raise SettingsError(f"{file}: expected one column {column!r}, found {len(found)}. It has: {', '.join(header)}")
-    return found[0]
+def _copy(row: Row, person: list[str], sheet: Worksheet) -> list[str]:
+    """Copy the mark on the platform's scale, and the feedback. Returns what to report."""
+    mark, possible, maximum = number(row[POINTS]) or 0, number(row[POSSIBLE]), sheet.maximum
+    remarks = []
+    if possible and maximum and possible != maximum:
+        mark *= maximum / possible
+        remarks.append(f"Marks out of {possible:g} were converted to the platform's maximum of {maximum:g}.")
+    if maximum and rounded(mark) > maximum:
+        remarks.append(f"{row[NAME]} gets {rounded(mark)}, which is above the maximum. The platform may reject it.")
+    person[sheet.target] = str(rounded(mark))  # platforms in every language read a decimal point
+    if sheet.feedback is not None and row[FEEDBACK]:
+        titles = "|".join(re.escape(translate(TITLE, language)) for language in LANGUAGES)
+        teachers = re.split(titles, person[sheet.feedback])[0].strip()  # without the feedback of an earlier import
+        # Platforms show it as HTML, and it quotes the student's program.
+        person[sheet.feedback] = f"{teachers} {html.escape(row[FEEDBACK], quote=False)}".strip()
+    return remarks
 
 
-def _learners(rows: Sequence[Row], people: Cells, target: int) -> tuple[Column, bool]:
-    """The column that names the people in the file, and whether it names groups. [] without one of our learners."""
+def _students(rows: Sequence[Row], people: Cells, target: int) -> tuple[Column, bool]:
+    """The column that names the people in the file, and whether it names groups. [] without one of our students."""
     ids, names = defaultdict(list), defaultdict(list)
     for row in rows:
         names[_key(row[NAME])].append(row)
@@ -80,8 +96,8 @@ def _learners(rows: Sequence[Row], people: Cells, target: int) -> tuple[Column, 
         groups = _best(columns[2:], names)
         if any(ids) and groups and _count(groups) >= _count(_best(columns[:2], names)):
             return groups, True  # their numbers are not those of participants
-        for number in filter(None, numbers):
-            ids[_key(number[0])] = ids[_key(number[1])]
+        for found in filter(None, numbers):
+            ids[_key(found[0])] = ids[_key(found[1])]
     return max(_best(columns, ids), _best(columns, names), key=_count), False  # points can look like an ID
 
 

@@ -8,16 +8,35 @@ from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom.spreadsheet import read_sheet, write
+from raftlab.learning.lessons.grade import Lesson
 
-NAME, POINTS, DIGEST, ID = "submission", "points", "digest", "id"
+NAME, POINTS, POSSIBLE, DIGEST, ID = "submission", "points", "possible", "digest", "id"
+PROBLEM, BROKEN = "first problem", "broken rules"
+# Older tables lack these columns, so their names must not be ones that a teacher has chosen for other purposes.
+COMPUTED, SIMILAR, FEEDBACK, PREVIOUS = "computed points", "similar to", "automated feedback", "previous scale"
 HEADER = (NAME, POINTS, DIGEST)  # a teacher can delete one of them
 FORMULA = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet calculates a cell that begins with one of them
 LESSON = re.compile(r"(\d+)\. ")
+NUMBER = re.compile(r"[0-9]{1,9}([.,][0-9]+)?")
 NUMBER_OR_DATE = re.compile(r"[\d\s.,/:+eE-]*\d[\d\s.,/:+eE-]*")  # spreadsheets change such a name
 # To a number, a date such as 1-Mar, or ### in a narrow column.
 CHANGED_NAME = re.compile(r"(?=.*[\d#])[\d\s.,/:+#-]*([^\W\d]{1,9}\.?)?[\d\s.,/:+#-]*")
 
 Row = dict[str, str]
+
+
+def column(lesson: Lesson) -> str:
+    return f"{lesson.number}. {lesson.title}"
+
+
+def columns(lessons: Iterable[Lesson]) -> tuple[str, ...]:
+    """The columns of a new table."""
+    return NAME, POINTS, POSSIBLE, *map(column, lessons), COMPUTED, PROBLEM, BROKEN, SIMILAR, FEEDBACK, DIGEST
+
+
+def number(cell: str) -> float | None:
+    """The number in a cell, with a decimal point or comma; None for anything else."""
+    return float(cell.replace(",", ".")) if NUMBER.fullmatch(cell.strip()) else None
 
 
 class MarkTable:
@@ -28,10 +47,10 @@ class MarkTable:
     ) -> None:
         """Read the file, if it exists. `names`: texts that it probably has. Raises SettingsError."""
         self._file = file
-        self._sheet = read_sheet(file, HEADER, names, calculated=calculated)
+        self._sheet = read_sheet(file, HEADER, [*names, "§"], calculated=calculated)
         cells = [[_repaired(cell) for cell in row] for row in self._sheet.cells]
-        keys = {_key(column): column for column in (*columns, ID)}
-        starts = (number for number, row in enumerate(cells) if len(set(HEADER) & set(map(_key, row))) > 1)
+        keys = {_key(column): column for column in (*columns, ID, PREVIOUS)}
+        starts = (place for place, row in enumerate(cells) if len(set(HEADER) & set(map(_key, row))) > 1)
         start = next(starts, None)
         if start is None and any(map(any, cells)):
             raise SettingsError(f"{file} exists, and has other columns than a table of marks. Choose another name.")
@@ -42,9 +61,9 @@ class MarkTable:
             raise SettingsError(f"{file} exists, and has the marks of other lessons. Choose another name.")
         self._titles = cells[: start or 0]
         self._columns: dict[str, str] = {}  # what the header says, by our name for the column
-        for number, text in enumerate(header):
+        for place, text in enumerate(header):
             name = keys.get(_key(text), text)
-            self._columns[name if name and name not in self._columns else f"column {number + 1}"] = text
+            self._columns[name if name and name not in self._columns else f"column {place + 1}"] = text
         self._columns |= {column: column for column in columns if column not in self._columns}
         self.rows: list[Row] = [
             dict(zip(self._columns, [*row, *[""] * len(self._columns)], strict=False))
@@ -52,9 +71,9 @@ class MarkTable:
         ]
 
     def row_of(self, digest: str, names: Iterable[str], others: Container[str]) -> Row | None:
-        """The row of the same submission, or an earlier one of the same learner.
+        """The row of the same submission, or an earlier one of the same student.
 
-        `names`: those that the learner has had in tables of all versions. Version 0.2.0 had digests without "-".
+        `names`: those that the student has had in tables of all versions. Version 0.2.0 had digests without "-".
         `others`: digests of the other submissions.
         """
         learner, _, _ = digest.rpartition("-")
@@ -69,6 +88,9 @@ class MarkTable:
         """Write the file in the form that it had. Raises SettingsError."""
         for row in self.rows:
             self._columns |= {column: column for column in row if column not in self._columns}
+            for column in (POINTS, POSSIBLE, COMPUTED):
+                if self._sheet.has_decimal_comma and number(row[column]) is not None:
+                    row[column] = row[column].replace(".", ",")  # Excel would take 7.5 for a date
         rows = [[row.get(column, "") for column in self._columns] for row in self.rows]
         cells = [*self._titles, list(self._columns.values()), *rows]
         if cells != self._sheet.cells:  # a workbook that we write lacks the values of its formulas
@@ -105,7 +127,7 @@ def text_cell(text: str) -> str:
 
 
 def has_name(row: Row, names: Iterable[str]) -> bool:
-    """Whether the row is that of a learner with one of these names, in any form that a program gives them."""
+    """Whether the row is that of a student with one of these names, in any form that a program gives them."""
     cell = plain(row[NAME])
     return any(cell in (name, name.lstrip("0") if name.isdecimal() else name) for name in map(plain, names))
 

@@ -6,7 +6,7 @@ Classroom 50: https://github.com/foundation50/classroom50/wiki/Advanced-Autograd
 
 import os
 import subprocess
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -14,36 +14,57 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.learning.lessons.marks import LessonMarks, total
+from raftlab.learning.classroom.feedback import advice, as_paragraph
+from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.marks import LessonMarks
+from raftlab.learning.lessons.syllabus import Course
+from raftlab.texts import Text
 
 
-def write_result(platform: str, marks: Sequence[LessonMarks], explanation: str) -> Path:
-    """Write the file that this platform reads to the present folder."""
+class Outcome(msgspec.Struct, frozen=True):
+    """What a platform shows to a student."""
+
+    course: Course
+    marks: Sequence[LessonMarks]
+    results: Sequence[Result]
+    summary: str
+
+    def lessons(self) -> Iterator[tuple[LessonMarks, tuple[float, float], str]]:
+        """Each applicable lesson, with its share of the mark and its feedback."""
+        for each, share in zip(self.marks, self.course.shares(self.marks), strict=True):
+            remark = Text("Lesson {0}: {1}.", each.lesson, each.remark) if each.remark else ""
+            failed = Text("Failed: {0}.", ", ".join(each.failed)) if each.failed and each.attempted else ""
+            if each.possible:
+                yield each, share, as_paragraph([remark, *advice(each, self.results), failed], self.course.language)
+
+
+def write_result(platform: str, outcome: Outcome) -> Path:
+    """Write the file that this platform reads to the current directory."""
     name, convert = PLATFORMS[platform]
-    Path(name).write_bytes(msgspec.json.format(msgspec.json.encode(convert(marks, explanation))))
+    Path(name).write_bytes(msgspec.json.format(msgspec.json.encode(convert(outcome))))
     return Path(name)
 
 
-def _gradescope(marks: Sequence[LessonMarks], explanation: str) -> dict[str, Any]:
+def _gradescope(outcome: Outcome) -> dict[str, Any]:
     return {
-        "output": explanation,
+        "output": outcome.summary,
         "tests": [
             {
                 "number": str(each.lesson),
                 "name": each.title,
-                "score": each.points,
-                "max_score": each.possible,
+                "score": round(earned, 4),
+                "max_score": round(possible, 4),
                 "status": "passed" if each.points == each.possible else "failed",
-                "output": f"Failed: {', '.join(each.failed)}" if each.failed else "",
+                "output": text,
             }
-            for each in marks
+            for each, (earned, possible), text in outcome.lessons()
         ],
     }
 
 
-def _classroom50(marks: Sequence[LessonMarks], _explanation: str) -> dict[str, Any]:
-    """The runner of Classroom 50 sets the variables."""
-    points, possible = total(marks)
+def _classroom50(outcome: Outcome) -> dict[str, Any]:
+    """The runner of Classroom 50 sets the variables. Its schema has only whole scores, so tests keep their points."""
+    points, possible = (int(each + 0.5) for each in outcome.course.mark(outcome.marks))
     graded_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     commit = _variable("COMMIT_URL")
     return {
@@ -66,9 +87,9 @@ def _classroom50(marks: Sequence[LessonMarks], _explanation: str) -> dict[str, A
                 "passed": each.points == each.possible,
                 "score": each.points,
                 "max-score": each.possible,
-                "output": ", ".join(each.failed),
+                "output": text,
             }
-            for each in marks
+            for each, _, text in outcome.lessons()
         ],
     }
 
@@ -90,7 +111,7 @@ def _variable(name: str) -> str:
     return value
 
 
-PLATFORMS: dict[str, tuple[str, Callable[[Sequence[LessonMarks], str], dict[str, Any]]]] = {
+PLATFORMS: dict[str, tuple[str, Callable[[Outcome], dict[str, Any]]]] = {
     "gradescope": ("results.json", _gradescope),
     "classroom50": ("result.json", _classroom50),
 }

@@ -5,8 +5,10 @@ import csv
 import io
 import re
 import shutil
+import unicodedata
 from collections.abc import Iterable, Sequence
 from functools import partial
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 from zipfile import ZipFile
@@ -23,7 +25,10 @@ CODE_PAGES = (
     *("cp932", "cp936", "cp949", "cp950", "mac_roman", "mac_latin2", "cp437", "cp850", "latin-1"),
 )
 STRAY = re.compile("[\udc80-\udcff]")  # what Python makes of a byte that is not UTF-8
+INNER_SYMBOL = re.compile(r"[^\W\d][^\w\x00-\x7f\u2019\u3000-\u303f\uff00-\uff20]+[^\W\d]")  # but no apostrophe
+ACCENTS = re.compile("[\xc0-\u024f]{4}")
 LOCKS = (".~lock.{}#", "~${}")  # of LibreOffice and Excel
+PLAIN_NUMBER = re.compile(r"(0|[1-9][0-9]{0,11})(\.[0-9]?[1-9])?")
 EXCEL = ".xlsx"
 
 Cells = list[list[str]]
@@ -47,7 +52,7 @@ def read_sheet(
     except OSError as error:
         raise SettingsError(f"Cannot read {file}: {error.strerror}. Close it in other programs.") from error
     except Exception as error:  # a damaged file can raise anything
-        reason = str(error) if isinstance(error, SettingsError) else f"it is no table ({error})."
+        reason = str(error) if isinstance(error, SettingsError) else f"it is not a table ({error})."
         raise SettingsError(f"Cannot read {file}: {reason} Choose another name, or save the table again.") from error
     raise SettingsError(f"{file}: expected a name that ends with .csv or {EXCEL}. Save the table in such a file.")
 
@@ -107,8 +112,9 @@ class TextSheet:
                 self._encoding, text = _decode(content, names)
         self._line_end = "\r\n" if "\r\n" in text else "\n"
         lines = text.replace("\r\n", "\n").replace("\r", "\n")
-        first = max(lines.split("\n"), key=partial(_words_in, header))
+        first = max(lines.split("\n"), key=partial(_resembles_header, header))
         self._delimiter = max(DELIMITERS, key=first.count)
+        self.has_decimal_comma = self._delimiter == ";"
         self.cells: Cells = list(csv.reader(io.StringIO(lines), delimiter=self._delimiter, skipinitialspace=True))
 
     def encode(self, cells: Cells) -> bytes:
@@ -121,6 +127,12 @@ class TextSheet:
             return output.getvalue().encode("utf-8-sig")
 
 
+def _resembles_header(header: Sequence[str], line: str) -> tuple[int, int]:
+    """A title can have the same words, but it has fewer cells."""
+    cells = line.split(max(DELIMITERS, key=line.count))
+    return _words_in(header, line), min(3, sum(bool(cell.strip('" ')) for cell in cells))
+
+
 def _words_in(header: Sequence[str], line: str) -> int:
     return sum(word in line.casefold() for word in header)
 
@@ -130,7 +142,7 @@ def _from_windows(stray: re.Match[str]) -> str:
 
 
 def _decode(content: bytes, names: Iterable[str]) -> tuple[str, str]:
-    """The code page in which most of these names are in the text, or most characters are letters; and the text."""
+    """The code page in which most of these names are in the text, or fewest words look garbled; and the text."""
     texts = {}
     for page in CODE_PAGES:
         with contextlib.suppress(UnicodeDecodeError):
@@ -139,14 +151,31 @@ def _decode(content: bytes, names: Iterable[str]) -> tuple[str, str]:
 
     def evidence(page: str) -> tuple[int, int]:
         text = texts[page]
-        return sum(name in text for name in names), sum(not each.isascii() and each.isalpha() for each in text)
+        return sum(name in text for name in names), -sum(map(_is_garbled, text.split()))
 
     best = max(texts, key=evidence)
     return best, texts[best]
 
 
+def _is_garbled(word: str) -> bool:
+    """Whether a word mixes scripts, has a symbol or a capital inside, or is a row of accented Latin letters."""
+    if word.isascii():
+        return False
+    if INNER_SYMBOL.search(word) or ACCENTS.search(word) or not word.isprintable():
+        return True
+    letters = [pair for pair in pairwise(word) if "".join(pair).isalpha() and not "".join(pair).isascii()]
+    return any((one.islower() and other.isupper()) or _script(one) != _script(other) for one, other in letters)
+
+
+def _script(letter: str) -> str:
+    script = unicodedata.name(letter, "").partition(" ")[0]
+    return {"HIRAGANA": "CJK", "KATAKANA": "CJK", "MASCULINE": "LATIN", "FEMININE": "LATIN"}.get(script, script)
+
+
 class ExcelSheet:
     """The sheet of a workbook that has the header. Formats, formulas and other sheets stay."""
+
+    has_decimal_comma = False
 
     def __init__(self, content: bytes, header: Sequence[str], calculated: bool) -> None:
         from openpyxl import Workbook, load_workbook  # slow to import, and missing in a browser
@@ -170,13 +199,12 @@ class ExcelSheet:
                 row[:] = [value or formula for formula, value in zip(row, texts, strict=True)]
 
     def encode(self, cells: Cells) -> bytes:
-        """The workbook. Whole numbers are numbers, and all other new cells are texts."""
+        """The workbook. Numbers that read back the same are numbers, and all other new cells are strings."""
         for row, texts in enumerate(cells, 1):
             for column, text in enumerate(texts, 1):
                 cell = self._sheet.cell(row, column)
                 if _text(cell.value) != text:
-                    is_number = text.isascii() and text.isdecimal() and text == str(int(text))
-                    cell.value = int(text) if is_number else text or None
+                    cell.value = float(text) if PLAIN_NUMBER.fullmatch(text) else text or None
         output = io.BytesIO()
         self._book.save(output)
         return output.getvalue()

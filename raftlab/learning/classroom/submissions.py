@@ -26,7 +26,7 @@ NOTEBOOK_COMMAND = re.compile(r"^([ \t]*)(%%?[a-z].*|!(?!=).*)$", re.MULTILINE) 
 OTHER_LANGUAGE = re.compile(r"\s*%%(?!time|capture)")  # a cell with a script for a shell, for example
 WRITES_FILE = re.compile(r"\s*%%(write)?file +(?P<appends>(-a|--append) +)?(.*/)?(?P<name>\w[\w.-]*) *\n")
 
-Files = Sequence[tuple[str, Path]]  # each under the name that the learner gave it; a folder has the name ""
+Files = Sequence[tuple[str, Path]]  # each under the name that the student gave it; a folder has the name ""
 
 
 class _Cell(msgspec.Struct):
@@ -38,11 +38,11 @@ class _Notebook(msgspec.Struct):
     cells: list[_Cell]
 
 
-# -- what a learner has handed in --------------------------------------------------------------------------------------
+# -- what a student has handed in --------------------------------------------------------------------------------------
 
 
 def is_submission(path: Path) -> bool:
-    """Whether this can be all that a learner has handed in."""
+    """Whether this can be all that a student has handed in."""
     try:
         return path.is_dir() or is_archive(path) or is_program_file(path) or source_name(path) != ""
     except OSError:
@@ -58,7 +58,7 @@ def source_name(path: Path) -> str:
 
 
 def gather(files: Files, folder: Path) -> list[str]:
-    """Copy a submission to this folder as it was on the learner's machine. Returns why parts of it are missing."""
+    """Copy a submission to this folder as it was on the student's machine. Returns why parts of it are missing."""
     space = Space()
     problems = [links.strip() for _, source in files if source.is_dir() and (links := _links(source))]
     for place, path in sorted(_places(files), key=lambda each: each[1].stat().st_size):  # sources before videos
@@ -111,7 +111,7 @@ def _write_cells(notebook: Path) -> None:
             code.append(NOTEBOOK_COMMAND.sub(r"\1pass  # \2", text))
     for name, text in [*written.items(), (f"{notebook.stem}.py", "\n\n".join(code))]:
         script = notebook.with_name(name)
-        if script.exists():  # the file that the learner has handed in counts
+        if script.exists():  # the file that the student has handed in counts
             script = notebook.with_name(f"{notebook.name} {name}")
         script.write_text(text, encoding="utf-8")
 
@@ -148,7 +148,7 @@ def find_raft(submission: Path) -> Path:
 
 
 def has_raft(path: Path) -> bool:
-    """Whether a learner has written a Raft in this file or folder, in any language."""
+    """Whether a student has written a Raft in this file or folder, in any language."""
     return any(
         path.suffix.lower() == ".ipynb"
         or (path.suffix.lower() in LANGUAGES and _is_main(path))
@@ -182,7 +182,7 @@ def are_services(folder: Path) -> bool:
 
 
 def _own_files(submission: Path) -> list[Path]:
-    """The files of the learner, who may have worked in a copy of this project."""
+    """The files of the student, who may have worked in a copy of this project."""
     files = list(_files(submission))
     own = [path for path in files if not NOT_OWN & set(path.relative_to(submission).parts)]
     has_work = any(source_name(path) or is_program_file(path) for path in own)

@@ -1,4 +1,4 @@
-"""Run a learner's class in processes of its own, which cannot change what the lessons find."""
+"""Run a student's class in processes of its own, which cannot change what the lessons find."""
 
 import contextlib
 from collections.abc import Callable, Iterator

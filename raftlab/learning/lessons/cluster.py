@@ -6,11 +6,12 @@ from typing import Any
 import msgspec
 
 from raft_zmq.core.interface import RaftFactory, Role
+from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.core.raft import Raft
 from raftlab.checker.facts import Fault
 from raftlab.learning.runtime.failure import TooManyMessagesError, expect
-from raftlab.simulator.network import Conditions, split
+from raftlab.simulator.network import Conditions, one_way, split
 from raftlab.simulator.run import check_linearizable, final_reads
 from raftlab.simulator.server import Server
 from raftlab.simulator.trace import utc
@@ -85,6 +86,14 @@ class Cluster:
         alone = [[name] for name in self.names if name not in self.connected]
         self.world.network.cut(split([sorted(self.connected), *alone]))
 
+    def mute(self, name: str) -> None:
+        """Drop all messages from this server, which still receives those of the others."""
+        self.note(Text("all messages from {0} are dropped", name))
+        self.world.network.cut(one_way(name, self.names, deaf=False), keep_in_flight=True)
+
+    def is_up(self, name: str) -> bool:
+        return self.world.servers[name].up
+
     def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
         """Lose a tenth of the messages, and delay the others."""
         self.note("the network loses and delays messages")
@@ -115,6 +124,11 @@ class Cluster:
         leaders = [server for server in self._up() if server.core.status().role.value == "leader"]
         newest = max((server.core.status().term for server in leaders), default=0)
         return [server for server in leaders if server.core.status().term == newest]
+
+    def current_leader(self) -> str:
+        """The leader at this moment, connected or not; "" if there is none."""
+        leader = self.world.leader()
+        return leader.node_id if leader else ""
 
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
@@ -200,6 +214,12 @@ class Cluster:
             expect(self.world.now_s < deadline_s, "A follower did not get the newest entries within {0} s.", AGREE_S)
             self.wait(0.01)
 
+    def wait_applied(self, name: str) -> None:
+        """Wait until this server has applied its whole log."""
+        server = self.world.servers[name]
+        last = server.core.log.last_index
+        self.world.run(until=lambda: server.replica.last_applied >= last)
+
     def some(self, count: int, servers: int) -> None:
         """Agree on this number of commands, one after the other."""
         for _ in range(count):
@@ -221,10 +241,48 @@ class Cluster:
         slots = [seen.entries[position, each.entry_term or 0] for position, each in enumerate(seen.committed, 1)]
         return [data for _, kind, data in slots if kind == EntryKind.COMMAND]
 
+    # -- membership ----------------------------------------------------------------------------------------------------
+
+    def add_server(self) -> str:
+        """Start a server with an empty disk, which is not a member yet. Returns its name."""
+        self.names.append(self.world.add_server().node_id)
+        self.connect(self.names[-1])
+        return self.names[-1]
+
+    def members(self) -> list[str]:
+        """The members according to the leader; [] without one."""
+        leader = self.world.leader()
+        return [voter.node_id for voter in leader.core.status().membership.voters] if leader else []
+
+    def propose_members(self, *names: str) -> None:
+        """Ask the leader for this configuration, once."""
+        servers = self.world.servers
+        self.world.change(tuple(Member(name, incarnation=servers[name].disk.incarnation) for name in names), ())
+
+    def change(self, *names: str) -> None:
+        """Add or remove one member, and wait until the change is committed."""
+        self.note(Text("change the members to {0}", ", ".join(names)))
+        deadline_s = self.world.now_s + AGREE_S
+        while True:
+            if leader := self.world.leader():
+                if self.members() != list(names):
+                    self.propose_members(*names)
+                elif leader.core.status().commit_index == leader.core.log.last_index:
+                    return
+            expect(self.world.now_s < deadline_s, "The change was not committed within 10 s.")
+            self.wait(0.05)
+
     # -- budgets -------------------------------------------------------------------------------------------------------
 
     def messages(self) -> int:
         return self.world.network.messages.total()
+
+    def sent_bytes(self) -> int:
+        return self.world.network.sent_bytes.total()
+
+    def longest_log(self) -> int:
+        """The most entries that any server has on its disk."""
+        return max(len(server.disk.log.entries) for server in self.world.servers.values())
 
     def calls(self) -> int:
         """Number of requests sent. The labs count a remote call and its reply as one."""

@@ -1,4 +1,4 @@
-"""Run one scenario, and explain its failure: the rule, what happened, and the line of the learner's file."""
+"""Run one scenario, and explain its failure: the rule, what happened, and the line of the student's file."""
 
 import inspect
 import linecache
@@ -13,21 +13,18 @@ from raftlab.learning.lessons import run_page
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.service_cluster import Services
-from raftlab.learning.lessons.solo import Solo, show
+from raftlab.learning.lessons.solo import SAVES, Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
 from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
-from raftlab.rules import RULES
+from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
 EVENTS_MAX = 12
 HIDDEN = Text("Your class breaks this rule in a hidden scenario.")
 CALLERS_MAX = 3
-
-# The ids of the rules that a learner's class can break.
-BREAKABLE = frozenset(rule.id for rule in RULES if rule.decided)
 
 
 class Failure(msgspec.Struct, kw_only=True):
@@ -36,13 +33,16 @@ class Failure(msgspec.Struct, kw_only=True):
     problem: str
     rule: str
     hint: str
-    line: int = 0  # of the learner's file; 0 if no single line decided
+    file: str = ""  # that has the line, if it is not the graded one
+    line: int = 0  # of the student's file; 0 if no single line decided
     code: str = ""  # that line
     callers: list[str] = []  # the lines that led to it, the nearest first
     events: list[str] = []  # the events before
     page: str = ""  # file that shows the whole run of a cluster
     alone: bool = False  # whether a single server failed, and not a cluster
-    invariant: str = ""  # id of the rule that the simulator found broken
+    invariant: str = ""  # id of the broken rule in raftlab/rules.py, if it is there
+    unsafe: bool = False  # whether it breaks a safety rule that the lesson teaches
+    attempted: bool = True  # whether the program has any code for the lesson
 
 
 class Result(msgspec.Struct, kw_only=True):
@@ -126,6 +126,8 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
     match error:
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
+            failure.unsafe = error.unsafe
+            failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
             lines = error.lines or program.record.lines.get(error.decided, [])
             if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
                 lines = [program.methods[made.method]]

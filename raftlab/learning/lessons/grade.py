@@ -1,4 +1,4 @@
-"""The lessons, and how a learner's class is graded."""
+"""The lessons, and how a student's class is graded."""
 
 import inspect
 import re
@@ -11,9 +11,11 @@ from typing import Any
 
 import msgspec
 
-from raftlab.learning.lessons.explain import BREAKABLE, Failure, Result, attempt, fails, scenario_of
-from raftlab.learning.lessons.lab import Lab, Scenario
-from raftlab.learning.lessons.random_faults import COMMANDS, CRASHES, NETWORK, Random, shrink
+from raftlab import rules
+from raftlab.learning.lessons import attempts
+from raftlab.learning.lessons.explain import Failure, Result, attempt, fails, scenario_of
+from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
+from raftlab.learning.lessons.random_faults import COMMANDS, CRASHES, GROWTH, NETWORK, Random, shrink
 from raftlab.learning.lessons.random_log import RandomLog
 from raftlab.learning.lessons.scenarios import (
     election,
@@ -26,6 +28,7 @@ from raftlab.learning.lessons.scenarios import (
     snapshots,
 )
 from raftlab.learning.runtime.adapter import NewRaft
+from raftlab.learning.runtime.failure import expect
 from raftlab.learning.runtime.kinds import RAFT, SERVICE, Kind
 from raftlab.texts import Text
 
@@ -44,8 +47,7 @@ INCLUDED = {  # tests of the MIT 6.5840 labs, and the scenario that does the sam
     "SnapshotInstallCrash": "SnapshotInstall",
     "SnapshotInstallUnCrash": "SnapshotInstall",
 }
-CLUSTERS_MAX = 3  # failed clusters, until the remaining ones of a lesson fail without a run
-NOT_RUN = Text("The scenario did not run, because others of this lesson have failed.")
+NOT_ATTEMPTED = Text("Your class has no code for this lesson yet.")
 RANDOM_NAME = re.compile("Random([1-9][0-9]{0,8})")
 
 
@@ -56,6 +58,9 @@ class Lesson(msgspec.Struct, frozen=True):
     title: str
     functions: tuple[Callable[[Lab], None], ...]
     faults: Random | RandomLog
+    is_attempted: Callable[[Lab], bool] = lambda _: True
+    teaches: tuple[rules.Rule, ...] = ()  # the safety rules among those that the simulator checks
+    premature: tuple[rules.Rule, ...] = ()  # rules that it does not check yet
     kind: Kind = RAFT  # of the class that it tests
 
     @property
@@ -67,7 +72,7 @@ class Lesson(msgspec.Struct, frozen=True):
         """All scenarios, in order, or the one with this name. A secret changes their details."""
         for scenario in map(scenario_of, self.functions):
             if INCLUDED.get(only, only) in ("", scenario.name):
-                yield msgspec.structs.replace(scenario, secret=secret)
+                yield msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature))
         further = RANDOM_NAME.fullmatch(only)  # also one that gives no point, such as Random57
         for seed in [int(further[1])] if further else [] if only else range(1, SEEDS + 1):
             yield self.random(seed, self.faults.draw(f"{secret}{seed}"), secret)
@@ -75,7 +80,9 @@ class Lesson(msgspec.Struct, frozen=True):
     def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> Scenario:
         """A scenario with these faults."""
         run = partial(self.faults.play, steps)
-        return Scenario(f"Random{seed}", self.faults.rule, self.faults.hint, run, seed, secret)
+        return Scenario(
+            f"Random{seed}", self.faults.rule, self.faults.hint, run, seed, secret, ignored=_ids(self.premature)
+        )
 
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
@@ -87,21 +94,74 @@ def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
     )
 
 
+def _ids(some: Iterable[rules.Rule]) -> frozenset[str]:
+    return frozenset(rule.id for rule in some)
+
+
+COMMITMENT = (rules.COMMITTED_IS_DURABLE, rules.LEADER_COMPLETENESS, rules.STATE_MACHINE_SAFETY)
 LESSONS = (
-    Lesson(1, "Leader election", _scenarios(election), Random(NETWORK, replicates=False)),
-    Lesson(2, "Log replication", _scenarios(replication), Random(NETWORK + COMMANDS)),
-    Lesson(3, "Crash recovery", _scenarios(recovery), Random(COMMANDS + CRASHES)),
-    Lesson(4, "Partitions and the commit rule", _scenarios(partitions), Random(NETWORK + COMMANDS + CRASHES)),
-    Lesson(5, "Linearizable reads", _scenarios(reads), Random(NETWORK + CRASHES, {"clients": 3})),
+    Lesson(
+        1,
+        "Leader election",
+        _scenarios(election),
+        Random(NETWORK, replicates=False),
+        attempts.elects,
+        teaches=(rules.ELECTION_SAFETY, rules.ONE_VOTE_PER_TERM, rules.VOTE_NEVER_CHANGES, rules.WON_BY_A_MAJORITY),
+        premature=(*COMMITMENT, *(rule for rule in rules.RULES if rule.decided in ("log", "commit_index"))),
+    ),
+    Lesson(
+        2,
+        "Log replication",
+        _scenarios(replication),
+        Random(NETWORK + COMMANDS),
+        attempts.appends,
+        teaches=(*COMMITMENT, rules.LOG_MATCHING, rules.COMMITTED_ENTRIES_STAY, rules.COMMITS_WHAT_WAS_COMMITTED),
+        premature=(rules.LEADER_COMMITS_ITS_OWN_TERM,),
+    ),
+    Lesson(
+        3,
+        "Crash recovery",
+        _scenarios(recovery),
+        Random(COMMANDS + CRASHES),
+        attempts.saves,
+        teaches=(rules.PROMISE_IS_DURABLE, rules.DURABLE_TERM_NEVER_GOES_BACK, rules.COUNTS_ONLY_WHAT_IS_SYNCED),
+        premature=(rules.LEADER_COMMITS_ITS_OWN_TERM,),
+    ),
+    Lesson(
+        4,
+        "Partitions and the commit rule",
+        _scenarios(partitions),
+        Random(NETWORK + COMMANDS + CRASHES),
+        attempts.commits,
+        teaches=(*COMMITMENT, rules.LEADER_COMMITS_ITS_OWN_TERM, rules.ONLY_LEADERS_COMMIT_FIRST),
+    ),
+    Lesson(
+        5,
+        "Linearizable reads",
+        _scenarios(reads),
+        Random(NETWORK + CRASHES, {"clients": 3}),
+        attempts.reads,
+        teaches=(rules.READ_IS_FRESH, rules.LINEARIZABILITY),
+    ),
     Lesson(
         6,
         "Snapshots",
         _scenarios(snapshots),
         Random(NETWORK + COMMANDS + CRASHES, {"snapshot_entries": 3, "snapshot_s": 0.005, "trailing_entries": 0}),
+        attempts.compacts,
+        teaches=(rules.SNAPSHOT_KEEPS_WHAT_MATCHES, rules.EQUAL_STATES),
     ),
-    Lesson(7, "Membership changes", _scenarios(membership), Random(NETWORK + COMMANDS + CRASHES)),
+    Lesson(
+        7,
+        "Membership changes",
+        _scenarios(membership),
+        Random(NETWORK + COMMANDS + CRASHES + GROWTH),
+        attempts.reconfigures,
+        teaches=(rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP),
+    ),
 )
-SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), RandomLog(), SERVICE)
+SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), RandomLog(), kind=SERVICE)
+ALL_LESSONS = (*LESSONS, SERVICE_LESSON)
 
 
 Examine = Callable[[Lesson, Scenario], Result]
@@ -122,87 +182,79 @@ def run_all(
     examine: Examine, lessons: Iterable[Lesson], only: str = "", secret: str = "", *, explain: bool = True
 ) -> Iterator[Result]:
     """Run all scenarios of these lessons. Only the first failure is explained in full, if at all."""
-    lessons = list(lessons)
-    skipped = (
-        [] if only else [each for each in LESSONS if each.kind is lessons[0].kind and each.number < lessons[0].number]
-    )
-    earlier = Earlier(run_all(examine, skipped, secret=secret, explain=False) if skipped else None)
+    grading = _Grading(examine, secret, explain)
     for lesson in lessons:
-        results = []
-        for result in _run_whole(examine, lesson, only, secret, earlier, explain):
-            results.append(result)
+        yield from grading.run(lesson, only)
+
+
+class _Grading:
+    """The lessons of one program. Each result is the same, whichever other lessons were asked for."""
+
+    def __init__(self, examine: Examine, secret: str, explain: bool) -> None:
+        self._examine, self._secret = examine, secret
+        self._explain = explain  # until a failure has been shown
+        self._failures: dict[int, list[Failure]] = {}  # by the number of each lesson that has run
+
+    def run(self, lesson: Lesson, only: str = "", *, is_shown: bool = True) -> Iterator[Result]:
+        """Run the scenarios of a lesson, but none after the first failure if the lesson was not attempted."""
+        failures: list[Failure] = []
+        for scenario in lesson.scenarios(self._secret, only):
+            began_s = time.monotonic()
+            scenario = msgspec.structs.replace(scenario, brief=not (is_shown and self._explain))
+            if failures and not failures[0].attempted:
+                failure = Failure(problem=NOT_ATTEMPTED, rule="", hint="", attempted=False)
+                result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)
+            else:
+                result = self._examine(lesson, scenario) if only else self._examine_fairly(lesson, scenario)
+            if result.failure:
+                if not failures and not only:
+                    result.failure.attempted = self._is_attempted(lesson)
+                failures.append(result.failure)
+                self._explain = self._explain and not is_shown
+            result.seconds = round(time.monotonic() - began_s, 3)
             yield result
-        earlier.add(results)
-        earlier.is_explained = bool(earlier.known)
+        self._failures[lesson.number] = failures
+
+    def _is_attempted(self, lesson: Lesson) -> bool:
+        """A program that raises an exception instead has attempted the lesson."""
+        helped = frozenset(range(1, lesson.number))
+        probe = Scenario(
+            "Attempted", "", "", lambda lab: expect(lesson.is_attempted(lab), NOT_ATTEMPTED), helped=helped, brief=True
+        )
+        failure = self._examine(lesson, probe).failure
+        return failure is None or failure.problem != NOT_ATTEMPTED
+
+    def _examine_fairly(self, lesson: Lesson, scenario: Scenario) -> Result:
+        """Run a scenario, and again with help if a mistake of an earlier lesson may have made it fail."""
+        result = self._examine(lesson, scenario)
+        failure = result.failure
+        if failure is None or not failure.rule or (failure.alone and not failure.invariant):
+            return result  # no help changes an exception, or the reply of a single server
+        earlier = {each.number: self._failures_of(each) for each in LESSONS[: lesson.number - 1]}
+        failures = [failure for each in earlier.values() for failure in each]
+        helped = frozenset(number for number, each in earlier.items() if each and number <= SAVE_LESSON)
+        taught = (rule for each in LESSONS if _has_unsafe(earlier.get(each.number, [])) for rule in each.teaches)
+        ignored = {*_ids(taught), *(each.invariant for each in failures if each.invariant)} - _ids(lesson.teaches)
+        if helped or failure.invariant in ignored:
+            scenario = msgspec.structs.replace(scenario, helped=helped, ignored=scenario.ignored | ignored)
+            result = self._examine(lesson, scenario)
+        if failure := result.failure:
+            # A cluster of unsafe servers can break any rule.
+            is_own = failure.alone or not _has_unsafe(failures)
+            failure.unsafe = is_own and (
+                failure.invariant in _ids(lesson.teaches) if failure.invariant else failure.unsafe
+            )
+        return result
+
+    def _failures_of(self, lesson: Lesson) -> list[Failure]:
+        """A lesson that nobody asked for runs only when a result depends on it."""
+        if lesson.number not in self._failures:
+            list(self.run(lesson, is_shown=False))
+        return self._failures[lesson.number]
 
 
-class Earlier:
-    """The failures of earlier lessons. Those that nobody asked for run only if a result depends on them."""
-
-    def __init__(self, skipped: Iterator[Result] | None) -> None:
-        self.skipped = skipped  # None if all of them have run
-        self.known: list[Failure] = []
-        self.is_explained = False  # whether the first failure was shown
-
-    def add(self, results: Iterable[Result]) -> None:
-        self.known += [result.failure for result in results if result.failure]
-
-    def failures(self) -> list[Failure]:
-        """Those of all earlier lessons."""
-        skipped, self.skipped = self.skipped or iter(()), None
-        self.add(skipped)
-        return self.known
-
-
-def _run_whole(
-    examine: Examine, lesson: Lesson, only: str, secret: str, earlier: Earlier, explain: bool
-) -> Iterator[Result]:
-    """Run the scenarios of a lesson, which counts for itself."""
-    failures: list[Failure] = []
-    for scenario in lesson.scenarios(secret, only):
-        began_s = time.monotonic()
-        if sum(not each.alone for each in failures) < CLUSTERS_MAX:  # each failed cluster takes long
-            brief = not explain or earlier.is_explained or bool(failures)
-            chosen = msgspec.structs.replace(scenario, brief=brief)
-            result = _examine_fairly(examine, lesson, chosen, earlier, replace=not any(each.alone for each in failures))
-        else:
-            failure = Failure(problem=NOT_RUN, rule="", hint="")
-            result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)
-        if result.failure:
-            failures.append(result.failure)
-        result.seconds = round(time.monotonic() - began_s, 3)
-        yield result
-
-
-def _examine_fairly(examine: Examine, lesson: Lesson, scenario: Scenario, earlier: Earlier, *, replace: bool) -> Result:
-    """Run a scenario. A mistake that took points in an earlier lesson takes none here, as far as possible.
-
-    `replace`: whether the class has the rules of this lesson, so that built-in servers may replace the others.
-    """
-    if not earlier.known:
-        result = examine(lesson, scenario)
-        if not result.failure or not earlier.skipped:
-            return result
-        helped = msgspec.structs.replace(scenario, brief=True)
-        if _examine_helped(examine, lesson, helped, BREAKABLE, replace).failure or not earlier.failures():
-            return result
-    broken = {each.invariant for each in earlier.known}
-    return _examine_helped(examine, lesson, scenario, broken, replace)
-
-
-def _examine_helped(
-    examine: Examine, lesson: Lesson, scenario: Scenario, ignored: Iterable[str], replace: bool
-) -> Result:
-    """Help the class, ignore these rules, and let built-in servers replace all servers of a cluster but one.
-
-    Such clusters come first, because they are faster, and most classes with a mistake need them.
-    """
-    scenario = msgspec.structs.replace(scenario, helped=True, ignored=frozenset(ignored))
-    if replace:
-        result = examine(lesson, msgspec.structs.replace(scenario, filled=True))
-        if result.failure is None or result.failure.alone:
-            return result
-    return examine(lesson, scenario)
+def _has_unsafe(failures: Iterable[Failure]) -> bool:
+    return any(each.unsafe and each.attempted for each in failures)
 
 
 def examine(new_raft: NewRaft, lesson: Lesson, scenario: Scenario, runs: Path | None = None) -> Result:

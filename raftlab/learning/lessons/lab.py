@@ -1,9 +1,9 @@
-"""What a scenario can use: single servers and clusters that run the learner's class."""
+"""What a scenario can use: single servers and clusters that run the student's class."""
 
 import math
 import random
 from collections.abc import Callable
-from typing import Any
+from typing import Any, ClassVar
 
 import msgspec
 
@@ -11,24 +11,22 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore, Uniform
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
-from raftlab.learning import Message
+from raftlab.learning import Message, Node
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.disguise import Disguise
 from raftlab.learning.lessons.service_cluster import Services
-from raftlab.learning.lessons.solo import REACTION_S, Solo
+from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.program import Program
-from raftlab.rules import RULES
 
-SAVE_LESSON = 3  # from this lesson on, the class saves its state itself
-
-# Lesson 1 does not check them: most classes replicate nothing yet.
-REPLICATION = frozenset(rule.id for rule in RULES if rule.decided in ("log", "commit_index"))
+ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
+TIMER_S_MAX = 10.0  # a longer timer is meant in milliseconds
+JITTER_S = 0.15  # that the node adds to election timeouts if lesson 1 has failed
 
 
 class Scenario(msgspec.Struct, frozen=True):
-    """A test of a learner's class."""
+    """A test of a student's class."""
 
     name: str
     rule: str  # of the paper, with its section
@@ -36,10 +34,9 @@ class Scenario(msgspec.Struct, frozen=True):
     run: Callable[["Lab"], None]
     seed: int = 0
     secret: str = ""  # changes all details that a class could know before
-    filled: bool = False  # whether built-in servers replace all servers of a cluster except for one, which follows
-    helped: bool = False  # after a failed lesson: the node saves the state, and only leaders get commands
+    helped: frozenset[int] = frozenset()  # failed earlier lessons, whose duties the node takes over as far as it can
     brief: bool = False  # whether a failure of a cluster needs no line and no page
-    ignored: frozenset[str] = frozenset()  # rules that took points in another lesson
+    ignored: frozenset[str] = frozenset()  # ids of rules that another lesson grades
 
 
 class Follower(Program):
@@ -62,6 +59,30 @@ class Follower(Program):
         return self._node.now_s
 
 
+class Forgiving(Program):
+    """A server whose timer may be in milliseconds. Only one scenario takes a point for that."""
+
+    milliseconds: ClassVar[list[float]]  # each such value
+
+    def _set_timer(self, seconds: float) -> None:
+        if seconds > TIMER_S_MAX:
+            self.milliseconds.append(seconds)
+            seconds /= 1000
+        super()._set_timer(seconds)
+
+
+class WithElectionTimer(Program):
+    """A server whose node starts the election timer and randomizes it, because the class may do neither."""
+
+    def __init__(self, me: str, peers: list[str], node: Node, *state: Any, **named: Any) -> None:
+        node.set_timer(node.random(TIMER_S, TIMER_S + JITTER_S))
+        super().__init__(me, peers, node, *state, **named)
+
+    def _set_timer(self, seconds: float) -> None:
+        is_election_timeout = self.role != "leader" and seconds >= JITTER_S  # a shorter one is a tick
+        super()._set_timer(seconds + self._node.random(0, JITTER_S) if is_election_timeout else seconds)
+
+
 class Lab:
     """One run of one scenario. The same seed and secret give the same run."""
 
@@ -69,13 +90,16 @@ class Lab:
         self.scenario = scenario
         self.made: list[Solo | Cluster | Services] = []
         self.program = program.with_record(watched=watched)
-        self._starts_timer = lesson > 1
-        self._save_always = lesson < SAVE_LESSON or (scenario.helped and lesson > SAVE_LESSON)
-        self._ignored = scenario.ignored | (REPLICATION if lesson == 1 else frozenset())
+        self.milliseconds: list[float] = []  # values of node.set_timer that were taken for them
+        self._starts_timer = lesson > ELECTION_LESSON
+        self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
+
+    def _program(self, *variants: type[Program]) -> Any:
+        return type("Server", (Forgiving, *variants, self.program), {"milliseconds": self.milliseconds})
 
     def server(self, *terms: int, **state: Any) -> Solo:
         """A single server; see `Solo.start`."""
-        program = self.program
+        program = self._program()
         if self.scenario.secret:
             secret, start = f"{self.scenario.secret}/{len(self.made)}", program.start
             disguised = staticmethod(lambda *options: Disguise(start(*options), secret))
@@ -87,14 +111,12 @@ class Lab:
 
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> Cluster:
         """A simulated cluster. With `built_in` servers, which run the Raft of this project, the others only follow."""
-        program, scenario = self.program, self.scenario
-        if built_in or scenario.filled:  # the first half that a learner writes is that of a follower
-            program = type("Follower", (Follower, program), {})
-        learner = factory(program, save_always=self._save_always)
+        scenario = self.scenario
+        variants: list[type[Program]] = [WithElectionTimer] if ELECTION_LESSON in scenario.helped else []
+        student = factory(self._program(*[Follower] if built_in else variants), save_always=self._save_always)
 
         def start(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
-            is_built_in = config.node_id != f"n{servers}" if scenario.filled else config.node_id in built_in
-            return (Raft if is_built_in else learner)(config, stored, uniform, now_s)
+            return (Raft if config.node_id in built_in else student)(config, stored, uniform, now_s)
 
         seed = scenario.seed
         if scenario.secret:
@@ -102,13 +124,13 @@ class Lab:
         cluster: Cluster | None = None  # while it starts its servers
         self.program.record.time = lambda: f"{cluster.world.now_s if cluster else 0.0:6.2f} s  "
         cluster = Cluster(servers, seed, start, **options)
-        cluster.world.checker.ignored = self._ignored
-        cluster.asks_only_leaders = scenario.helped
+        cluster.world.checker.ignored = scenario.ignored
+        cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)
         return cluster
 
     def services(self) -> Services:
-        """A log, and servers with the learner's service."""
+        """A log, and servers with the student's service."""
         services = Services(self.program, self.scenario.secret)
         self.made.append(services)
         return services

@@ -9,7 +9,7 @@ import msgspec
 
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
-from raftlab.simulator.network import Conditions, one_way
+from raftlab.simulator.network import Conditions
 from raftlab.simulator.shrink import fewest
 from raftlab.texts import Text
 
@@ -20,6 +20,8 @@ RULE = "Figure 3: whatever fails, no rule is broken; and after all faults have e
 NETWORK = ("disconnect", "disconnect", "connect", "mute", "delay")
 COMMANDS = ("command", "command", "command_everywhere")
 CRASHES = ("crash", "crash", "restart")
+GROWTH = ("add_member", "add_member")
+NEW_MEMBERS = 2  # in a run with GROWTH
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -46,12 +48,17 @@ class Random(msgspec.Struct, frozen=True):
 
     def play(self, steps: Sequence[Step], lab: Lab) -> None:
         """Do the steps, end all faults, and check that the cluster agrees."""
-        cluster = lab.cluster(5 if lab.scenario.seed % 3 == 0 else 3, **self.options)
+        grows = "add_member" in self.actions
+        cluster = lab.cluster(5 if lab.scenario.seed % 3 == 0 and not grows else 3, **self.options)
+        for _ in range(NEW_MEMBERS if grows else 0):
+            cluster.add_server()
         for step in steps:
             _do(cluster, step)
             cluster.wait(step.pause_s)
         cluster.reliable()
         cluster.restart(*cluster.names)
+        if grows:  # the faults may have prevented every change
+            _add_remaining_members(cluster)
         if self.replicates:
             cluster.finish()
         else:
@@ -66,15 +73,9 @@ def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequ
 
 def _do(cluster: Cluster, step: Step) -> None:
     name = cluster.names[int(step.choice * len(cluster.names))]
-    leader = cluster.world.leader()
-    if leader is not None and step.choice * 10 % 1 < 0.4:
-        name = leader.node_id
+    if step.choice * 10 % 1 < 0.4:
+        name = cluster.current_leader() or name
     ACTIONS[step.action](cluster, name)
-
-
-def _mute(cluster: Cluster, name: str) -> None:
-    cluster.note(Text("no message of {0} arrives", name))
-    cluster.world.network.cut(one_way(name, cluster.names, deaf=False), keep_in_flight=True)
 
 
 def _command(cluster: Cluster, name: str) -> None:
@@ -87,13 +88,29 @@ def _command_everywhere(cluster: Cluster, _name: str) -> None:
         _command(cluster, name)
 
 
+def _add_member(cluster: Cluster, _name: str) -> None:
+    members = cluster.members()
+    if members and len(members) < len(cluster.names):
+        names = cluster.names[: len(members) + 1]
+        cluster.note(Text("change the members to {0}", ", ".join(names)))
+        cluster.propose_members(*names)
+
+
+def _add_remaining_members(cluster: Cluster) -> None:
+    for size in range(len(cluster.names) - NEW_MEMBERS + 1, len(cluster.names) + 1):
+        cluster.one(1)  # a leader accepts a change only after it has committed an entry of its term
+        if len(cluster.members()) <= size:
+            cluster.change(*cluster.names[:size])
+
+
 ACTIONS: dict[str, Callable[[Cluster, str], None]] = {
-    "disconnect": Cluster.disconnect,
-    "connect": Cluster.connect,
-    "mute": _mute,
+    "disconnect": lambda cluster, name: cluster.disconnect(name),
+    "connect": lambda cluster, name: cluster.connect(name),
+    "mute": lambda cluster, name: cluster.mute(name),
     "delay": lambda cluster, _name: cluster.unreliable(Conditions(loss=0.1, straggler=0.3, straggler_s=0.5)),
     "command": _command,
     "command_everywhere": _command_everywhere,
-    "crash": Cluster.crash,
-    "restart": Cluster.restart,
+    "add_member": _add_member,
+    "crash": lambda cluster, name: cluster.crash(name),
+    "restart": lambda cluster, name: cluster.restart(name),
 }

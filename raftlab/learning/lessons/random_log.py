@@ -27,7 +27,7 @@ class Step(msgspec.Struct, frozen=True):
 class RandomLog(msgspec.Struct, frozen=True):
     """The random runs of the lesson."""
 
-    rule: ClassVar = "§8: each request counts once, and reads see the newest write, also after failures."
+    rule: ClassVar = "§8: each request counts once, and reads see the newest write, even after failures."
     hint: ClassVar = "Read the events of the server that is named, from its start on."
 
     def draw(self, seed: object) -> list[Step]:

@@ -1,4 +1,4 @@
-"""Servers that apply one log. Each has the learner's service."""
+"""Servers that apply one log. Each has the student's service."""
 
 from random import Random
 from typing import NamedTuple
@@ -95,7 +95,7 @@ class Server:
         if read is None:
             raise RuleBrokenError(Text("{0} answered read {1}, which does not wait for a response.", self.name, number))
         found = Text("{0} answered read {1} after entry {2}", self.name, number, self.applied)
-        expect(self.applied >= read.read_index, "{0}; it must wait for entry {1}.", found, read.read_index)
+        expect(self.applied >= read.read_index, "{0}; it must wait for entry {1}.", found, read.read_index, unsafe=True)
         allowed = self._reference.values_since(read.read_index, read.key)
         problem = "{0} answered {1} to a read of {2}; expected {3}."
         expect(value in allowed, problem, self.name, repr(value), read.key, repr(max(allowed)))

@@ -1,4 +1,4 @@
-"""A correct service, which the lesson compares with that of the learner."""
+"""A correct service, which the lesson compares with that of the student."""
 
 from raftlab.service_lesson import Request
 

@@ -29,12 +29,12 @@ REACTION_S = 0.05  # in which a server must react; shorter than any election tim
 HEARTBEAT_S = 0.5  # in which a leader must send the next messages
 TIMER_S = 0.3  # of a server that has set no timer
 ELECTION_S = 10.0  # in which a server without a leader must start an election
-COPY_S = 3.0  # in which a follower must get a few entries, also if only heartbeats send them
+COPY_S = 3.0  # in which a follower must get a few entries, even if only heartbeats send them
 
 # Rules that each scenario needs, with their hints
 REPLIES = (
     "Rules for Servers, Followers (§5.2): respond to requests of candidates and leaders.",
-    "Reply also when you reject a request.",
+    "Reply even when you reject a request.",
 )
 SAVES = (
     "Figure 2, persistent state: a server syncs terms, votes and entries before it sends a message about them.",
@@ -65,7 +65,7 @@ class Follower:
 
 
 class Solo:
-    """The server n1 of the learner's class. It implements `Node`, and records what the class does.
+    """The server n1 of the student's class. It implements `Node`, and records what the class does.
 
     Time passes only in `wait` and in the checks: a rule does not say how often a class uses its timer.
     """
@@ -78,7 +78,7 @@ class Solo:
         self._sender = self._received = ""
         self._now_s = 0.0
         self._timer_s = math.inf
-        self.timer_s = math.inf  # the last value of set_timer, until the timer ends
+        self.has_saved = False
         self._replies: deque[tuple[str, AppendReply]] = deque()  # of the followers
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the last event of the scenario
@@ -126,12 +126,13 @@ class Solo:
             self._check_saved(to, message)
 
     def set_timer(self, seconds: float) -> None:
-        self._timer_s, self.timer_s = self._now_s + seconds, seconds
+        self._timer_s = self._now_s + seconds
 
     def random(self, low: float, high: float) -> float:
         return self._random.uniform(low, high)
 
     def save(self) -> None:
+        self.has_saved = True
         self.saved = (self.raft.current_term, self.raft.voted_for, list(self.raft.log))
 
     def answer_read(self, read: int) -> None:
@@ -154,7 +155,7 @@ class Solo:
             expect(term == request.prev_log_term, problem, request.prev_log_term, to, index, term, decided="sent")
 
     def _check_saved(self, to: str, message: Message) -> None:
-        check = partial(expect, decided="sent", rule=SAVES)
+        check = partial(expect, decided="sent", rule=SAVES, unsafe=True)
         term, voted_for, log = self.saved
         problem = "n1 sends term {0} to {1}, but the term on its disk is {2}."
         check(message.term <= term, problem, message.term, to, term)
@@ -168,12 +169,12 @@ class Solo:
         acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
         problem = (
             "n1 acknowledges entry {0}, but the log on its disk ends at {1}. After a crash, the entry would be lost, "
-            "although the leader counts this copy."
+            "although the leader counts this replica."
         )
         check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
         position = acknowledged - log[0].index + 1
         is_equal = acknowledged <= log[0].index or log[:position] == self.raft.log[:position]
-        check(is_equal, "n1 acknowledges entry {0}, but the log on its disk has other entries.", acknowledged)
+        check(is_equal, "n1 acknowledges entry {0}, but the log on its disk has different entries.", acknowledged)
 
     # -- events --------------------------------------------------------------------------------------------------------
 
@@ -186,7 +187,12 @@ class Solo:
         self._handle(Text("{0} sends {1}", sender, show(message)), "on_message", sender, message)
         if isinstance(message, VoteReply | AppendReply):
             replies = [each for _, each in self.sent[before:] if isinstance(each, VoteReply | AppendReply)]
-            expect(not replies, "n1 replies to a {0}. Such messages never end.", type(message).__name__, decided="sent")
+            expect(
+                not replies,
+                "n1 replies to a {0}. That causes an infinite exchange of replies.",
+                type(message).__name__,
+                decided="sent",
+            )
 
     def command(self, command: bytes | Configuration = b"x") -> bool:
         self.sent = []
@@ -199,6 +205,8 @@ class Solo:
 
     def node_has_snapshot(self, last: Entry) -> None:
         """The node has written or received a snapshot."""
+        problem = "Your class has no method on_snapshot(last), so its log grows without limit."
+        expect(hasattr(self.raft, "on_snapshot"), problem)
         self.sent = []
         self._handle(Text("n1 has a snapshot up to entry {0} of term {1}", last.index, last.term), "on_snapshot", last)
 
@@ -223,7 +231,6 @@ class Solo:
                 self._deliver(*self._replies.popleft())
             elif self._timer_s <= end_s:
                 self._now_s, self._timer_s = max(self._timer_s, self._now_s + MESSAGE_S), math.inf
-                self.timer_s = math.inf
                 self._expire()
             else:
                 self._now_s = end_s
@@ -307,7 +314,8 @@ class Solo:
         expect(replies, problem, self._received, self._sender, rule=REPLIES)
         for name, expected in fields.items():
             found, problem = getattr(replies[-1], name), "n1 replies {0}={1}; expected {2}, because {3}."
-            expect(found == expected, problem, name, found, expected, because, decided="sent")
+            unsafe = _is_unsafe(name, found, expected)
+            expect(found == expected, problem, name, found, expected, because, decided="sent", unsafe=unsafe)
 
     def refuses_vote(self, because: str) -> None:
         """Check that the sender does not get this vote. Only lesson 1 takes a point for a missing reply."""
@@ -320,16 +328,16 @@ class Solo:
             found = getattr(self.raft, name)
             if found != expected:
                 problem = Text("{0} is {1}; expected {2}, because {3}.", name, repr(found), repr(expected), because)
-                self.becomes(partial(self._has, attributes), problem, name)
+                self.becomes(partial(self._has, attributes), problem, name, _is_unsafe(name, found, expected))
 
     def _has(self, attributes: Mapping[str, object]) -> bool:
         return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
 
-    def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "") -> None:
+    def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "", unsafe: bool = False) -> None:
         """Check a condition, which may need a moment. A failure reports what led to the state at the beginning."""
         if self._lines(decided) == self._correct_lines.get(decided):
             decided = ""  # a line is missing in the method that handled the event
-        events, error = list(self.events), RuleBrokenError(otherwise, decided)
+        events, error = list(self.events), RuleBrokenError(otherwise, decided, unsafe=unsafe)
         error.lines = self._lines(decided)
         if not self.wait(self._reaction_s(), condition):
             self.events = events
@@ -345,7 +353,7 @@ class Solo:
     def has_log(self, because: str, *terms: int) -> None:
         found = [each.term for each in self.raft.log[1:]]
         problem = Text("The entries of n1 have the terms {0}; expected {1}, because {2}.", found, list(terms), because)
-        expect(found == list(terms), problem, decided="log")
+        expect(found == list(terms), problem, decided="log", unsafe=True)
 
     def describes_log(self, request: RequestVote) -> None:
         """Check that a candidate sends the index and the term of its last entry."""
@@ -358,6 +366,16 @@ class Solo:
             because = because if last.index else Text("the log of n1 is empty")
             problem = "n1 sends {0}={1}; expected {2}, because {3}."
             expect(found == expected, problem, name, found, expected, because, decided="sent")
+
+
+def _is_unsafe(name: str, found: Any, expected: Any) -> bool:
+    """Whether this wrong value of a field or attribute endangers safety, and not only progress."""
+    match name:
+        case "vote_granted" | "success" | "match_index" | "commit_index":
+            return bool(found > expected)
+        case "role":
+            return bool(found == "leader")
+    return name == "voted_for" and not found
 
 
 def _entries(first_index: int, terms: Sequence[int]) -> tuple[Entry, ...]:

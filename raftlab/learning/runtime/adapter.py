@@ -1,4 +1,4 @@
-"""Run a learner's class as one server: behind the interface of the core, for the simulator and for the real node."""
+"""Run a student's class as one server: behind the interface of the core, for the simulator and for the real node."""
 
 import math
 from collections import deque
@@ -43,7 +43,7 @@ LACKS = frozenset(("lose_disk", "transfer_leadership"))
 
 
 class Adapter:
-    """One server: `RaftCore` for its caller, and `Node` for the learner's class.
+    """One server: `RaftCore` for its caller, and `Node` for the student's class.
 
     The class handles one event at a time. After `save`, the next event waits until the disk has synced.
     """
@@ -81,7 +81,7 @@ class Adapter:
         members = next(each.command.members for each in reversed(log) if isinstance(each.command, Configuration))
         self.learner = new_raft.__new__(new_raft)
         self.log = Log(self.learner, log, stored.snapshot_index)
-        self._commit_index_before = 0  # before the present call
+        self._commit_index_before = 0  # before the current call
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the method, with its arguments
         self.learner.__init__(  # type: ignore[misc]  # it may call this node already
             config.node_id,
@@ -94,7 +94,7 @@ class Adapter:
         self._observer = Observer(config.node_id, self.learner)
         self._report_membership()
 
-    # -- for the learner's class: Node ---------------------------------------------------------------------------------
+    # -- for the student's class: Node ---------------------------------------------------------------------------------
 
     def send(self, to: str, message: Message) -> None:
         """Send at once, or after the sync if the class has saved before."""
@@ -137,7 +137,7 @@ class Adapter:
             self._report_membership()
 
     def answer_read(self, read: int) -> None:
-        """Grant a read at the present commit index."""
+        """Grant a read at the current commit index."""
         if self._reads.pop(read, None) is not None:
             self._ready.reads.append(ReadGranted(read, self._commit_index()))
 
@@ -339,7 +339,7 @@ class Adapter:
             self._reads[ticket] = self.learner.log[-1].index
 
     def _changed(self, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> Configuration:
-        """The new configuration. A learner's Raft has no members without a vote: new ones vote at once."""
+        """The new configuration. A student's Raft has no members without a vote: new ones vote at once."""
         known = self.log.memberships[-1][1]
         members = [*voters, *(member for member in learners if member.auto_promote)]
         bound = []
@@ -402,7 +402,7 @@ class Adapter:
 
 
 def _configuration(membership: Membership) -> Configuration:
-    """The configuration as a learner's class sees it."""
+    """The configuration as a student's class sees it."""
     return Configuration(membership.node_ids(), encode(membership))
 
 

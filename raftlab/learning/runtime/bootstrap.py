@@ -1,4 +1,4 @@
-"""Before a server belongs to a cluster, the built-in Raft runs it: creating a cluster is no part of the paper."""
+"""Before a server belongs to a cluster, the built-in Raft runs it: creating a cluster is not part of the paper."""
 
 from collections.abc import Callable
 from functools import partial

@@ -1,4 +1,4 @@
-"""Stop a call of the learner's class that does not end, where there are no signals: in a browser.
+"""Stop a call of the student's class that does not end, where there are no signals: in a browser.
 
 `host.py` uses a signal instead. This needs Python 3.12 or newer (sys.monitoring). Nothing here can stop a loop inside a
 built-in function, such as sum(iter(int, 1)). The page can, and `on_builtin` tells it the line.
@@ -24,6 +24,8 @@ def on_builtin(line: int) -> None:
 
 class Limit:
     """Watches the code of one file."""
+
+    stopped_calls = 0  # in this interpreter
 
     def __init__(self, file: str) -> None:
         self._file = file
@@ -80,5 +82,8 @@ class Limit:
         if outermost is not self._outermost:
             self._outermost, self._used_s = outermost, 0.0
         elif self._used_s > CALL_S_MAX:
-            raise EndlessLoopError(Text("A call of your class did not end within {0} s.", f"{CALL_S_MAX:g}"))
+            Limit.stopped_calls += 1
+            raise EndlessLoopError(
+                Text("Your class did not return within {0} s. Look for an infinite loop.", f"{CALL_S_MAX:g}")
+            )
         return None

@@ -1,4 +1,4 @@
-"""What a scenario raises when the learner's class breaks a rule, or does not do its part in time."""
+"""What a scenario raises when the student's class breaks a rule, or does not do its part in time."""
 
 from raft_zmq.errors import RaftLabError
 from raftlab.texts import Text
@@ -7,13 +7,17 @@ from raftlab.texts import Text
 class RuleBrokenError(RaftLabError):
     """The class broke the rule of the scenario, or another `rule`, which has a hint.
 
-    `decided` is the attribute that shows it, or "sent" for a message.
+    `decided` is the attribute that shows it, or "sent" for a message. An `unsafe` class has granted, acknowledged,
+    committed or forgotten something that it must not; any other one has only failed to make progress.
     """
 
-    def __init__(self, sentence: str, decided: str = "", rule: tuple[str, str] | None = None) -> None:
+    def __init__(
+        self, sentence: str, decided: str = "", rule: tuple[str, str] | None = None, *, unsafe: bool = False
+    ) -> None:
         super().__init__(sentence)
         self.decided = decided
         self.rule = rule
+        self.unsafe = unsafe
         self.lines: list[int] = []  # that decided it, if others may decide before the end of the scenario
 
 
@@ -22,16 +26,21 @@ class NotApplicableError(RaftLabError):
 
 
 class TooManyMessagesError(RaftLabError):
-    """The class sends messages without end."""
+    """The class sends messages forever."""
 
 
 def expect(
-    condition: object, otherwise: str, *parts: object, decided: str = "", rule: tuple[str, str] | None = None
+    condition: object,
+    otherwise: str,
+    *parts: object,
+    decided: str = "",
+    rule: tuple[str, str] | None = None,
+    unsafe: bool = False,
 ) -> None:
     """Raise RuleBrokenError with this sentence and its parts unless the condition is true."""
     if not condition:
-        raise RuleBrokenError(Text(otherwise, *parts) if parts else otherwise, decided, rule)
+        raise RuleBrokenError(Text(otherwise, *parts) if parts else otherwise, decided, rule, unsafe=unsafe)
 
 
 class EndlessLoopError(BaseException):
-    """A call of the learner's class does not end, or prints too much. The class cannot catch it like an Exception."""
+    """A call of the student's class does not end, or prints too much. The class cannot catch it like an Exception."""

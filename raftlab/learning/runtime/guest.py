@@ -1,4 +1,4 @@
-"""One server of a learner's class in Python. It handles events, and records what the class does.
+"""One server of a student's class in Python. It handles events, and records what the class does.
 
 It speaks the same protocol as a program in another language, so the lessons judge both in the same way.
 """
@@ -8,6 +8,7 @@ import random
 import sys
 import threading
 import traceback
+from enum import Enum
 from typing import Any, ClassVar
 
 import msgspec
@@ -45,17 +46,17 @@ CALLS = {  # by event
 HINTS = {  # for the first kind of exception that fits
     AttributeError: Text(
         "Check the spelling of the name, and the type of the value before the dot. Each attribute of your class "
-        "needs a first value in __init__."
+        "needs an initial value in __init__."
     ),
     NameError: Text(
         "Check the spelling of the name, and that it gets a value before this line. The attributes and methods of "
         "your class begin with self."
     ),
     IndexError: Text(
-        "Check the index before you use it. A list can be empty, and a log can lack the entry that another server "
+        "Check the index before you use it. A list can be empty, and a log may not have the entry that another server "
         "names."
     ),
-    KeyError: Text("Give the key a first value before this line uses it, or check with `in` whether it exists."),
+    KeyError: Text("Give the key an initial value before this line uses it, or check with `in` whether it exists."),
     TypeError: Text(
         "Compare the number and the types of the values in this line with those that it needs. A value can also be "
         "None."
@@ -120,11 +121,11 @@ class Guest:
         self._log: list[Entry] = []  # as the other side knows it
         self._values: list[Any] = []  # the attributes at the last event or action
         self._attributes: dict[str, Any] = {}  # the same for the other side
-        self._reported: dict[str, Any] = {}  # in the present response
+        self._reported: dict[str, Any] = {}  # in the current response
         self._has_started = False  # whether the constructor has set all attributes
         self._actions: list[Any] = []
         self._random = random.Random()
-        self._thread = 0  # which handles the present event
+        self._thread = 0  # which handles the current event
         self._other_thread: UnusableError | None = None  # the first call of the node by another one
 
     # -- for the other side --------------------------------------------------------------------------------------------
@@ -153,6 +154,7 @@ class Guest:
             case "start":
                 self._check_methods()
                 self._random.seed(event["random"])
+                random.seed(event["random"])  # a class that uses the module instead of node.random is repeatable too
                 self._log = list(event["log"])
                 self._raft.__init__(
                     event["me"],
@@ -259,6 +261,8 @@ def _checked(values: dict[str, Any]) -> dict[str, Any]:
     for name, value in values.items():
         if value is MISSING:
             raise UnusableError(Text("Your class has no attribute {0}. The node reads it after each event.", name))
+    if isinstance(values["role"], Enum):
+        values["role"] = values["role"].name
     try:
         attributes = msgspec.convert(values, Attributes)
     except msgspec.ValidationError as error:

@@ -1,4 +1,4 @@
-"""The host of a learner's program. It loads a class once, and starts a process of its own for each server.
+"""The host of a student's program. It loads a class once, and starts a process of its own for each server.
 
 python -m raftlab.learning.runtime.host FILE [METHOD] [--free]    standard input: a socket to processes.py
 
@@ -37,7 +37,7 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)  # the class may print
     assert isinstance(sys.stdout, TextIOWrapper)
-    sys.stdout.reconfigure(line_buffering=True)  # so that a call without end shows its lines
+    sys.stdout.reconfigure(line_buffering=True)  # so that an infinite loop shows its lines
     if not is_free:
         limit_process()
     serve: Serve = partial(_run_program, file)
@@ -103,7 +103,7 @@ def _report_end(descriptor: int) -> None:
 
 
 def _limit_call(seconds: float) -> None:
-    """End this process after this processor time; 0 ends the limit."""
+    """End this process after this CPU time; 0 ends the limit."""
     signal.setitimer(signal.ITIMER_PROF, seconds)
 
 

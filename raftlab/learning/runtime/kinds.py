@@ -1,4 +1,4 @@
-"""The two kinds of classes that learners write."""
+"""The two kinds of classes that students write."""
 
 import inspect
 from functools import partial

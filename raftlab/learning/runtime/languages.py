@@ -1,11 +1,12 @@
 """Build a Raft in another language from its source, with the compiler of this machine."""
 
+import contextlib
+import hashlib
 import os
 import re
 import shlex
 import shutil
-import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import msgspec
@@ -20,6 +21,8 @@ PROGRAMS = Path("artifacts") / "programs"
 TEMPLATES = Path(__file__).with_name("templates")
 PROGRAM_SUFFIXES = ("", ".exe", ".out")
 PROGRAM_HEADS = (b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe", b"MZ")  # Linux, macOS (two) and Windows
+MANIFESTS = ("go.mod", "go.sum", "go.work", "package.json")
+NOT_SOURCES = (PROGRAMS.parts[0], "node_modules", "target", "__pycache__")
 
 Command = list[str | Path]
 
@@ -32,6 +35,15 @@ class Language(msgspec.Struct, frozen=True):
     main: re.Pattern[bytes]  # where a program begins
     command: Callable[[Path, Path], Command]
     launch: Callable[[Path, Path], Command] | None = None
+    root: Callable[[Path], Path] = lambda source: source.parent  # the folder with all files that it can import
+
+
+def _go_root(source: Path) -> Path:
+    return next((folder for folder in source.parents if (folder / "go.mod").exists()), source.parent)
+
+
+def _java_root(source: Path) -> Path:
+    return source.parents[min(_java_text(source)[1].count("."), len(source.parents) - 1)]
 
 
 def _go(source: Path, program: Path) -> Command:
@@ -44,13 +56,12 @@ def _go(source: Path, program: Path) -> Command:
 
 def _javac(source: Path, program: Path) -> Command:
     """Build a copy in UTF-8 with the name of its public class, which Java requires."""
-    text, package = _java_text(source)
+    text, _ = _java_text(source)
     public = re.search(r"^[ \t]*public (?:final |abstract )*(?:class|record|interface|enum) (\w+)", text, re.MULTILINE)
     copy = program.with_name(f"{public[1] if public else source.stem}.java")
     copy.write_text(text, encoding="utf-8")
-    root = source.parents[package.count(".")]  # of the learner's other classes
     memory = (f"-J{option}" for option in JAVA_MEMORY)
-    return ["javac", *memory, "-encoding", "UTF-8", "-sourcepath", root, "-d", program.parent, copy]
+    return ["javac", *memory, "-encoding", "UTF-8", "-sourcepath", _java_root(source), "-d", program.parent, copy]
 
 
 # By default, the heap depends on the memory of the machine, and can begin above the limit of the process.
@@ -78,30 +89,29 @@ def _java_text(source: Path) -> tuple[str, str]:
 
 GO_MAIN = re.compile(rb"^func main\(", re.MULTILINE)
 GO_MAIN_PACKAGE = re.compile(rb"^package main\b", re.MULTILINE)
-# It checks the types without running the program, which does not have to end without events.
-CHECK_TYPES = "require('module').stripTypeScriptTypes(require('fs').readFileSync(process.argv[1], 'utf8'))"
+TYPESCRIPT = Path(__file__).with_name("typescript.mjs")
 
 LANGUAGES = {
-    ".go": Language("go", "Go 1.21", GO_MAIN, _go),
+    ".go": Language("go", "Go 1.21", GO_MAIN, _go, root=_go_root),
     ".rs": Language(
         "rustc",
         "Rust 1.70",
         re.compile(rb"^(pub )?fn main\(", re.MULTILINE),
         lambda source, program: ["rustc", "--edition=2021", "-O", "-o", program, source.name],
     ),
-    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java),
+    ".java": Language("javac", "Java 17", re.compile(rb"\bvoid main\("), _javac, _java, _java_root),
     ".ts": Language(
         "node",
         "Node.js 22.18",
         re.compile(rb"\bstdin\b"),
-        lambda source, _: ["node", "--no-warnings", "--eval", CHECK_TYPES, source],
-        lambda source, _: ["node", "--no-warnings", source],
+        lambda source, _: ["node", "--no-warnings", TYPESCRIPT, "check", source],
+        lambda source, _: ["node", "--no-warnings", TYPESCRIPT, "run", source],
     ),
 }
 
 
 def built(file: Path) -> Path:
-    """Return a program that can run: for a source in another language, or one that has lost the right to run.
+    """Return a program that can run: for a source in another language, or one that has lost execute permission.
 
     Any other file is returned as it is. Raises SettingsError.
     """
@@ -123,9 +133,7 @@ def is_program_file(file: Path) -> bool:
 def _once(source: Path, write: Callable[[Path, Path], None]) -> Path:
     """Write a program that runs the source, unless the same one was written before."""
     source = source.resolve()
-    parts = sorted(source.parent.glob(f"*{source.suffix}")) if source.suffix else [source]
-    content = os.fsencode(source) + b"".join(path.read_bytes() for path in parts if path.is_file())
-    program = PROGRAMS.resolve() / f"{source.stem}-{zlib.crc32(content):08x}" / source.stem
+    program = PROGRAMS.resolve() / f"{source.stem}-{_digest(source)}" / source.stem
     if not program.exists():
         program.parent.mkdir(parents=True, exist_ok=True)
         new = program.with_suffix(".new")
@@ -133,6 +141,25 @@ def _once(source: Path, write: Callable[[Path, Path], None]) -> Path:
         new.chmod(0o755)
         new.replace(program)  # an interrupted build leaves no program
     return program
+
+
+def _digest(source: Path) -> str:
+    """Identify all that a build can depend on: the sources of the whole project, its manifests and the compiler."""
+    language = LANGUAGES.get(source.suffix.lower())
+    digest = hashlib.sha256(os.fsencode(source) + source.read_bytes())
+    if language:
+        compiler = Path(shutil.which(language.compiler) or source)
+        for path in [*_project_files(language.root(source), source.suffix), compiler, TYPESCRIPT]:
+            with contextlib.suppress(OSError):  # the compiler reports it, if it needs the file
+                status = path.stat()
+                digest.update(os.fsencode(f"{path}\0{status.st_size}\0{status.st_mtime_ns}\0{status.st_ctime_ns}\0"))
+    return digest.hexdigest()[:12]
+
+
+def _project_files(root: Path, suffix: str) -> Iterator[Path]:
+    for folder, folders, names in os.walk(root):
+        folders[:] = sorted(name for name in folders if name not in NOT_SOURCES and not name.startswith("."))
+        yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffix) or name in MANIFESTS)
 
 
 def _permit(source: Path, program: Path) -> None:
@@ -155,10 +182,10 @@ def _build(source: Path, program: Path) -> None:
     command = language.command(source, program)
     found, code = run(command, BUILD_S_MAX, cwd=source.parent, env=environment(), preexec_fn=limit_process)
     if code is None:
-        problem = f"the compiler has not ended within {BUILD_S_MAX:g} s."
+        problem = f"the compiler timed out after {BUILD_S_MAX:g} s."
         raise SettingsError(Text("Cannot build {0}: {1}", source, problem))
     if code < 0:
-        found = Text("The compiler was ended by signal {0}. {1}\n{2}", -code, PROCESS_LIMITS, found)
+        found = Text("The compiler was killed by signal {0}. {1}\n{2}", -code, PROCESS_LIMITS, found)
     if code:
         raise SettingsError(Text("Cannot build {0} with {1} or newer:\n{2}", source, language.version, found))
     if language.launch is not None:

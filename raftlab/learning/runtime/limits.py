@@ -1,4 +1,4 @@
-"""The limits of a learner's program. They are the same for each language, unless a reason is beside them.
+"""The limits of a student's program. They are the same for each language, unless a reason is beside them.
 
 "Grade a class" in docs/write-your-own.md names them, too.
 """
@@ -10,17 +10,17 @@ from raftlab.texts import Text
 
 # One event. A server normally responds within a millisecond. Keep CALL_S_MAX < RESPONSE_S_MAX < PROCESS_S_MAX.
 RESPONSE_S_MAX = 10.0  # in a browser: BUILT_IN_CHECKS_MAX in raftlab/site/page/python.js
-CALL_S_MAX = 2.0  # processor time of a class in Python, which can report the line that it is executing then
+CALL_S_MAX = 2.0  # CPU time of a class in Python, which can report the line that it is executing then
 
 # One process
-IMPORT_S_MAX = 5.0  # processor time of a class in Python; other programs start when they get their first event
+IMPORT_S_MAX = 5.0  # CPU time of a class in Python; other programs start when they get their first event
 LOAD_S_MAX = 60.0
-PROCESS_S_MAX = 60  # processor time
+PROCESS_S_MAX = 60  # CPU time
 MEMORY_BYTES_MAX = 1 << 30
 FILE_BYTES_MAX = 100 << 20
 FILES_MAX = 256
 PROCESS_LIMITS = Text(
-    "A process can use {0} s of processor time, and {1} GB of memory.", PROCESS_S_MAX, MEMORY_BYTES_MAX >> 30
+    "A process can use {0} s of CPU time, and {1} GB of memory.", PROCESS_S_MAX, MEMORY_BYTES_MAX >> 30
 )
 LINE_BYTES_MAX = 64 << 20  # of a response
 
@@ -51,5 +51,5 @@ def limit_process() -> None:
 
 
 def environment() -> dict[str, str]:
-    """The environment of such a process."""
-    return {name: value for name, value in os.environ.items() if name not in HIDDEN}
+    """The environment of such a process. Sets have the same order in each run, and so the points are the same."""
+    return {name: value for name, value in os.environ.items() if name not in HIDDEN} | {"PYTHONHASHSEED": "0"}

@@ -1,13 +1,15 @@
-"""Load a learner's Raft from its file."""
+"""Load a student's Raft from its file."""
 
 import inspect
 import os
+import re
 import sys
 import tokenize
 import traceback
 from functools import partial
 from importlib.machinery import SourceFileLoader
 from importlib.util import module_from_spec, spec_from_loader
+from itertools import takewhile
 from pathlib import Path
 from types import ModuleType, TracebackType
 
@@ -23,6 +25,7 @@ from raftlab.texts import Text
 
 PACKAGE = "learners_folder"  # so that the file can begin with `from .log import …`
 MODULE = f"{PACKAGE}.raft"  # not the name of the file, which can be random.py
+PACKAGE_DEPTH_MAX = 3  # of folders without __init__.py
 
 
 def load_factory(file: Path) -> RaftFactory:
@@ -40,7 +43,7 @@ def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace
 
 
 def load(file: Path) -> NewRaft:
-    """Return the class in the learner's file, or the program as a class. Raises SettingsError."""
+    """Return the class in the student's file, or the program as a class. Raises SettingsError."""
     program = built(file)
     return Host(program, is_class=False, free=True).program if is_program(program) else import_class(file, "on_message")
 
@@ -68,8 +71,7 @@ def import_class(file: Path, method: str) -> type:
     sys.modules[MODULE] = module  # dataclasses need it
     sys.modules[PACKAGE] = package = ModuleType(PACKAGE)
     package.__path__ = [str(file.resolve().parent)]
-    if (folder := str(file.resolve().parent)) not in sys.path:
-        sys.path.append(folder)  # for the other modules of the learner
+    sys.path += [str(folder) for folder in _import_roots(file.resolve()) if str(folder) not in sys.path]
     try:
         loader.exec_module(module)
     except (Exception, SystemExit) as error:
@@ -81,6 +83,17 @@ def import_class(file: Path, method: str) -> type:
         names = ", ".join(each.__name__ for each in found) or "0"
         raise SettingsError(Text("{0}: expected one class with the method {1}, found {2}.", file, method, names))
     return found[0]
+
+
+def _import_roots(file: Path) -> list[Path]:
+    """Where the student's other modules are: beside the file, and beside each package that contains it."""
+    imported = re.findall(rb"^[ \t]*(?:from|import)[ \t]+(\w+)", file.read_bytes(), re.MULTILINE)
+    regular = takewhile(lambda folder: (folder / "__init__.py").exists(), file.parents)
+    packages = {
+        *regular,
+        *(folder for folder in file.parents[:PACKAGE_DEPTH_MAX] if os.fsencode(folder.name) in imported),
+    }
+    return [*sorted(package.parent for package in packages), file.parent]
 
 
 def _check_encoding(file: Path) -> None:

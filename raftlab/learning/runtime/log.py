@@ -1,4 +1,4 @@
-"""The log of a learner's class, as the node and the simulator see it, and the part of it that is on the disk."""
+"""The log of a student's class, as the node and the simulator see it, and the part of it that is on the disk."""
 
 from collections.abc import Iterable
 
@@ -97,7 +97,7 @@ def to_core(entry: Entry) -> CoreEntry:
 
 
 def to_learner(entry: CoreEntry) -> Entry:
-    """The entry as a learner's class sees it."""
+    """The entry as a student's class sees it."""
     if entry.kind == EntryKind.CONFIGURATION:
         return Entry(entry.index, entry.term, Configuration(decode(entry.data).node_ids(), entry.data))
     return Entry(entry.index, entry.term, entry.data)

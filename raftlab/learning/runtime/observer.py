@@ -1,4 +1,4 @@
-"""Find out what a learner's class did from its attributes, and report it as the events of the core."""
+"""Find out what a student's class did from its attributes, and report it as the events of the core."""
 
 from collections.abc import Iterator
 

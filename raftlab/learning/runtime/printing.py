@@ -1,4 +1,4 @@
-"""What a learner's class prints during one event."""
+"""What a student's class prints during one event."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
@@ -21,7 +21,8 @@ class _Output(TextIOBase):
         if self._left < 0:
             raise EndlessLoopError(
                 Text(
-                    "A call of your class printed more than {0} characters. Print less, or end the loop that prints.",
+                    "Your class printed more than {0} characters in one call. Print less, or look for an infinite "
+                    "loop.",
                     f"{CALL_CHARACTERS_MAX:,}",
                 )
             )

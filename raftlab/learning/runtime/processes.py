@@ -1,4 +1,4 @@
-"""The processes of a learner's program: a host that starts the servers, and one process for each server.
+"""The processes of a student's program: a host that starts the servers, and one process for each server.
 
 The host is raftlab/learning/runtime/host.py. When this process ends, in whatever way, it ends all servers and itself.
 """
@@ -141,7 +141,7 @@ class Host:
             socket.send_fds(self._control, [watched.to_bytes(NUMBER_BYTES)], theirs)
         except OSError:
             self.failures += 1
-            raise ProgramError(Text("{0} ended the process that starts its servers.", self.name)) from None
+            raise ProgramError(Text("{0} killed the process that starts its servers.", self.name)) from None
         finally:
             for descriptor in theirs:
                 os.close(descriptor)
@@ -157,15 +157,15 @@ class Host:
         found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
         lines, place = lines_of_learner(((path, int(line)) for path, line in found), str(self._file))
         if reason := re.search("Fatal Python error: .*", trace):
-            problem = Text("Your class ended its process: {0}.", reason[0])
+            problem = Text("Your class crashed its process: {0}.", reason[0])
         elif "most recent call first" in trace:
             self.failures += 1
             limit_s = RESPONSE_S_MAX if self._is_interrupted else CALL_S_MAX
-            problem = Text("A call of your class did not end within {0} s{1}.", limit_s, place)
+            problem = Text("Your class did not return within {0} s{1}. Look for an infinite loop.", limit_s, place)
             if self._is_interrupted:
                 problem = Text("{0} If it waits for something, use node.set_timer instead.", problem)
         else:
-            problem = Text("{0} has ended, although it must wait for the next event.", self.name)
+            problem = Text("{0} exited instead of waiting for the next event.", self.name)
             problem = problem if has_printed else Text("{0} {1}", problem, PROCESS_LIMITS)
         return ProgramError(problem, lines)
 

@@ -1,4 +1,4 @@
-"""A server of a learner's program that runs elsewhere: in another process, and in any language.
+"""A server of a student's program that runs elsewhere: in another process, and in any language.
 
 docs/write-your-own.md specifies the JSON lines. The server gets one line for each event, and responds with one line. It
 uses no clock and no random numbers of its own.
@@ -88,7 +88,7 @@ class Response(State):
 
 
 class ProgramError(RaftLabError):
-    """The server ended, raised an exception, or its response is not valid. `lines` are those of the learner's file."""
+    """The server ended, raised an exception, or its response is not valid. `lines` are those of the student's file."""
 
     def __init__(self, sentence: str, lines: list[int] | None = None, hint: str | None = None) -> None:
         super().__init__(sentence)
@@ -218,7 +218,7 @@ class Program(Remote):
 
     def _use(self, state: State) -> None:
         self._decided(state.lines)
-        self.role, self.peers = state.role, state.peers
+        self.role, self.peers = state.role.lower(), state.peers
         self.current_term, self.voted_for = state.current_term, state.voted_for or None
         if state.log is not None:
             self.log = state.log
@@ -240,7 +240,7 @@ class Program(Remote):
                 self._node.send(action.to, action.message)
             case SetTimer():
                 self._decided({"timer": action.lines})
-                self._node.set_timer(action.seconds)
+                self._set_timer(action.seconds)
             case Save():
                 self._node.save()
             case RespondToRead():
@@ -248,6 +248,9 @@ class Program(Remote):
                 self._node.answer_read(action.read)
             case SendSnapshot():
                 self._node.snapshot(action.to)
+
+    def _set_timer(self, seconds: float) -> None:
+        self._node.set_timer(seconds)
 
     def _count(self, action: Send, event: str, received: object) -> None:
         """Count a message under the event that it follows. Each request has one reply, so replies count half."""

@@ -1,4 +1,4 @@
-"""One server of a learner's service: for the lesson, and in its own process."""
+"""One server of a student's service: for the lesson, and in its own process."""
 
 from typing import Any, ClassVar
 

@@ -1,4 +1,4 @@
-"""Snapshots travel in chunks between the nodes (Figure 13). A learner's class sees only the result."""
+"""Snapshots travel in chunks between the nodes (Figure 13). A student's class sees only the result."""
 
 from raft_zmq.core.messages import InstallSnapshot, SnapshotReply
 from raftlab.learning import Entry

@@ -1,6 +1,6 @@
-"""Translate between the messages of a learner's class and those of the core, which travel between the nodes.
+"""Translate between the messages of a student's class and those of the core, which travel between the nodes.
 
-A learner's node and a built-in one can therefore be in the same cluster.
+A student's node and a built-in one can therefore be in the same cluster.
 """
 
 from itertools import accumulate
@@ -96,7 +96,7 @@ def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool)
 
 
 def incoming(message: core.PeerMessage) -> Message | None:
-    """The learner's message; None if Figure 2 has none like it."""
+    """The student's message; None if Figure 2 has none like it."""
     if isinstance(message, core.VoteRequest):
         return RequestVote(message.term, message.last_log_index, message.last_log_term)
     if isinstance(message, core.VoteReply) and not message.pre_vote:

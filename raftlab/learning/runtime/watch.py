@@ -1,4 +1,4 @@
-"""Find the line of the learner's file that took a decision."""
+"""Find the line of the student's file that took a decision."""
 
 import sys
 from collections.abc import Iterable
@@ -13,7 +13,7 @@ STATE = ("role", "current_term", "voted_for", "commit_index", "peers", "log")
 
 
 class Watch:
-    """Traces the learner's file inside a `with` block: which line changed an attribute of the server last.
+    """Traces the student's file inside a `with` block: which line changed an attribute of the server last.
 
     It makes the class several times slower.
     """
@@ -64,7 +64,7 @@ def lines_of(frame: FrameType | None, file: str) -> list[int]:
 
 
 def lines_of_learner(trace: Iterable[tuple[str, int]], file: str) -> tuple[list[int], str]:
-    """The lines of this file, and the place in another file of the learner that they have called, or "".
+    """The lines of this file, and the place in another file of the student that they have called, or "".
 
     The trace has paths and lines, the innermost first.
     """

@@ -2,7 +2,7 @@
 
 import { load } from "./loading.js";
 import { Python } from "./python.js";
-import { addResult, pointsOf, problemReport, showReport } from "./report.js";
+import { addResult, problemReport, showReport } from "./report.js";
 import { save } from "./sharing.js";
 import { onOtherTab, store, stored } from "./storage.js";
 import { currentLanguage, say } from "./texts.js";
@@ -84,7 +84,8 @@ export class Own {
   async grade() {
     const { elements } = this;
     const text = this.editor.text();
-    const report = { lessons: [], passed: {} };
+    const report = {};
+    let isLoaded = false;
     this.#showReport(report);
     elements.grade.hidden = true;
     elements.stop.hidden = false;
@@ -92,25 +93,26 @@ export class Own {
     try {
       if (!this.python || this.python.hasEnded) this.python = new Python("grader", () => true);
       elements.notice.textContent = say("loading_grader");
-      report.lessons = JSON.parse(await this.python.call("lessons"));
+      await this.python.ready;
+      isLoaded = true;
       elements.notice.textContent = "";
       this.python.onProgress = (result) => {
         addResult(report, JSON.parse(result));
-        this.show();
+        this.#showReport(report);
       };
       const unusable = JSON.parse(await this.python.call("grade", text));
       if (unusable) throw { message: unusable.problem, line: unusable.line };
       report.isDone = true;
     } catch ({ message, line }) {
-      const problem = report.lessons.length || message === say("stopped") ? message : say("not_loaded", { error: message });
-      Object.assign(report, problemReport(problem, line, text), { lessons: report.lessons, passed: report.passed });
+      const problem = isLoaded || message === say("stopped") ? message : say("not_loaded", { error: message });
+      Object.assign(report, problemReport(problem, line, text));
     } finally {
       elements.notice.textContent = "";
       elements.grade.hidden = false;
       elements.stop.hidden = true;
       elements.results.removeAttribute("aria-busy");
     }
-    keep(text, report.isDone ? pointsOf(report) : {});
+    keep(text, report.isDone ? report.total : {});
     store(REPORT, JSON.stringify(report));
     this.#showReport(report);
     elements.results.scrollIntoView({ block: "nearest" }); // on a phone, they are below the editor

@@ -6,47 +6,42 @@ import { say, translated } from "./texts.js";
 
 /**
  * @typedef {{
- *   lessons: [string, number][], passed: Object<number, number>, failed?: object, printed?: string[], printedIn?: string,
+ *   marks?: object[], total?: {points: number, possible: number}, failed?: object, printed?: string[], printedIn?: string,
  *   problem?: string, line?: number, code?: string, isDone?: boolean
- * }} Report The titles of the lessons and their points; the points so far; and the result that ended the grading
+ * }} Report The points so far, as raftlab/site/grading.py counts them, and the first failure
  */
 
 /** A problem of the whole class, perhaps at a line of its source. @returns {Report} */
 export function problemReport(problem, line = 0, source = "") {
   const code = line ? source.split("\n")[line - 1]?.trim() : "";
-  return { lessons: [], passed: {}, problem, line, code };
+  return { problem, line, code };
 }
 
-/** Add the result of a scenario. @param {Report} report */
-export function addResult(report, { lesson, failure, printed, scenario }) {
-  report.passed[lesson] ??= 0;
+/** Add the result of a scenario, with the points after it. @param {Report} report */
+export function addResult(report, { result: { failure, printed, scenario }, marks, total }) {
+  Object.assign(report, { marks, total });
+  if (report.failed) return;
   if (failure) report.failed = { ...failure, scenario };
-  else report.passed[lesson] += 1;
   if (printed?.length) Object.assign(report, { printed, printedIn: scenario }); // the newest one, or that of the failure
 }
-
-export const pointsOf = ({ passed, lessons }) => ({
-  points: Object.values(passed).reduce((sum, count) => sum + count, 0),
-  possible: lessons.reduce((sum, [, count]) => sum + count, 0),
-});
 
 /**
  * @param {Report} report
  * @param {((page: string) => void) | null} openRun Shows the whole run of a failed cluster, if it still exists
  */
 export function showReport(element, report, openRun) {
-  const parts = Object.entries(report.passed).map(([number, count]) => lesson(number, report.lessons[number - 1], count));
-  if (report.isDone) parts.unshift(make("p", "total", say("points", pointsOf(report))));
+  const parts = report.isDone && report.total ? [make("p", "total", say("points", report.total))] : [];
   if (report.problem) parts.push(make("p", "problem", translated(report.problem)));
   if (report.code) parts.push(make("p", "code", say("line", report)));
   if (report.failed) parts.push(...explain(report.failed, openRun));
   if (report.printed) parts.push(make("h3", "", say("printed", { scenario: report.printedIn })), make("p", "output", report.printed.join("\n")));
-  refill(element, ...parts);
+  refill(element, ...parts, ...(report.marks ?? []).map(lesson));
 }
 
-function lesson(number, [title, possible], count) {
+function lesson({ lesson: number, title, points, possible, remark }) {
   const line = make("p", "lesson", say("lesson", { number, title: say(title) }));
-  line.append(Object.assign(make("progress", ""), { max: possible, value: count }), make("span", "count", `${count}/${possible}`));
+  if (remark) line.append(make("small", "", ` (${translated(remark)})`));
+  line.append(Object.assign(make("progress", ""), { max: possible, value: points }), make("span", "count", `${points}/${possible}`));
   return line;
 }
 

@@ -1,7 +1,5 @@
 """Lesson 1: leader election (§5.1, §5.2). The follower's half comes first."""
 
-import math
-
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.lab import Lab
@@ -98,7 +96,7 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
     cluster = lab.cluster(3, built_in=("n1", "n2"))
     leader = cluster.leader()
     cluster.wait()
-    expect(len(cluster.terms()) == 1, "{0} leads, but n3 is in another term: {1}.", leader, sorted(cluster.terms()))
+    expect(len(cluster.terms()) == 1, "{0} leads, but n3 is in a different term: {1}.", leader, sorted(cluster.terms()))
     cluster.crash(leader)
     cluster.wait(0.1)
     expect(cluster.leader() != "n3", "{0} has failed, but n3 did not vote for the other server.", leader)
@@ -110,7 +108,7 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
 def start_election(lab: Lab) -> None:
     """Rules for Servers, Candidates (§5.2): increment the term, vote for itself, restart the timer, ask all others.
 
-    Hint: on_timer is called when the time of node.set_timer is over. Set the timer in __init__ and in each election.
+    Hint: on_timer is called when node.set_timer expires. Set the timer in __init__ and in each election.
     """
     server = lab.server(1, 3, term=4)
     for term in (5, 6):
@@ -122,17 +120,15 @@ def start_election(lab: Lab) -> None:
             problem = Text(
                 "n1 starts no second election within {0} s. Call node.set_timer in each election.", ELECTION_S
             )
-        if ELECTION_S < server.timer_s < math.inf:
-            problem = Text(
-                "n1 sets its timer to {0} s. The unit of node.set_timer is seconds.", f"{server.timer_s:.0f}"
-            )
         expect(server.raft.current_term >= term, problem, decided="timer")
-        server.is_now("the election timeout is over", role="candidate", current_term=term, voted_for="n1")
+        server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
             other_term = "n1 asks {0} for a vote in term {1}; expected term {2}."
             expect(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
+    problem = "n1 sets its timer to {0} s. The unit of node.set_timer is seconds."
+    expect(not lab.milliseconds, problem, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
 
 
 def count_votes(lab: Lab) -> None:
@@ -147,7 +143,7 @@ def count_votes(lab: Lab) -> None:
     server.receive("n4", VoteReply(1, True))
     server.is_now("both votes are for the election of term 1, and this is term 2", role="candidate", current_term=2)
     server.receive("n2", VoteReply(2, True))
-    server.is_now("n1 and n2 are 2 of 4 votes, which is no majority", role="candidate")
+    server.is_now("n1 and n2 are 2 of 4 votes, which is not a majority", role="candidate")
     server.receive("n2", VoteReply(2, True))
     server.is_now("the second message repeats the vote of n2: these are 2 of 4 votes", role="candidate")
     server.receive("n3", VoteReply(2, False))
@@ -195,7 +191,7 @@ def step_down(lab: Lab) -> None:
 def initial_election(lab: Lab) -> None:
     """§5.2: a cluster elects one leader, which stays leader while nothing fails.
 
-    Hint: Choose each election timeout anew with node.random. With equal ones, the votes are split again and again.
+    Hint: Draw each election timeout with node.random. Equal timeouts cause one split vote after another.
     Heartbeats must be much more frequent.
     """
     cluster = lab.cluster(3)

@@ -1,9 +1,6 @@
 """Lesson 7: membership changes, one server at a time (§6; Ongaro's thesis, chapter 4)."""
 
-from raft_zmq.core.membership import Member
-from raft_zmq.core.raft import Raft
 from raftlab.learning import AppendEntries, Configuration, Entry
-from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import Solo, append
 from raftlab.learning.runtime.failure import expect
@@ -61,12 +58,13 @@ def one_change_at_a_time(lab: Lab) -> None:
     server = lab.server().lead()
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
-    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem)
+    expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
     server = lab.server(1, term=1)
     server.elect()
     expect(
         not server.command(_configuration(1, 2, 3, 4)),
         "n1 accepts a change before it has committed an entry of its term.",
+        unsafe=True,
     )
 
 
@@ -83,7 +81,8 @@ def remove_leader(lab: Lab) -> None:
     server.is_now("only n2 of the members n2 and n3 has the entry", commit_index=before, role="leader")
     server.acknowledge("n3", index)
     server.is_now("n2 and n3 have the entry", commit_index=index)
-    server.is_now("its removal is committed", role="follower")
+    problem = "n1 still leads, although its removal is committed."
+    server.becomes(lambda: server.raft.role == "follower", problem, "role")
 
 
 def returning_server(lab: Lab) -> None:
@@ -99,50 +98,21 @@ def returning_server(lab: Lab) -> None:
     server.copies_log("n3", "n3 has an empty log now, but n1 does not send the log from entry 1 on.")
 
 
-def _change(cluster: Cluster, *names: str) -> None:
-    """Change the members, one server at a time, and wait until each change is committed."""
-    world = cluster.world
-    cluster.note(Text("change the members to {0}", ", ".join(names)))
-    members = tuple(Member(name, incarnation=world.servers[name].disk.incarnation) for name in names)
-
-    def done() -> bool:
-        leader = world.leader()
-        if leader is None:
-            return False
-        status = leader.core.status()
-        if tuple(voter.node_id for voter in status.membership.voters) == names:
-            return status.commit_index == leader.core.log.last_index
-        new = [member for member in members if member.node_id not in status.membership.node_ids()]
-        if new and isinstance(leader.core, Raft):  # the built-in leader gives a vote only to a server with its log
-            world.change(status.membership.voters, new)
-        else:
-            world.change(members, ())
-        return False
-
-    for _ in range(200):
-        if done():
-            return
-        cluster.wait(0.05)
-    expect(False, "The change was not committed within 10 s.")
-
-
 def change_every_server(lab: Lab) -> None:
     """§6: three servers are replaced by three others, while the cluster commits commands.
 
-    Hint: The leader sends its whole log to a new server. A server that is no member any more starts no election.
+    Hint: The leader sends its whole log to a new server. A removed server starts no election.
     """
     cluster = lab.cluster(3)
     cluster.one(3)
     names = ["n1", "n2", "n3"]
     for _ in range(3):
-        new = cluster.world.add_server().node_id
-        cluster.names.append(new)
-        cluster.connect(new)
-        _change(cluster, *names, new)
+        new = cluster.add_server()
+        cluster.change(*names, new)
         cluster.one(4)
         old = names.pop(0)
         names.append(new)
-        _change(cluster, *names)
+        cluster.change(*names)
         cluster.crash(old)
         cluster.names.remove(old)
         cluster.connected.discard(old)

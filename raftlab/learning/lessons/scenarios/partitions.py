@@ -12,7 +12,7 @@ SHORT_S = 0.013  # less than a round of messages needs
 def commit_own_term(lab: Lab) -> None:
     """§5.4.2, Figure 8: a leader commits an entry of an earlier term only together with one of its own term.
 
-    Hint: Before you count the copies of an entry, compare its term with current_term.
+    Hint: Before you count the replicas of an entry, compare its term with current_term.
     """
     server = lab.server(1, 2, term=3, servers=5)
     server.elect()
@@ -25,7 +25,9 @@ def commit_own_term(lab: Lab) -> None:
     )
     server.command()
     last = server.raft.log[-1].index
-    for peer in server.raft.peers:
+    server.acknowledge("n2", last)
+    server.is_now("only n1 and n2 have an entry of term 4: 2 of 5 servers", commit_index=0)
+    for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
     server.is_now("a majority has an entry of term 4, which commits all earlier ones", commit_index=last)
 
@@ -45,7 +47,7 @@ def figure_8(lab: Lab) -> None:
         if leader:
             fail = cluster.crash if turn < TURNS else cluster.rng.choice((cluster.crash, cluster.disconnect))
             fail(leader)
-        away = [name for name in cluster.names if name not in cluster.connected or not cluster.world.servers[name].up]
+        away = [name for name in cluster.names if name not in cluster.connected or not cluster.is_up(name)]
         if len(away) > 2:
             cluster.restart(cluster.rng.choice(away))
     cluster.reliable()

@@ -13,12 +13,12 @@ from raftlab.texts import Text
 QUERY = msgspec.msgpack.encode(Get(b"k"))
 
 
-def _leader(lab: Lab) -> Solo:
-    """A leader that has committed an entry of its term."""
-    server = lab.server(1, term=1)
-    problem = "Your class has no method on_read(read). Until now, the node committed an entry for it."
+def _reader(lab: Lab, *terms: int) -> Solo:
+    """A server that handles reads."""
+    server = lab.server(*terms, term=1)
+    problem = "Your class has no method on_read(read). Without it, the node commits an entry for each read."
     expect(hasattr(server.raft, "on_read"), problem)
-    return server.lead()
+    return server
 
 
 def confirm_leadership(lab: Lab) -> None:
@@ -26,10 +26,10 @@ def confirm_leadership(lab: Lab) -> None:
 
     Hint: In on_read, send AppendEntries to all. When a majority has replied, call node.answer_read(read).
     """
-    server = _leader(lab)
+    server = _reader(lab, 1).lead()
     server.read(1)
     problem = "n1 responds to the read at once, but another server may be leader now."
-    expect(not server.completed_reads, problem, decided="response")
+    expect(not server.completed_reads, problem, decided="response", unsafe=True)
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
     problem = "n2 and n3 have replied to n1, so a majority has confirmed the leader. The read has no response."
@@ -41,13 +41,13 @@ def reply_before_the_read(lab: Lab) -> None:
 
     Hint: Number the rounds of AppendEntries in the field `round`. The reply repeats the number.
     """
-    server = _leader(lab)
+    server = _reader(lab, 1).lead()
     server.heartbeat()
     before = server.message("n2", AppendEntries)
     server.read(1)
     server.receive("n2", AppendReply(before.term, True, before.prev_log_index + len(before.entries), before.round))
     problem = "n1 sent this request before the read. In the meantime, n2 may have elected another leader."
-    expect(not server.completed_reads, problem, decided="response")
+    expect(not server.completed_reads, problem, decided="response", unsafe=True)
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
     server.replies("the leader needs the round of its request", round=8)
 
@@ -57,7 +57,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
 
     Hint: A new leader does not know which entries are committed. It appends an empty entry at the start of its term.
     """
-    server = lab.server(1, 1, term=1)
+    server = _reader(lab, 1, 1)
     server.elect()
     server.read(1)
     server.follow("n2", "n3", terms=(1, 1))
@@ -68,7 +68,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
     problem = (
         "n1 responds to the read, but does not know yet that entries 1 and 2 are committed: its commit_index is {0}."
     )
-    expect(commit_index > 2, problem, commit_index, decided="response")
+    expect(commit_index > 2, problem, commit_index, decided="response", unsafe=True)
 
 
 def stale_leader(lab: Lab) -> None:

@@ -22,7 +22,10 @@ def use_stored_state(lab: Lab) -> None:
     server.is_now("the state on the disk has this term and vote", current_term=5, voted_for="n2", role="follower")
     server.has_log("the log on the disk has these entries", 1, 2)
     server.receive("n3", RequestVote(5, 2, 2))
-    server.refuses_vote("n1 voted for n2 before it restarted")
+    server.wait(PAUSE_S)
+    granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))
+    # Not `refuses_vote`: a class that always votes twice has paid for that in lesson 1.
+    expect(not granted, "n1 votes for n3, although it voted for n2 before it restarted.", decided="sent")
     server.receive("n2", append(5, (2, 2)))
     server.replies("entry 2 matches", success=True)
     server = lab.server(term=5, voted_for="n1")
@@ -69,7 +72,7 @@ def save_as_leader(lab: Lab) -> None:
     server.wait(HEARTBEAT_S, lambda: server.raft.commit_index == last)
     saved = server.saved[2][-1].index
     problem = "n1 committed entry {0}, but the log on its disk ends at {1}: only n2 has the entry."
-    expect(saved >= server.raft.commit_index, problem, last, saved)
+    expect(saved >= server.raft.commit_index, problem, last, saved, unsafe=True)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3C -----------------------------------------------------------

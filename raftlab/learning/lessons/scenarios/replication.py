@@ -71,13 +71,14 @@ def follower_commits(lab: Lab) -> None:
         "commit_index is {0}; expected 1, because the request has verified only entry 1; entries 2 and 3 may conflict "
         "with the leader's."
     )
-    expect(server.raft.commit_index <= 1, problem, server.raft.commit_index, decided="commit_index")
+    expect(server.raft.commit_index <= 1, problem, server.raft.commit_index, decided="commit_index", unsafe=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=1))
     server.is_now("the request arrived late, and entry 2 stays committed", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=3))
-    server.is_now("the request has verified only entry 1, but entry 2 stays committed", commit_index=2)
+    if server.raft.commit_index != 3:  # that is safe too, because entry 3 is from this leader's term
+        server.is_now("the request has verified only entry 1, but entry 2 stays committed", commit_index=2)
 
 
 def up_to_date_log(lab: Lab) -> None:
@@ -95,7 +96,7 @@ def up_to_date_log(lab: Lab) -> None:
 
 
 def follower_copies_log(lab: Lab) -> None:
-    """§5.3: a follower accepts the entries of the leader, and applies them after they are committed.
+    """§5.3: a follower accepts the leader's entries, and applies them after they are committed.
 
     Hint: This is a cluster with two complete servers, n1 and n2. Your class runs n3. The node applies the entries.
     """
@@ -195,17 +196,16 @@ def late_replies(lab: Lab) -> None:
 
 
 def rpc_bytes(lab: Lab) -> None:
-    """§5.3: all servers apply the commands, and the leader does not send its whole log again and again.
+    """§5.3: all servers apply the commands, and the leader does not keep resending its whole log.
 
     Hint: A success raises next_index. Followers learn the commit index with the next AppendEntries.
     """
     cluster = lab.cluster(3)
     cluster.one(3)
-    sent_bytes = cluster.world.network.sent_bytes
-    before_bytes = sent_bytes.total()
+    before_bytes = cluster.sent_bytes()
     for number in range(COMMANDS):
         cluster.one(3, f"{number}".encode().rjust(5_000))
-    spent_bytes, needed_bytes = sent_bytes.total() - before_bytes, COMMANDS * 5_000 * 2
+    spent_bytes, needed_bytes = cluster.sent_bytes() - before_bytes, COMMANDS * 5_000 * 2
     problem = "The servers sent {0} bytes for commands of {1} bytes."
     expect(spent_bytes <= COPIES_MAX * needed_bytes, problem, f"{spent_bytes:,}", f"{needed_bytes:,}")
 
@@ -269,7 +269,8 @@ def backup(lab: Lab) -> None:
     cluster.one(3)
     cluster.connect()
     cluster.one(5)
-    expect(not set(lost) & set(cluster.committed_commands()), "A command of a disconnected leader was committed.")
+    problem = "A command of a disconnected leader was committed."
+    expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
 
 
 def count(lab: Lab) -> None:
@@ -283,8 +284,7 @@ def count(lab: Lab) -> None:
     before = cluster.calls()
     for _ in range(10):
         cluster.start(leader)
-    last = cluster.world.servers[leader].core.log.last_index
-    cluster.world.run(until=lambda: cluster.world.servers[leader].replica.last_applied >= last)
+    cluster.wait_applied(leader)
     calls = cluster.calls() - before
     if calls > AGREEMENT_CALLS_MAX:
         raise TooManyMessagesError(Text("Ten commands needed {0} requests.", calls))
@@ -300,4 +300,5 @@ def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
     command = cluster.command()
     index = cluster.start(leader, command)
     cluster.wait(2 * ELECTION_S)
-    expect(not (index and cluster.agreed(index, command)), "{0} committed entry {1} without a majority.", leader, index)
+    problem = "{0} committed entry {1} without a majority."
+    expect(not (index and cluster.agreed(index, command)), problem, leader, index, unsafe=True)

@@ -31,9 +31,9 @@ def repeated_request(lab: Lab) -> None:
 
 
 def response_of_the_first_time(lab: Lab) -> None:
-    """A repeated request gets the response of the first time, whatever others have changed since then (§8).
+    """A repeated request gets its original response, whatever others have changed since then (§8).
 
-    Hint: Store the response itself. The value of the key may be another one now.
+    Hint: Store the response itself. The value of the key may have changed.
     """
     cluster = lab.services()
     server = cluster.start("n1")

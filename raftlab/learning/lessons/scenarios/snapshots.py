@@ -19,8 +19,6 @@ def compact(lab: Lab) -> None:
     Hint: Write on_snapshot(last). `last` becomes the new log[0], so entry i is no longer at log[i].
     """
     server = lab.server(1, 1, 2, 2, term=2)
-    problem = "Your class has no method on_snapshot(last), so its log grows without limit."
-    expect(hasattr(server.raft, "on_snapshot"), problem)
     server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
     server.has_log("entries 3 and 4 are not in the snapshot", 2, 2)
     found = server.raft.log[0].index
@@ -35,7 +33,7 @@ def install(lab: Lab) -> None:
 
     Hint: Compare the term, not only the index. Everything in a snapshot is committed.
     """
-    for terms, what in (((1, 1), "ends before the snapshot"), ((1, 1, 1, 1, 1, 1), "has another term at index 5")):
+    for terms, what in (((1, 1), "ends before the snapshot"), ((1, 1, 1, 1, 1, 1), "has a different term at index 5")):
         server = lab.server(*terms, term=3)
         server.node_has_snapshot(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
@@ -85,7 +83,7 @@ def _commit_many(cluster: Cluster, turns: int, fault: Callable[[str], None] | No
         if fault:
             fault(victim)
         cluster.some(INTERVAL // 2 + cluster.rng.randrange(INTERVAL), servers=2 if fault else 3)
-        entries = max(len(server.disk.log.entries) for server in cluster.world.servers.values())
+        entries = cluster.longest_log()
         problem = Text("a log has {0} entries, with a snapshot every {1} entries.", entries, INTERVAL)
         expect(fault or entries <= LOG_ENTRIES_MAX, problem)
         cluster.restart(victim)
@@ -131,7 +129,7 @@ def snapshot_all_crash(lab: Lab) -> None:
 
 
 def snapshot_init(lab: Lab) -> None:
-    """§7: a server keeps its snapshot through several restarts, also if no command follows.
+    """§7: a server keeps its snapshot through several restarts, even if no command follows.
 
     Hint: log[0] is part of the log that node.save() writes.
     """

@@ -2,7 +2,15 @@
 
 import subprocess
 import sys
+import tempfile
+
+# begin: from raft-course.yaml
+COURSE = b"""@COURSE@"""
+# end: from raft-course.yaml
 
 subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "@PACKAGE@"], check=True)
-# -P: a file of the submission must not replace a module of the grader.
-subprocess.run([sys.executable, "-P", "-m", "raftlab", "grade", ".", "--platform", "classroom50"], check=True)
+with tempfile.NamedTemporaryFile(buffering=0) as course:
+    course.write(COURSE)
+    # -P: a file of the submission must not replace a module of the grader.
+    grade = [sys.executable, "-P", "-m", "raftlab", "grade", "."]
+    subprocess.run([*grade, "--platform", "classroom50", "--course", course.name], check=True)

@@ -1,0 +1,40 @@
+"""The feedback for a student: one paragraph with the points of each lesson and its first failure."""
+
+from collections.abc import Iterator, Sequence
+
+from raftlab.learning.lessons.explain import HIDDEN, Result
+from raftlab.learning.lessons.marks import LessonMarks
+from raftlab.texts import Text, translate
+
+TITLE = Text("Automated feedback:")
+PART_CHARACTERS_MAX = 500  # a student's program decides how long a problem is
+
+
+def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], problem: str, language: str) -> str:
+    """`problem`: why the submission did not run to its end, or ""."""
+    parts = [TITLE, problem]
+    for each in marks if results else ():
+        points = Text("Lesson {0} ({1}): {2} of {3} points", each.lesson, each.title, each.points, each.possible)
+        parts += [Text("{0}; {1}.", points, each.remark) if each.remark else Text("{0}.", points)]
+        parts += advice(each, results)
+    return as_paragraph(parts, language)
+
+
+def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
+    """The sentences about the first failure of an attempted lesson, or about the one that cost most."""
+    failed = [(each.scenario, each.failure) for each in results if each.lesson == marks.lesson and each.failure]
+    if not failed or not marks.attempted:
+        return
+    scenario, failure = max(failed, key=lambda each: each[1].unsafe)
+    yield Text("{0} failed.", scenario)
+    yield failure.rule
+    if failure.problem != HIDDEN:
+        yield failure.problem
+    if failure.line:
+        yield Text("See line {0}: `{1}`.", failure.line, failure.code)
+    if failure.hint:
+        yield Text("Hint: {0}", failure.hint)
+
+
+def as_paragraph(parts: Sequence[str], language: str) -> str:
+    return " ".join(" ".join(translate(part, language).split())[:PART_CHARACTERS_MAX] for part in parts if part)

@@ -1,0 +1,110 @@
+"""Grade one submission of a class. Whatever it contains, the others must be graded too."""
+
+import contextlib
+import shutil
+import signal
+import tempfile
+from collections.abc import Iterator, Sequence
+from itertools import groupby
+from pathlib import Path
+from types import FrameType
+
+import msgspec
+
+from raft_zmq.errors import RaftLabError, SettingsError
+from raftlab.learning.classroom.exports import Submission
+from raftlab.learning.classroom.similarity import Runs, runs_of
+from raftlab.learning.classroom.submissions import find_raft, find_service, gather
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.explain import Result
+from raftlab.learning.lessons.grade import Lesson, run_all
+from raftlab.learning.runtime.kinds import SERVICE
+from raftlab.learning.runtime.languages import built
+from raftlab.learning.runtime.limits import SUBMISSION_S_MAX
+from raftlab.texts import Text, changed, said
+
+
+class Graded(msgspec.Struct):
+    """What is known about a submission."""
+
+    results: list[Result] = []
+    problem: str = ""  # why some scenarios have no result
+    runs: Runs = frozenset()  # of its sources, for the comparison with others
+
+
+def by_file(lessons: Sequence[Lesson]) -> list[list[Lesson]]:
+    """The lessons for the Raft, and those for the service, which is another file."""
+    return [list(some) for _, some in groupby(lessons, key=lambda lesson: lesson.kind)]
+
+
+def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -> Path:
+    """The file that these lessons grade. `missing`: why the folder lacks files. Raises SettingsError."""
+    try:
+        return find_service(folder) if lessons[0].kind == SERVICE else find_raft(folder)
+    except SettingsError as error:
+        raise SettingsError(" ".join([str(error), *missing])) from error
+
+
+def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, only_reads: bool = False) -> Graded:
+    """Run the lessons. `only_reads`: only read the sources."""
+    graded = Graded()
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        with _noting_problem(graded), _limit_time(SUBMISSION_S_MAX):
+            missing = gather(submission.files, Path(folder))
+            for some in by_file(lessons):
+                with _noting_problem(graded):
+                    file = find(Path(folder), some, missing)
+                    graded.runs |= runs_of(file)
+                    for result in () if only_reads else run(file, some, secret):
+                        graded.results.append(result)
+        graded.problem = changed(
+            graded.problem,
+            lambda part: part.replace(f"{folder}/{submission.name}", folder).replace(folder, submission.name),
+        )
+    return graded
+
+
+def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[Result]:
+    """Run the lessons in a folder of their own, and delete the build afterwards."""
+    program = built(file)
+    try:
+        with (
+            tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
+            in_child(file, scratch=Path(scratch), kind=lessons[0].kind) as examine,
+        ):
+            yield from run_all(examine, lessons, secret=secret, explain=False)
+    finally:
+        if program != file:
+            shutil.rmtree(program.parent, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def _noting_problem(graded: Graded) -> Iterator[None]:
+    try:
+        yield
+    except RaftLabError as error:
+        graded.problem = graded.problem or said(error)
+    except Exception as error:  # noqa: BLE001 - for example a file that cannot be read
+        graded.problem = Text("The submission cannot be graded: {0}: {1}", type(error).__name__, error)
+
+
+class TooLongError(BaseException):
+    """A submission takes too long. Nothing that handles the errors of students may catch it."""
+
+
+@contextlib.contextmanager
+def _limit_time(limit_s: float) -> Iterator[None]:
+    """Raise SettingsError after this time. The timer repeats, in case something catches TooLongError."""
+
+    def stop(_signal: int, _frame: FrameType | None) -> None:
+        raise TooLongError
+
+    handler = signal.signal(signal.SIGALRM, stop)
+    timer = signal.setitimer(signal.ITIMER_REAL, limit_s, 10)
+    try:
+        yield
+    except TooLongError:
+        raise SettingsError(Text("The lessons did not finish within {0} minutes.", limit_s / 60)) from None
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, *timer)
+        signal.signal(signal.SIGALRM, handler)

@@ -1,0 +1,59 @@
+"""Run a function for many items on several cores."""
+
+import multiprocessing
+import os
+import signal
+import tempfile
+import threading
+from collections.abc import Callable, Generator, Sequence
+from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures.process import BrokenProcessPool
+from typing import TypeVar
+
+from raft_zmq.errors import SettingsError
+
+Item = TypeVar("Item")
+Outcome = TypeVar("Outcome")
+
+
+def cores() -> int:
+    """The number of cores that this process may use."""
+    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+
+
+def in_order(function: Callable[[Item], Outcome], items: Sequence[Item], jobs: int) -> Generator[Outcome, None, None]:
+    """Yield the outcomes in the order of the items. Closing the generator ends all workers. Raises SettingsError."""
+    jobs = min(jobs, len(items))
+    if jobs <= 1:
+        yield from map(function, items)
+        return
+    others = set(multiprocessing.active_children())
+    with (
+        tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,
+        ProcessPoolExecutor(jobs, multiprocessing.get_context("spawn"), _start_worker, (scratch,)) as pool,
+    ):
+        try:
+            for future in [pool.submit(function, item) for item in items]:
+                yield future.result()
+        except BrokenProcessPool:
+            raise SettingsError(
+                "A grading process was killed, perhaps for lack of memory. The finished rows are saved. "
+                "Run the command again with fewer --jobs."
+            ) from None
+        except BaseException:
+            for worker in set(multiprocessing.active_children()) - others:
+                worker.terminate()  # the pool would wait for the running items
+            raise
+
+
+def _start_worker(scratch: str) -> None:
+    signal.signal(signal.SIGINT, signal.SIG_IGN)  # the parent handles Ctrl-C
+    tempfile.tempdir = scratch  # so that a terminated worker leaves no files
+    threading.Thread(target=_exit_with_parent, daemon=True).start()
+
+
+def _exit_with_parent() -> None:
+    parent = multiprocessing.parent_process()
+    assert parent
+    parent.join()
+    os._exit(1)

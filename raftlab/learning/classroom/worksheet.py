@@ -1,0 +1,78 @@
+"""The file of grades that a learning platform exports: its columns for the mark and the feedback, and its maximum."""
+
+import re
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+from raft_zmq.errors import SettingsError
+from raftlab.learning.classroom.mark_table import number, plain
+from raftlab.learning.classroom.spreadsheet import ExcelSheet, read_sheet, write
+
+# Of Moodle and Blackboard. Canvas has none, and an assignment there can have any name.
+FEEDBACK = re.compile(r"feedback comments|comentarios de retroalimentación|feedback to (learner|user|student)")
+MOODLE_MAXIMUM = re.compile(r"maximum grade|calificación máxima")
+MOODLE_PARTICIPANT = re.compile(r"\D+ \d+")
+BLACKBOARD_MAXIMUM = re.compile(r"\[[^\]\d]*:[^\]\d]*([\d.,]+)[^\]]*\]")  # Raft [Total Pts: 83 Score] |12345
+CANVAS_MAXIMUM = "points possible"
+
+
+class Worksheet:
+    """`people` are the rows below the header; `target` and `feedback` are positions in them."""
+
+    def __init__(self, file: Path, column: str, feedback: str, names: Iterable[str]) -> None:
+        """`names`: strings that the file probably has. Raises SettingsError."""
+        self._file = file
+        self._sheet = read_sheet(file, [column.casefold()], [*names, column])
+        width = max(map(len, self._sheet.cells), default=0)
+        rows = [[*cells, *[""] * (width - len(cells))] for cells in self._sheet.cells or [[]]]
+        start = max(range(len(rows)), key=lambda place: _resembles_header(rows[place], column))
+        self._titles, self.header, self.people = rows[:start], rows[start], rows[start + 1 :]
+        self.target = self._place(column)
+        known = (place for place, name in enumerate(self.header) if FEEDBACK.fullmatch(plain(name)))
+        self.feedback = self._place(feedback) if feedback else next(known, None)
+        if self.feedback == self.target:
+            raise SettingsError(f"{file}: the column {column!r} cannot hold both the mark and the feedback.")
+        self.maximum = self._maximum()
+
+    def save_filled(self) -> Path:
+        """Write a copy beside the file. Platforms import a text file only if its first line is the header."""
+        filled = self._file.with_name(f"{self._file.stem}-filled{self._file.suffix}")
+        titles = self._titles if isinstance(self._sheet, ExcelSheet) else []
+        write(filled, self._sheet.encode([*titles, self.header, *self.people]))
+        return filled
+
+    def _place(self, column: str) -> int:
+        found = _places(self.header, column)
+        if len(found) != 1:
+            names = ", ".join(self.header)
+            raise SettingsError(f"{self._file}: expected one column {column!r}, found {len(found)}. It has: {names}")
+        return found[0]
+
+    def _maximum(self) -> float | None:
+        """The best mark on the platform, if the file states it."""
+        if found := BLACKBOARD_MAXIMUM.search(self.header[self.target]):
+            return number(found[1])
+        people = [row for row in self.people if any(row)]
+        for row in people:
+            if plain(row[0]) == CANVAS_MAXIMUM:
+                return number(row[self.target])
+        # Moodle has it in each row, in the next column.
+        after = self.target + 1
+        maxima = {number(row[after]) for row in people if after < len(row)}
+        is_moodle = all(MOODLE_PARTICIPANT.fullmatch(row[0].strip()) for row in people)
+        if len(maxima) == 1 and (is_moodle or MOODLE_MAXIMUM.fullmatch(plain(self.header[after]))):
+            return maxima.pop()
+        return None
+
+
+def _resembles_header(row: Sequence[str], column: str) -> tuple[bool, int]:
+    """A title above the header can begin with the name of the column too, but it has fewer cells."""
+    cells = sum(bool(cell.strip()) for cell in row)
+    return cells > 1 and bool(_places(row, column)), min(cells, 3)
+
+
+def _places(header: Sequence[str], column: str) -> list[int]:
+    """The columns with this name. Platforms add numbers to it: "Raft (12345)"."""
+    names, wanted = [plain(name) for name in header], plain(column)
+    found = [place for place, name in enumerate(names) if name == wanted]
+    return found or [place for place, name in enumerate(names) if name.startswith(wanted)]

@@ -1,0 +1,86 @@
+"""Find out whether a program has any code for a lesson. Each function looks for the least that could work.
+
+Without that code, some scenarios would still pass: the node commits an entry for each read, for example.
+"""
+
+import contextlib
+
+from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote
+from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
+from raftlab.learning.runtime.failure import RuleBrokenError
+
+MEMBERS = Configuration(("n1", "n2", "n3", "n4"), b"new")
+
+
+def elects(lab: Lab) -> bool:
+    """It reacts to a vote request, or to a timeout."""
+    server = lab.server()
+    server.receive("n2", RequestVote(1, 0, 0))
+    server.time_out()
+    return server.raft.current_term > 0
+
+
+def appends(lab: Lab) -> bool:
+    """It appends an entry, as a follower or as the leader."""
+    follower = lab.server(1, term=1)
+    follower.receive("n2", append(1, (1, 1), 1))
+    follower.wait(REACTION_S)
+    if len(follower.raft.log) != 2:
+        return True
+    return _leader(lab).raft.log[-1].command == b"x"
+
+
+def saves(lab: Lab) -> bool:
+    """It calls node.save."""
+    server = lab.server(1, term=1)
+    with contextlib.suppress(RuleBrokenError):  # it sends what it has not saved
+        server.receive("n2", append(1, (1, 1), 1))
+    with contextlib.suppress(RuleBrokenError):
+        server.receive("n2", RequestVote(2, 2, 1))
+    with contextlib.suppress(RuleBrokenError):
+        server.time_out()
+    return server.has_saved
+
+
+def commits(lab: Lab) -> bool:
+    """It commits an entry as the leader."""
+    return _leader(lab).raft.commit_index > 0
+
+
+def reads(lab: Lab) -> bool:
+    """It responds to a read."""
+    server = _leader(lab)
+    if not hasattr(server.raft, "on_read"):
+        return False
+    server.read(1)
+    server.follow(*server.raft.peers)
+    server.command()
+    return server.wait(COPY_S, lambda: server.completed_reads)
+
+
+def compacts(lab: Lab) -> bool:
+    """It changes its log after a snapshot."""
+    server = lab.server(1, 1, 1, term=1)
+    before = list(server.raft.log)
+    if hasattr(server.raft, "on_snapshot"):
+        server.node_has_snapshot(Entry(2, 1, before[0].command))
+    return server.raft.log != before
+
+
+def reconfigures(lab: Lab) -> bool:
+    """It changes its peers, at the latest when the configuration is committed."""
+    follower = lab.server(1, term=1)
+    follower.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, MEMBERS),), 2))
+    follower.wait(REACTION_S)
+    leader = _leader(lab)
+    leader.command(MEMBERS)
+    return "n4" in (*follower.raft.peers, *leader.raft.peers)
+
+
+def _leader(lab: Lab) -> Solo:
+    """A server that gets as far as it can towards a leader with a committed command."""
+    server = lab.server()
+    with contextlib.suppress(RuleBrokenError):
+        server.lead()
+    return server

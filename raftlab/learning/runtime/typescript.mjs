@@ -1,0 +1,40 @@
+// Run a student's TypeScript, or only check its syntax: node typescript.mjs run|check FILE
+//
+// Node.js alone rejects `enum`, and it rejects `import` below a package.json as `npm init` writes it.
+
+import { readFileSync } from "node:fs";
+import { registerHooks, stripTypeScriptTypes } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+
+function toJavaScript(path) {
+  const source = readFileSync(path, "utf8");
+  try {
+    return stripTypeScriptTypes(source); // it keeps the line numbers
+  } catch (error) {
+    if (error.code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") throw error;
+    try {
+      return stripTypeScriptTypes(source, { mode: "transform" });
+    } catch (second) {
+      throw second.code === "ERR_INVALID_ARG_VALUE" ? error : second; // not every version has this mode
+    }
+  }
+}
+
+function load(url, context, next) {
+  if (!/^file:.*\.ts$/i.test(url)) return next(url, context);
+  const source = toJavaScript(fileURLToPath(url));
+  return { source, format: /^\s*(import|export)\b/m.test(source) ? "module" : "commonjs", shortCircuit: true };
+}
+
+const [action, file] = process.argv.slice(2);
+if (action === "run") {
+  registerHooks({ load });
+  await import(pathToFileURL(file));
+} else {
+  try {
+    toJavaScript(file);
+  } catch (error) {
+    console.error(error.stack.split(/\n\s+at /)[0].trim());
+    process.exitCode = 1;
+  }
+}
