@@ -1,6 +1,7 @@
 """The lab on kind after site.yml: gathering at any later time, and other people's work left alone."""
 
 import json
+import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
@@ -331,3 +332,32 @@ def test_second_checkout_leaves_the_first_lab_unchanged(play: Run, tmp_path: Pat
         done = play("playbooks/destroy.yml", **second)
         kubectl("delete", "namespace", other, "--ignore-not-found")
     assert containers() == before, done.output
+
+
+@pytest.mark.timeout(900)
+def test_converging_runs_apply_only_changes_and_keep_the_data(play: Run, tmp_path: Path) -> None:
+    namespace = "raft-test-converge"
+    lab = {"lab_platform": "kind", "lab_namespace": namespace, "lab_artifacts_dir": str(tmp_path)}
+
+    def changes(*options: str, **settings: str) -> int:
+        done = play("site.yml", *options, lab_converge="true", **lab, **settings)
+        assert done.returncode == 0, done.output
+        return int(re.findall(r"changed=(\d+)", done.output)[-1])
+
+    def raftctl(*arguments: str) -> str:
+        return kubectl("exec", "raft-0", f"--namespace={namespace}", "--", "raftctl", *arguments)
+
+    try:
+        assert changes() > 0
+        raftctl("put", "key", "kept")
+        assert changes() == 0
+        kubectl("delete", "service", "service-raft", f"--namespace={namespace}")
+        assert changes("--tags=deploy") == 1
+        assert kubectl("get", "service", "service-raft", f"--namespace={namespace}")
+        values = '{"raft":{"log_level":"warning"}}'
+        assert changes("--tags=deploy", "--check", lab_chart_values=values) == 1
+        assert changes("--tags=deploy", lab_chart_values=values) == 1
+        assert changes(lab_chart_values=values) == 0
+        assert raftctl("get", "key") == "kept\n"
+    finally:
+        kubectl("delete", "namespace", namespace, "--ignore-not-found")

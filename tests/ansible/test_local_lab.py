@@ -1,13 +1,5 @@
-"""The whole lab on the local platform: real node processes, the real client, and the checker on the gathered logs.
+"""The playbooks on the local platform, with real node processes. tests/machines runs the whole lab."""
 
-It runs on a machine as people have them: odd paths, folders of Windows, proxies, locales that are not installed, and no
-home folder.
-"""
-
-import json
-import os
-import re
-import shutil
 import subprocess
 import sys
 from collections.abc import Callable
@@ -18,7 +10,6 @@ import pytest
 from tests.ansible.conftest import ROOT, Play
 
 Run = Callable[..., Play]
-NOT_COPIED = shutil.ignore_patterns(".*", "build", "artifacts", "docs", "tests", "*.egg-info", "__pycache__")
 
 
 def processes_in(folder: Path) -> list[str]:
@@ -35,27 +26,6 @@ def processes_in(folder: Path) -> list[str]:
 
 
 @pytest.fixture
-def checkout(tmp_path: Path) -> Path:
-    """A copy of the project in a folder with an odd name, to which all users may write."""
-    copy = Path(shutil.copytree(ROOT, tmp_path / "it's an odd place, here", ignore=NOT_COPIED))
-    install(copy / ".venv")
-    copy.chmod(0o777)
-    return copy
-
-
-def install(venv: Path) -> None:
-    """Make a virtual environment with the packages of this one, and with programs that start its own Python."""
-    shutil.copytree(ROOT / ".venv" / "bin", venv / "bin", symlinks=True)
-    shutil.copy(ROOT / ".venv" / "pyvenv.cfg", venv)
-    (venv / "lib").symlink_to(ROOT / ".venv" / "lib")
-    for name in ("ansible-playbook", "raftctl"):
-        program = (venv / "bin" / name).read_text().partition("\n")[2]
-        start = f"#!/bin/sh\n'''exec' \"{venv}/bin/python\" \"$0\" \"$@\"\n' '''\n"  # as pip writes it for such a path
-        (venv / "bin" / name).write_text(start + program)
-    (venv / "installed").touch()
-
-
-@pytest.fixture
 def lab(tmp_path: Path) -> dict[str, str]:
     """A lab with folders of its own, so that one that stands in the checkout is left alone."""
     return {
@@ -63,55 +33,6 @@ def lab(tmp_path: Path) -> dict[str, str]:
         "lab_build_dir": str(tmp_path / "build"),
         "lab_artifacts_dir": str(tmp_path / "artifacts"),
     }
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(1200)
-def test_lab_runs_and_leaves_no_processes(play: Run, checkout: Path) -> None:
-    proxies = dict.fromkeys(("http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"), "http://127.0.0.1:9")
-    odd = {**os.environ, **proxies, "LANG": "xx_XX.UTF-8", "HOME": "/proc/none", "LAB_PLATFORM": "local"}
-    for name in ("LC_ALL", "no_proxy", "NO_PROXY", "ANSIBLE_CONFIG"):
-        odd.pop(name, None)
-    command = ["make", "--old-file=.venv/installed", "lab"]  # the installation counts as done
-    done = subprocess.run(command, cwd=checkout, env=odd, umask=0o077, capture_output=True, text=True, timeout=380)
-    assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-2000:]
-    assert "VERDICT: passed" in done.stdout
-    assert re.search(r"1: find the leader +[0-9.]+ m?s", done.stdout)
-    assert "RESULT: passed" not in done.stdout, "the whole log of the client is in its file"
-    assert [line for line in done.stdout.splitlines() if len(line) > 80] == []
-    gathered = checkout / "artifacts" / "latest"
-    first = gathered.readlink()
-    assert {path.name for path in gathered.iterdir()} >= {
-        *(f"{name}.log" for name in ("raft-0", "raft-1", "raft-2", "client")),
-        *("history.jsonl", "verdict.json", "report.html", "cluster"),
-    }
-    assert all(path.stat().st_size > 0 for path in gathered.iterdir() if path.is_file())
-    assert json.loads((gathered / "verdict.json").read_text())
-    assert processes_in(checkout / "build") == []
-
-    def replay(playbook: str, run_id: str = "later") -> Play:
-        environment = {"ANSIBLE_CONFIG": f"{checkout}/ansible.cfg"}
-        return play(playbook, checkout=checkout, environment=environment, lab_platform="local", lab_run_id=run_id)
-
-    story = (checkout / "build" / "local" / "client.log").read_bytes()
-    ended = replay("playbooks/scenario.yml")
-    assert ended.returncode == 2
-    assert "expected running nodes in" in ended.error()
-    assert (checkout / "build" / "local" / "client.log").read_bytes() == story
-
-    for playbook in ("site.yml", "playbooks/collect_logs.yml"):
-        mixed = replay(playbook, first.name)
-        assert mixed.returncode == 2
-        assert "lab_run_id: expected a name that no earlier run has, found" in mixed.error()
-        assert "changed=0" in mixed.output
-
-    again = replay("playbooks/collect_logs.yml")
-    assert again.returncode == 0, again.output
-    assert gathered.readlink() == Path("later")
-    assert (gathered / "raft-1.log").read_bytes() == (gathered.parent / first / "raft-1.log").read_bytes()
-
-    assert replay("playbooks/destroy.yml").returncode == 0
-    assert {path.name for path in (checkout / "build").iterdir()} <= {"ansible.log"}
 
 
 @pytest.mark.slow
@@ -128,11 +49,30 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     assert (tmp_path / "artifacts" / "latest" / "raft-0.log").exists()
     assert processes_in(tmp_path / "build") == []
 
+    gathered = tmp_path / "artifacts" / "latest"
+    first = gathered.readlink()
+    for playbook in ("site.yml", "playbooks/collect_logs.yml"):
+        mixed = play(playbook, lab_run_id=first.name, **lab)
+        assert "lab_run_id: expected a name that no earlier run has, found" in mixed.error()
+        assert "changed=0" in mixed.output
 
-def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str]) -> None:
+    again = play("playbooks/collect_logs.yml", lab_run_id="later", **lab)
+    assert again.returncode == 0, again.output
+    assert gathered.readlink() == Path("later")
+    assert (gathered / "raft-1.log").read_bytes() == (gathered.parent / first / "raft-1.log").read_bytes()
+
+    assert play("playbooks/destroy.yml", **lab).returncode == 0
+    assert list((tmp_path / "build").iterdir()) == []
+
+
+def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    log = tmp_path / "build" / "local" / "client.log"
+    log.parent.mkdir(parents=True)
+    log.write_text("an earlier run")
     done = play("playbooks/scenario.yml", **lab)
     assert done.returncode == 2
     assert "expected running nodes in" in done.error()
+    assert log.read_text() == "an earlier run"
 
 
 def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
@@ -188,76 +128,3 @@ def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[
         assert raftctl("get", "key") == "kept"
     finally:
         raftctl("local", "down", f"--dir={folder}")
-
-
-def copy_build_files(folder: Path) -> None:
-    (folder / "chart").mkdir()
-    for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml"):
-        shutil.copy(ROOT / name, folder / name)
-
-
-def test_unusable_environment_is_replaced(tmp_path: Path) -> None:
-    """The programs of a virtual environment contain its path. An interrupted installation lacks some of them."""
-    copy_build_files(tmp_path)
-    installed = tmp_path / ".venv" / "installed"
-    installed.parent.mkdir()
-
-    def planned(path: str) -> str:
-        installed.write_text(f"{path}\n")
-        return subprocess.run(["make", "--dry-run", ".venv"], cwd=tmp_path, capture_output=True, text=True).stdout
-
-    assert "-m venv --clear .venv" in planned("/elsewhere")
-    assert "-m venv" not in planned(str(tmp_path))
-    assert "-m venv --clear .venv" in planned("")
-
-
-PYTHON = """#!/bin/sh
-case "$2" in
-  venv) mkdir -p .venv/bin; for name in python raftctl raft-node; do cp "$0" .venv/bin/$name; done ;;
-  pip)
-    printf 'Collecting a==1 (from -r requirements.txt)\\nCollecting b\\n  Using cached b.whl\\n'
-    read -r seen
-    echo 'Installing collected packages: a, b' ;;
-esac
-"""
-
-
-@pytest.mark.parametrize(
-    ("open_output", "first", "second"),
-    [(os.pipe, "  Downloading\n", "  Unpacking\n"), (os.openpty, "  Downloading b", "  Unpacking 2 packages")],
-    ids=["file", "terminal"],
-)
-@pytest.mark.timeout(60)
-def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, first: str, second: str) -> None:
-    """It takes minutes. The stand-in for pip goes on only after its first lines were on the screen."""
-    copy_build_files(tmp_path)
-    (tmp_path / "python").write_text(PYTHON)
-    (tmp_path / "python").chmod(0o755)
-    screen, output = open_output()
-
-    def wait_for(text: str) -> None:
-        shown = b""
-        while text.encode() not in shown:
-            shown += os.read(screen, 1)
-
-    command = ["make", ".venv", "PYTHON=./python"]
-    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=output) as make:
-        wait_for(first)
-        make.communicate(b"seen\n")
-        wait_for(second)
-    os.close(screen)
-    os.close(output)
-    assert make.returncode == 0
-
-
-def test_lab_that_continues_to_run_is_named(tmp_path: Path) -> None:
-    """`make test` leaves a cluster and a registry in the container engine."""
-    command = ["make", "--no-print-directory", f"--file={ROOT}/Makefile", "--eval", "try: ; @$(NAME_LAB)", "try"]
-
-    def shown() -> str:
-        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stdout
-
-    assert shown() == ""
-    (tmp_path / "build").mkdir()
-    (tmp_path / "build" / "kind.yaml").touch()
-    assert "`make destroy` removes both" in shown()

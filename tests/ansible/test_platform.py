@@ -154,3 +154,34 @@ def test_each_checkout_has_a_lab_of_its_own(play: Run, tmp_path: Path) -> None:
     assert done.returncode == 0, done.output
     expected = [f"{lab} localhost:5001 kind-{lab.partition(' ')[0]}" for lab in LABS.values()]
     assert re.findall("msg: (.*)", done.output) == expected
+
+
+# A machine with a lab on kind. Each command that would change something is unknown, and so is recorded.
+READ_ONLY = f"""#!/bin/sh
+case "${{0##*/}} $*" in
+  "docker version"*) echo amd64 ;;
+  "docker ps"*"--filter=label"*) echo raft-lab-control-plane running ;;
+  "docker ps"*) echo "raft-lab-registry||5001|{ROOT}" ;;
+  "docker container inspect"*) echo "true {ROOT}" ;;
+  "docker cp"*) echo managed-by=raft-zmq-lab ;;
+  "docker image inspect"* | "docker manifest inspect"*) exit 1 ;;
+  "kind version") echo kind v0.33.0 ;;
+  "helm version"*) echo v3.22.0 ;;
+  "kubectl version"*) echo v1.37.1 ;;
+  "kubectl"*"get secrets --all-namespaces"*) echo demo/shop raft/raft raft/raft ;;
+  *) echo "$0 $*" >>"${{0%/*}}/changes" ;;
+esac
+"""
+
+
+def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp_path: Path) -> None:
+    for name in ("docker", "kind", "helm", "kubectl"):
+        (tmp_path / name).write_text(READ_ONLY)
+        (tmp_path / name).chmod(0o755)
+    folders = {"lab_tools_dir": str(tmp_path), "lab_build_dir": f"{tmp_path}/build"}
+    done = play("site.yml", "--check", lab_platform="kind", **folders)
+    assert done.returncode == 0, done.output
+    said = " ".join(done.output.split())
+    assert "Would delete the cluster raft-lab with all its data. Helm releases: demo/shop, raft/raft. To keep" in said
+    assert re.findall(r"Would (\w+)", said) == ["delete", "create", "build", "push", "install", "run", "copy", "check"]
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]

@@ -1,16 +1,17 @@
-"""The installed package works in an empty folder, without the checkout, and with the oldest libraries it allows."""
+"""The installed package works in an empty folder, with the oldest and the newest Python and libraries."""
 
 import os
 import re
 import subprocess
-import sys
 import zipfile
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 import uv
 
 from tests.infra.named_tests import ROOT
+from tests.machines.conftest import installed_pythons
 
 README = (ROOT / "README.md").read_text()
 SECTIONS = ("Run it", "Use the key-value store")
@@ -47,14 +48,27 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return wheel
 
 
-@pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
-@pytest.mark.parametrize("versions", ["highest", "lowest-direct"])
-def test_readme_works_in_an_empty_folder(versions: str, wheel: Path, tmp_path: Path) -> None:
-    installed, folder, cluster = tmp_path / "installed", tmp_path / "empty", tmp_path / "cluster"
-    run(uv.find_uv_bin(), "venv", "--python", sys.executable, installed)
-    install = (uv.find_uv_bin(), "pip", "install", "--python", installed, "--only-binary", ":all:")
-    run(*install, "--resolution", versions, "--requirements", ROOT / "pyproject.toml")
+def install_newest_with_pip(wheel: Path, folder: Path) -> None:
+    """Unlike uv, pip compiles the package's Python files, including templates. uv is faster for the dependencies."""
+    run(uv.find_uv_bin(), "venv", "--python", installed_pythons()[-1], folder)
+    run(uv.find_uv_bin(), "pip", "install", "--python", folder, "pip", "--requirements", ROOT / "pyproject.toml")
+    run(folder / "bin" / "pip", "install", wheel)
+    for kind in ("nats", "openraft", "redis", "zookeeper"):
+        run(folder / "bin" / "raftlab", "server", "new", "--like", kind, f"templates/{kind}/server.yaml", folder=folder)
+
+
+def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
+    run(uv.find_uv_bin(), "venv", "--python", installed_pythons()[0], folder)
+    install = (uv.find_uv_bin(), "pip", "install", "--python", folder, "--only-binary", ":all:")
+    run(*install, "--resolution", "lowest-direct", "--requirements", ROOT / "pyproject.toml")
     run(*install, wheel)
+
+
+@pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
+@pytest.mark.parametrize("install", [install_newest_with_pip, install_oldest_with_uv])
+def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], wheel: Path, tmp_path: Path) -> None:
+    installed, folder, cluster = tmp_path / "installed", tmp_path / "empty", tmp_path / "cluster"
+    install(wheel, installed)
     copy = "from pathlib import Path; from raftlab.installed import write_wheel; write_wheel(Path())"
     run(installed / "bin" / "python", "-c", copy, folder=tmp_path)
     assert files(tmp_path / wheel.name) == files(wheel), "a bug report installs the same"

@@ -7,8 +7,8 @@ import pytest
 import uv
 
 from tests.infra.named_tests import ROOT
+from tests.machines.conftest import PYTHONS
 
-PYTHONS = ("3.11", "3.15")  # the oldest and the newest supported version
 PLATFORMS = ("x86_64-apple-darwin", "aarch64-apple-darwin", "x86_64-manylinux_2_28", "aarch64-manylinux_2_28")
 
 
@@ -22,7 +22,7 @@ def resolve(requirements, platform, python):
     return subprocess.run(command, input="\n".join(requirements), capture_output=True, text=True)
 
 
-@pytest.mark.parametrize("python", PYTHONS)
+@pytest.mark.parametrize("python", [PYTHONS[0], PYTHONS[-1]])
 @pytest.mark.parametrize("platform", PLATFORMS)
 def test_every_requirement_has_a_wheel(platform, python):
     done = resolve(pins("requirements.txt") + pins("requirements-dev.txt"), platform, python)

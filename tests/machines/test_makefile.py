@@ -1,0 +1,111 @@
+"""The Makefile works with the make of macOS, and installs what is missing."""
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.infra.named_tests import ROOT
+
+# From the NEWS file of GNU make: what 3.82 and later versions have added. 3.81 ignores some of it silently.
+NEWER_THAN_3_81 = re.compile(
+    r"""^(export|override|private)\ +define\b | ^define\ +\S+\ *[:+?]?= | ^undefine\b | ^-?load\ | :\ *private\b
+      | ^[^\t#=]*(!=|::=|&:) | ^[^#]*\.(SHELLFLAGS|ONESHELL|RECIPEPREFIX|SHELLSTATUS|WAIT|NOTINTERMEDIATE|EXTRA_PREREQS)
+      | \$\((file|let|intcmp|guile)\  | \$\(MAKE\).*\ (--eval|--output-sync|--trace|-O)""",
+    re.VERBOSE,
+)
+
+
+def test_makefile_needs_only_make_3_81() -> None:
+    assert list(filter(NEWER_THAN_3_81.search, (ROOT / "Makefile").read_text().splitlines())) == []
+
+
+@pytest.mark.parametrize(
+    "line", ["export define X", "define X =", ".SHELLFLAGS := -ec", "X != date", "X ::= 1", "a b &: c", "$(file <x)"]
+)
+def test_newer_syntax_is_noticed(line: str) -> None:
+    assert NEWER_THAN_3_81.search(line)
+
+
+def test_help_fits_80_columns() -> None:
+    lines = subprocess.run(
+        ["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True
+    ).stdout.splitlines()
+    assert len(lines) > 10
+    assert [line for line in lines if len(line) > 80] == []
+
+
+def copy_build_files(folder: Path) -> None:
+    (folder / "chart").mkdir()
+    for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml"):
+        shutil.copy(ROOT / name, folder / name)
+
+
+def test_unusable_environment_is_replaced(tmp_path: Path) -> None:
+    """The programs of a virtual environment contain its path. An interrupted installation lacks some of them."""
+    copy_build_files(tmp_path)
+    installed = tmp_path / ".venv" / "installed"
+    installed.parent.mkdir()
+
+    def planned(path: str) -> str:
+        installed.write_text(f"{path}\n")
+        return subprocess.run(["make", "--dry-run", ".venv"], cwd=tmp_path, capture_output=True, text=True).stdout
+
+    assert "-m venv --clear .venv" in planned("/elsewhere")
+    assert "-m venv" not in planned(str(tmp_path))
+    assert "-m venv --clear .venv" in planned("")
+
+
+PYTHON = """#!/bin/sh
+case "$2" in
+  venv) mkdir -p .venv/bin; for name in python raftctl raft-node; do cp "$0" .venv/bin/$name; done ;;
+  pip)
+    printf 'Collecting a==1 (from -r requirements.txt)\\nCollecting b\\n  Using cached b.whl\\n'
+    read -r seen
+    echo 'Installing collected packages: a, b' ;;
+esac
+"""
+
+
+@pytest.mark.parametrize(
+    ("open_output", "first", "second"),
+    [(os.pipe, "  Downloading\n", "  Unpacking\n"), (os.openpty, "  Downloading b", "  Unpacking 2 packages")],
+    ids=["file", "terminal"],
+)
+@pytest.mark.timeout(60)
+def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, first: str, second: str) -> None:
+    """It takes minutes. The stand-in for pip goes on only after its first lines were on the screen."""
+    copy_build_files(tmp_path)
+    (tmp_path / "python").write_text(PYTHON)
+    (tmp_path / "python").chmod(0o755)
+    screen, output = open_output()
+
+    def wait_for(text: str) -> None:
+        shown = b""
+        while text.encode() not in shown:
+            shown += os.read(screen, 1)
+
+    command = ["make", ".venv", "PYTHON=./python"]
+    with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=output) as make:
+        wait_for(first)
+        make.communicate(b"seen\n")
+        wait_for(second)
+    os.close(screen)
+    os.close(output)
+    assert make.returncode == 0
+
+
+def test_lab_that_continues_to_run_is_named(tmp_path: Path) -> None:
+    """`make test` leaves a cluster and a registry in the container engine."""
+    command = ["make", "--no-print-directory", f"--file={ROOT}/Makefile", "--eval", "try: ; @$(NAME_LAB)", "try"]
+
+    def shown() -> str:
+        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stdout
+
+    assert shown() == ""
+    (tmp_path / "build").mkdir()
+    (tmp_path / "build" / "kind.yaml").touch()
+    assert "`make destroy` removes both" in shown()
