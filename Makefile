@@ -29,10 +29,16 @@ FIRST_SEED ?=
 BENCH ?=
 FUZZ_SECONDS ?= 60
 REGISTRY ?=
+# A command that `make test` runs before it needs Docker, for CI that starts Docker in the background
+WAIT_FOR_DOCKER ?= true
 
 CODE := raft_zmq raftlab client tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
 CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
+QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
+# The tests on kind mostly wait, so these run at the same time.
+BESIDE_KIND := test-lab
+TIMED = TIMEFORMAT='make $(1): %0lR'; time $(MAKE) --no-print-directory $(1)
 VENV := .venv/installed
 DEV := .venv/installed-dev
 # Shows pip's progress: one updating line on a terminal, otherwise one line per phase. Not awk, because Debian's awk
@@ -59,29 +65,39 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 # build/kind.yaml exists as long as the lab has a cluster.
 NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
 
-.PHONY: unusable help lab destroy publish test test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
+.PHONY: unusable help lab destroy publish quick test test-root test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-lab: $(VENV) ## run the whole lab; LAB_PLATFORM=auto|kind|kubernetes|local selects where, V=1 shows all output
+lab: $(VENV) ## run the lab; options: LAB_PLATFORM=, LAB_CONVERGE=true, V=1
 	@ansible-playbook site.yml $(if $(V),-v)
 
 destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
 	@ansible-playbook playbooks/destroy.yml $(if $(V),-v)
 
-publish: $(VENV) ## push both images to REGISTRY= and package a chart that uses them
+publish: $(VENV) ## push both images to REGISTRY= and package a chart for them
 	@ansible-playbook playbooks/publish.yml -e lab_platform=auto -e 'lab_registry=$(REGISTRY)'
 
-test: check test-code test-site test-deployment ## run the checks and tests that this machine can run
+quick: $(DEV) ## lint and run the fastest tests, within a minute
+	ruff format --check $(CODE)
+	ruff check $(CODE)
+	lint-imports
+	pytest -q -n 2 --dist worksteal -m "not slow" $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
-test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time; the output of test-lab follows at the end
-	@log=$$(mktemp); $(MAKE) --no-print-directory test-lab >"$$log" 2>&1 & lab=$$!; \
-	trap "kill $$lab 2>/dev/null || true" EXIT; \
-	$(MAKE) --no-print-directory test-kind && kind=passed || kind=failed; \
-	echo "test-lab:"; wait $$lab && lab=passed || lab=failed; \
-	cat "$$log"; rm "$$log"; echo "test-kind: $$kind, test-lab: $$lab"; $(NAME_LAB); \
-	[ "$$kind $$lab" = "passed passed" ]
+test: $(DEV) ## run the checks and tests that this machine can run
+	@$(call TIMED,check)
+	@$(call TIMED,test-code)
+	@$(WAIT_FOR_DOCKER)
+	@$(call TIMED,test-deployment) BESIDE_KIND="test-lab test-site"
+
+test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
+	@log=$$(mktemp); nice $(MAKE) --no-print-directory --keep-going $(BESIDE_KIND) >"$$log" 2>&1 & other=$$!; \
+	trap "kill $$other 2>/dev/null || true" EXIT; \
+	$(call TIMED,test-kind) && kind=passed || kind=failed; \
+	echo "$(BESIDE_KIND):"; wait $$other && other=passed || other=failed; \
+	cat "$$log"; rm "$$log"; echo "test-kind: $$kind, $(BESIDE_KIND): $$other"; $(NAME_LAB); \
+	[ "$$kind $$other" = "passed passed" ]
 
 check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
 	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
@@ -96,7 +112,7 @@ check-yaml:
 	yamllint .
 	ansible-lint -q
 
-test-code: $(DEV) ## run the unit, simulation and integration tests, and print the coverage of the core
+test-code: $(DEV) ## run the unit, simulation and integration tests
 	coverage erase
 	coverage run -m pytest -n 2 --dist worksteal $(CORE_TESTS)
 	coverage combine --quiet
@@ -104,11 +120,11 @@ test-code: $(DEV) ## run the unit, simulation and integration tests, and print t
 	pytest -n 3 --dist worksteal $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py)) tests/simulation
 	pytest -n 6 --dist worksteal tests/integration
 
-test-lab: $(DEV) tools ## test the chart and the playbooks
+test-lab: $(DEV) tools ## test the chart, the playbooks and other machines
 	helm lint --strict chart
-	pytest -n 2 --dist worksteal -m "not kind" tests/chart tests/ansible tests/infra
+	pytest -n 2 --dist worksteal -m "not kind" tests/machines tests/chart tests/ansible tests/infra
 
-test-kind: $(DEV) ## run the lab on kind, and test its pods, its images and experiments, if Docker is running
+test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	@if docker version >/dev/null 2>&1; then \
 	  LAB_PLATFORM=kind ansible-playbook site.yml && \
 	  pytest -m kind -n 3 --dist worksteal tests/infra/test_pods.py tests/infra/test_images.py && \
@@ -118,35 +134,38 @@ test-kind: $(DEV) ## run the lab on kind, and test its pods, its images and expe
 	  echo 'test-kind: skipped, because Docker is not running (`docker version` fails)'; \
 	fi
 
-test-kind-more: $(DEV) ## test installations, playbooks, drills, the lab guide and other servers in the running lab on kind (45 minutes)
+test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (45 minutes)
 	pytest -m kind tests/infra tests/ansible tests/drills tests/servers
 
-test-servers: $(DEV) ## run all experiments with other servers, such as etcd if it is on PATH (30 minutes)
+test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
 	pytest -m "not kind" tests/servers
 
-test-drills: $(DEV) ## solve each drill with the commands of its documentation (2 minutes)
+test-drills: $(DEV) ## solve each drill as its documentation says (2 minutes)
 	pytest -m "not kind" -n 2 --dist worksteal tests/drills
 
-test-site: $(DEV) ## build the web page, and test it, if Node.js and Chromium are installed
+test-root: $(DEV) ## run the tests that need root, with sudo
+	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
+
+test-site: $(DEV) ## build the web page and test it in a browser
 	pytest tests/site
 
-tools: $(VENV) ## find kind, helm and kubectl, or download them into .venv/bin
+tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
 	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_tools_needed=true
 
-simulate: $(VENV) ## simulate random faults with SEEDS= seeds, starting at FIRST_SEED=
+simulate: $(VENV) ## simulate random faults with SEEDS= seeds from FIRST_SEED=
 	raftlab simulate --seeds $(SEEDS) $(if $(FIRST_SEED),--first-seed $(FIRST_SEED))
 
-golden: $(DEV) ## update the outputs of commands and golden scripts; read the diff before you commit it
+golden: $(DEV) ## update the expected outputs; read the diff afterwards
 	python -m tests.simulation.golden --write
 	python -m tests.outputs --write
 
 fuzz: $(DEV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
 	python -m tests.fuzz --seconds $(FUZZ_SECONDS)
 
-bench: $(DEV) ## measure the results in docs/performance.md; BENCH="--only failover" selects a part
+bench: $(DEV) ## run the benchmarks; BENCH="--only failover" selects one
 	@python -m tests.performance $(BENCH)
 
-site: $(VENV) ## write the lab as a web page to build/site, for any static host
+site: $(VENV) ## write the lab as a static web page to build/site
 	@raftlab site --build-only build/site
 
 clean: ## delete all generated files; first run `make destroy`

@@ -28,10 +28,13 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version: |  # the last one is the default; tests/machines uses the others
+            3.11
+            3.15
+            3.13
           cache: pip
-          cache-dependency-path: requirements.txt
-      - run: sudo apt-get update && sudo apt-get install --yes redis-server
+          cache-dependency-path: requirements*.txt
+      - run: sudo apt-get update && sudo apt-get install --yes redis-server python3-venv
         if: runner.os == 'Linux'
       - run: make ${{ matrix.target }}
       - uses: actions/upload-artifact@v6

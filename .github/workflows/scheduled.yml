@@ -1,0 +1,61 @@
+# Tries new random inputs every night, and runs the tests that are too slow for a pull request or need root.
+name: Scheduled
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - name: new seeds for the nodes
+            command: .venv/bin/raftlab simulate --seeds 1000 --first-seed "${GITHUB_RUN_NUMBER}00000"
+          - name: new seeds for the core
+            command: .venv/bin/raftlab simulate --core --seeds 5000 --first-seed "${GITHUB_RUN_NUMBER}00000"
+          - name: new generated examples
+            command: RAFT_POWER_CUTS=5000 .venv/bin/pytest -n 4 --hypothesis-profile random tests/unit
+          - name: fuzzing
+            command: make fuzz FUZZ_SECONDS=600
+          - name: other servers
+            command: make test-servers
+          - name: drills
+            command: make test-drills
+          - name: tests that need root
+            command: make test-root
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+          cache: pip
+          cache-dependency-path: requirements*.txt
+      - run: sudo apt-get update
+      - run: sudo apt-get install --yes btrfs-progs etcd-server postgresql prometheus redis-server
+      - name: Continue with the inputs that the fuzzer has found so far
+        if: matrix.name == 'fuzzing'
+        uses: actions/cache@v4
+        with:
+          path: build/fuzz
+          key: fuzz-${{ github.run_id }}
+          restore-keys: fuzz-
+      - run: make dev
+      - run: ${{ matrix.command }}
+      - uses: actions/upload-artifact@v6
+        if: failure()
+        with:
+          name: ${{ matrix.name }}
+          path: |
+            artifacts
+            build/fuzz/*-crash-*
+            build/fuzz/*-timeout-*
+          if-no-files-found: ignore
