@@ -42,11 +42,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         str,
         Meta(min_length=1, max_length=63, description="name of the cluster; nodes reject messages of other clusters"),
     ] = "raft"
-    members: Annotated[
-        str, Meta(description="the first members, as id=host:peer_port:client_port, with commas between")
-    ] = ""
+    members: Annotated[str, Meta(description="initial members as comma-separated id=host:peer_port:client_port")] = ""
     address: Annotated[
-        str, Meta(description="host name of this node for others; with it, a node outside `members` joins by itself")
+        str, Meta(description="advertised host name; with it, a node outside `members` joins automatically")
     ] = ""
     data_dir: Annotated[str, Meta(min_length=1, description="directory of the log, snapshots and identity")] = "data"
     bind_host: Annotated[str, Meta(min_length=1, description="address to listen on; * for all interfaces")] = "*"
@@ -80,7 +78,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         Seconds, Meta(description="interval between a leader's heartbeats in seconds (§5.2)")
     ] = _CORE.heartbeat_interval_s
     lease_reads: Annotated[
-        bool, Meta(description="serve reads on a lease, which needs clocks of nearly equal speed (thesis 6.4.1)")
+        bool, Meta(description="serve reads on a lease, which assumes bounded clock drift (thesis 6.4.1)")
     ] = _CORE.lease_reads
 
     snapshot_log_bytes: Annotated[Bytes, Meta(description="log size in bytes at which the node writes a snapshot")] = (
@@ -114,7 +112,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         Meta(description="after an exception of a custom state machine: stop the node, or report it to the client"),
     ] = "stop"
     implementation: Annotated[
-        str, Meta(description="Python file or program with a Raft of your own, which replaces the built-in one")
+        str, Meta(description="Python file or program with your own Raft, to replace the built-in one")
     ] = ""
     fault_injection: Annotated[bool, Meta(description="allow `raftctl fault` to inject faults into this node")] = False
 

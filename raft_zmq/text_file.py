@@ -27,7 +27,7 @@ def encoding_of(head: bytes) -> str:
 def check_unpacked(file: Path, head: bytes) -> None:
     """Raise SettingsError for a file that was packed, for example for a download."""
     if head.startswith(tuple(UNPACK)):
-        raise SettingsError(f"{file} is packed. Unpack it first.")
+        raise SettingsError(f"{file} is compressed. Decompress it first.")
 
 
 def read_text(file: Path) -> str:

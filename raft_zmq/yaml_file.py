@@ -55,7 +55,7 @@ def parse_yaml(text: str, place: object) -> Any:
     except (ValueError, RecursionError) as error:  # for example, a date with the month 13
         line, problem = 1, str(error)
     hint = find_wrong_space(text) or _find_curly_quote(text.splitlines()[line - 1 : line])
-    hint = hint or " Write texts with braces in quotes." * problem.endswith("got '{'")
+    hint = hint or " Quote strings that contain braces." * problem.endswith("got '{'")
     raise SettingsError(f"{place}:{line}: not valid YAML: {problem}.{hint}")
 
 
@@ -69,7 +69,7 @@ def parse_documents(text: str, place: object) -> Iterator[Any]:
 
 def quotes_hint(problem: str) -> str:
     """What to do about a message of msgspec, if YAML took a text for something else, such as a number or a date."""
-    return " Write this text in quotes." * bool(re.search("Expected `str.*`, got `(int|float|bool|date.*)`", problem))
+    return " Quote this string." * bool(re.search("Expected `str.*`, got `(int|float|bool|date.*)`", problem))
 
 
 def _find_curly_quote(lines: Sequence[str]) -> str:
@@ -126,7 +126,7 @@ def _correct_scalar(loader: Any, node: Any) -> None:
     if closing and value.find(closing) == len(value) - 1:
         node.value = value[1:-1]
     elif closing and closing not in value:
-        _fail(node, f"found the curly quote {value[0]}, which is part of the text. Write straight quotes")
+        _fail(node, f"found the curly quote {value[0]}, which becomes part of the string. Use straight quotes")
 
 
 def _check_keys(node: Any) -> None:

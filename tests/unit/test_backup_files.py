@@ -130,7 +130,7 @@ def test_node_chooses_no_name_for_the_user(harm: Change, backup: Path) -> None:
         (["check", "{}"], "is a folder without backups"),
         (["{}"], "is a folder. Add the name of a file for a backup"),
         (["{}/notes.txt"], "notes.txt exists, and is not a backup. Choose another name"),
-        (["/dev/null"], "/dev/null is no regular file. Choose"),
+        (["/dev/null"], "/dev/null is not a regular file. Choose"),
         (["--keep=7", "{}/missing/folder"], "Cannot create the folder"),
     ],
 )

@@ -160,7 +160,7 @@ def test_declared_encoding_of_a_class_is_used(tmp_path: Path) -> None:
             "raft-node.yaml:5: not valid YAML: 'cluster_id' appears",
         ),
         ("raft-node.yaml", "auth: none", "auth: “none", "raft-node.yaml:5: not valid YAML: found the curly quote “"),
-        ("raft-node.yaml", "práctica", "2026", "found 2026 (Expected `str`, got `int`). Write this text in quotes."),
+        ("raft-node.yaml", "práctica", "2026", "found 2026 (Expected `str`, got `int`). Quote this string."),
         (
             "my_raft.py",
             '        return "',

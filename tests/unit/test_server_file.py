@@ -58,7 +58,7 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
             "node: cat {peers}\nclient: {put: {url: 'http://{node}/{Key}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}",
             ":2: client: put: unknown placeholder {Key} in url. Known: {node}, {key}, {value}.",
         ),
-        ("node: cat {peers}\nclient: {put: {url: http://{node}/}}", "Write texts with braces in quotes."),
+        ("node: cat {peers}\nclient: {put: {url: http://{node}/}}", "Quote strings that contain braces."),
         (
             "node: cat {peers}\nclient: {put: {url: “http://{node}/{key}”}}",
             "but got '{'. Replace the curly quotes “ and ” with straight ones.",
