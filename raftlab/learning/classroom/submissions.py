@@ -143,7 +143,7 @@ def find_raft(submission: Path) -> Path:
         [path for path in files if path.suffix.lower() in LANGUAGES],
         [path for path in files if is_program_file(path)],  # after the source that it was built from
         rafts,
-        scripts,  # the error of such a file names what it lacks
+        [path for path in scripts if not is_service(path)],  # the error of such a file names what it lacks
     )
 
 

@@ -22,7 +22,7 @@ def use_stored_state(lab: Lab) -> None:
     server.is_now("the state on the disk has this term and vote", current_term=5, voted_for="n2", role="follower")
     server.has_log("the log on the disk has these entries", 1, 2)
     server.receive("n3", RequestVote(5, 2, 2))
-    server.wait(PAUSE_S)
+    server.wait(PAUSE_S, lambda: server.messages("n3", VoteReply))
     granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))
     # Not `refuses_vote`: a class that always votes twice has paid for that in lesson 1.
     expect(not granted, "n1 votes for n3, although it voted for n2 before it restarted.", decided="sent")
