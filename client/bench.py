@@ -50,10 +50,11 @@ def _requests(engine: Engine, load: Load, number: int, latencies_s: list[float],
     requests = Requests(engine, load.timeout_s)
     read = partial(engine.read, msgspec.msgpack.encode(Get(key)), load.timeout_s)
     expected = msgspec.msgpack.encode(Outcome(put.value))
+    now_s = engine.host.now_s
     has_value = False
     while True:
         reads = has_value and rng.random() < READ_SHARE[load.op]
-        started_s = time.perf_counter()
+        started_s = now_s()
         try:
             if not reads:
                 yield from requests.execute(put)
@@ -65,7 +66,7 @@ def _requests(engine: Engine, load: Load, number: int, latencies_s: list[float],
             errors[error.kind if isinstance(error, RejectedError) else KINDS[type(error)]] += 1
             continue
         if has_value or load.op != "read":  # a benchmark of reads does not count its first write
-            latencies_s.append(time.perf_counter() - started_s)
+            latencies_s.append(now_s() - started_s)
         has_value = True
 
 
@@ -73,19 +74,23 @@ def run(engine: Engine, load: Load) -> dict[str, Any]:
     latencies_s: list[float] = []
     errors: Counter[str] = Counter()
     loop = Loop(engine, [_requests(engine, load, number, latencies_s, errors) for number in range(load.clients)])
-    return measure(loop.run, load, latencies_s, errors)
+    return measure(loop.run, load, latencies_s, errors, engine.host.now_s)
 
 
 def measure(
-    run_for: Callable[[float], None], load: Load, latencies_s: list[float], errors: Counter[str]
+    run_for: Callable[[float], None],
+    load: Load,
+    latencies_s: list[float],
+    errors: Counter[str],
+    now_s: Callable[[], float] = time.monotonic,
 ) -> dict[str, Any]:
     """Warm up, run the load, and return the result of what it has added to `latencies_s` and `errors`."""
     run_for(load.warmup_s)
     latencies_s.clear()
     errors.clear()
-    started_s, used_s = time.perf_counter(), time.process_time()
+    started_s, used_s = now_s(), time.process_time()
     run_for(load.seconds)
-    elapsed_s, used_s = time.perf_counter() - started_s, time.process_time() - used_s
+    elapsed_s, used_s = now_s() - started_s, time.process_time() - used_s
     return result(load, latencies_s, errors, elapsed_s, used_s)
 
 

@@ -1,6 +1,5 @@
 """Steps of the scenario that check the nodes: leader, state and digest."""
 
-import time
 from functools import partial
 
 import msgspec
@@ -20,7 +19,7 @@ def find_leader(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
     """Ask the service and follow its redirects until a node reports itself as leader, or until `ends_at`."""
     with log.step("find the leader", "a node that reports itself as leader") as step:
         address = log.service
-        while time.monotonic() < ends_at:
+        while client.host.now_s() < ends_at:
             status = _ask(client, address)
             step.log(f"asked {address} → {describe_reply(status)}")
             if status is not None and status.role == "leader":
@@ -28,7 +27,7 @@ def find_leader(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
                 return
             known = status and client.engine.view.resolve(status.leader_id, status.leader_address)
             if not known or known == address:  # an old leader may not know yet that it leads no more
-                time.sleep(PAUSE_S)
+                client.host.sleep(PAUSE_S)
             address = known or log.service
         raise RaftLabError("no leader responded in time")
 
@@ -39,9 +38,9 @@ def redirect(client: RaftClient, log: ScenarioLog) -> None:
     if follower is None:
         return  # a cluster of one node has no follower
     with log.step(f"send a read to the follower {follower.node_id}", "a redirect to the leader") as step:
-        ends_at = time.monotonic() + client.timeout_s
-        while not (leader_id := _redirect_of(client, follower)) and time.monotonic() < ends_at:
-            time.sleep(PAUSE_S)
+        ends_at = client.host.now_s() + client.timeout_s
+        while not (leader_id := _redirect_of(client, follower)) and client.host.now_s() < ends_at:
+            client.host.sleep(PAUSE_S)
             follower = _find_follower(client) or follower
             step.log(f"no redirect during an election; asking {follower.node_id}")
         step.check(bool(leader_id), f"redirect to {leader_id or 'an unknown leader'}")
@@ -70,8 +69,8 @@ def compare(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
     """
     expected = "all nodes respond and follow one leader, with equal digests at the same applied index"
     with log.step("compare the nodes", expected) as step:
-        while not (agreed := _agree(nodes := client.survey(timeout_s=ASK_TIMEOUT_S))) and time.monotonic() < ends_at:
-            time.sleep(PAUSE_S)
+        while not (agreed := _agree(nodes := client.survey(timeout_s=ASK_TIMEOUT_S))) and client.host.now_s() < ends_at:
+            client.host.sleep(PAUSE_S)
         for node in nodes:
             step.log(f"{node.name:<10} {describe_state(node.status)}")
         responding = sum(node.status is not None for node in nodes)

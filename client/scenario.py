@@ -6,7 +6,6 @@ clients, whose history `raftlab verify` checks later, kills the leader under loa
 
 import os
 import subprocess
-import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -53,7 +52,7 @@ class Scenario:
         self.log = log
         self._history = history
         self._name = f"{log.name}-{plan.tag}"
-        self._ends_at = time.monotonic() + plan.deadline_s
+        self._ends_at = self.client.host.now_s() + plan.deadline_s
 
     def run(self) -> bool:
         """Run all steps and return whether each passed. Without a leader or a first write, skip the other steps."""
@@ -70,7 +69,7 @@ class Scenario:
             compare,
         )
         for number, step in enumerate(steps, 1):
-            self.client.timeout_s = min(STEP_TIMEOUT_S, max(0.1, self._ends_at - time.monotonic()))
+            self.client.timeout_s = min(STEP_TIMEOUT_S, max(0.1, self._ends_at - self.client.host.now_s()))
             step()
             if number <= 2 and not self.log.steps[-1].passed:
                 break
@@ -203,7 +202,7 @@ class Scenario:
             running = True
             while running:
                 running = process.poll() is None
-                if time.monotonic() > self._ends_at:
+                if self.client.host.now_s() > self._ends_at:
                     send_signal(process)  # also to what the shell has started
                 counts += self._run_clients(f"{self.plan.tag}f{counts.total()}", self.plan.burst_s / 2)
             _, problem = process.communicate()
@@ -217,11 +216,11 @@ class Scenario:
             tag=tag,
             clients=self.plan.burst_clients,
             keys=5,
-            seconds=min(seconds, max(0.1, self._ends_at - time.monotonic())),
+            seconds=min(seconds, max(0.1, self._ends_at - self.client.host.now_s())),
             seed=self.plan.tag,
             timeout_s=STEP_TIMEOUT_S,
         )
-        with closing(Engine(self.client.config)) as engine:
+        with closing(Engine(self.client.config, self.client.host)) as engine:
             return run(engine, workload, self._history)
 
 

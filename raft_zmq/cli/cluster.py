@@ -2,7 +2,6 @@
 
 import itertools
 import sys
-import time
 from typing import Any
 
 import click
@@ -62,7 +61,7 @@ def top(control: Control, interval_s: float, rounds: int | None) -> None:
         _show_health(nodes)
         if shown == rounds:
             break
-        time.sleep(interval_s)
+        client.host.sleep(interval_s)
 
 
 @click.command()

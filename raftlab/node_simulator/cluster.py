@@ -73,7 +73,7 @@ class SimulatedCluster:
         self._hardware = disk_bytes, disk_bytes_per_s, memory_limit_bytes
         self._machine = machine
         self._settings = settings
-        self._ips = (f"192.0.2.{number}" for number in itertools.count(1))  # reserved for documentation (RFC 5737)
+        self._ips = (f"127.0.1.{number}" for number in itertools.count(1))  # loopback, in case a real client gets one
         self._client_machine = Machine(CLIENTS)
         self.client_hosts: list[SimulatedHost] = []
         self.client_errors: Counter[str] = Counter()  # of the workloads, by the name of the class

@@ -3,7 +3,6 @@
 import itertools
 import random
 import threading
-import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
@@ -77,11 +76,11 @@ def run(
     """
     counts: Counter[Result] = Counter()
     keys = Keys(workload.keys, workload.tag)
-    ends_at = time.monotonic() + workload.seconds
+    ends_at = engine.host.now_s() + workload.seconds
 
     def random_invocations(name: str, rng: random.Random) -> Iterator[Invocation]:
         for number in itertools.count(1):
-            if time.monotonic() >= ends_at or (stop is not None and stop.is_set()):
+            if engine.host.now_s() >= ends_at or (stop is not None and stop.is_set()):
                 return
             yield keys.random_invocation(rng, f"{name}.{number}")
 

@@ -4,7 +4,6 @@ A client is a generator: it yields a request and receives the ended call, or it 
 """
 
 import math
-import time
 from collections.abc import Callable, Generator, Iterable
 from functools import partial
 from typing import Any, TypeAlias, TypeVar
@@ -81,18 +80,18 @@ class Loop:
             if callable(step):
                 step(resume)
             else:
-                self._paused[resume] = time.monotonic() + step
+                self._paused[resume] = self._engine.host.now_s() + step
 
         resume()
 
     def run(self, seconds: float = math.inf) -> None:
         """Run the clients until all have ended, or for this time."""
-        ends_at = time.monotonic() + seconds
+        ends_at = self._engine.host.now_s() + seconds
         try:
-            while self._running and (now := time.monotonic()) < ends_at:
+            while self._running and (now := self._engine.host.now_s()) < ends_at:
                 wake_at = min([ends_at, *self._paused.values()])
                 self._engine.turn(wake_at - now)
-                now = time.monotonic()
+                now = self._engine.host.now_s()
                 for resume in [resume for resume, due_at in self._paused.items() if due_at <= now]:
                     del self._paused[resume]
                     resume()

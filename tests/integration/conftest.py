@@ -77,10 +77,6 @@ class RunningCluster:
         command = [sys.executable, "-m", "raft_zmq.cli.ctl", *defaults, *arguments]
         return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
 
-    def wait_for_health(self, text: str) -> None:
-        """Wait until `raftctl status` prints this text. Each node has only a second to respond to that command."""
-        wait_until(lambda: text in self.raftctl("status").stdout, f"{text!r} in the status")
-
     def workload(self, **load: float) -> Background:
         """Run random clients during a `with` block. `check` reads their history."""
         self._workloads += 1

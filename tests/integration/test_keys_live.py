@@ -15,6 +15,7 @@ from raft_zmq.keys import key_folder
 from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
+from raft_zmq.observability.health import health
 from tests.integration.conftest import FIXED_LEADER, RunningCluster, StartCluster
 from tests.waiting import TIMEOUT_S, wait_until
 
@@ -109,9 +110,10 @@ def test_unreadable_keys_change_nothing_and_are_logged_once(cluster):
     wait_until(lambda: all(complaints(name) for name in cluster.names), "an error line of every node")
     with cluster.client() as client:
         client.put(b"key", b"still accepted")
-    cluster.wait_for_health("Invalid keys folder: n1, n2, n3.")
+        statuses = [client.status(cluster.address(name)) for name in cluster.names]
+    assert "Invalid keys folder: n1, n2, n3." in " ".join(health(statuses))
     write(cluster, "clients.yaml", ADMIN + APP)
-    assert "Invalid keys folder" not in cluster.raftctl("status").stdout
+    assert not any(status["invalid_keys"] for status in cluster.statuses().values())
     assert [len(complaints(name)) for name in cluster.names] == [1, 1, 1]
     assert "clients.yaml" in str(complaints("n1")[0]["text"])
 

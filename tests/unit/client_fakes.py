@@ -1,7 +1,8 @@
-"""Nodes for the client's tests: real sockets on loopback, with responses that the test chooses."""
+"""Nodes for the client's tests: simulated or on loopback, with responses that the test chooses."""
 
 import threading
 from collections.abc import Callable
+from random import Random
 
 import msgspec
 import zmq
@@ -12,6 +13,7 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.node.status import log_range
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
+from raft_zmq.transport import sockets
 from raft_zmq.wire import codec
 from raft_zmq.wire.client_messages import (
     Done,
@@ -27,6 +29,8 @@ from raft_zmq.wire.client_messages import (
     Write,
 )
 from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
+from raftlab.node_simulator.host import SimulatedHost
+from raftlab.node_simulator.network import Machine, Network
 from tests.unit.node_status import STATUS
 
 Responder = Callable[[Request], Response | None]
@@ -40,19 +44,13 @@ def config(*nodes: "FakeNode") -> ClientConfig:
 class FakeNode:
     """A ROUTER that passes each request to `responder` (None: no response); `batches` has the requests by message."""
 
-    def __init__(self, node_id: str, responder: Responder | None = None, *, address: str = "127.0.0.1:*") -> None:
+    address: str
+
+    def __init__(self, node_id: str, socket: zmq.Socket) -> None:
         self.node_id = node_id
-        self.responder: Responder = responder or (lambda request: None)
+        self.responder: Responder = lambda request: None
         self.batches: list[list[Request]] = []
-        self._context = zmq.Context()
-        self._socket = self._context.socket(zmq.ROUTER)
-        self._socket.linger = 0
-        self._socket.ipv6 = address.startswith("[")
-        self._socket.bind(f"tcp://{address}")
-        self.address = self._socket.last_endpoint.decode().removeprefix("tcp://")
-        self._ending = threading.Event()
-        self._thread = threading.Thread(target=self._serve, daemon=True)
-        self._thread.start()
+        self._socket = socket
 
     @property
     def requests(self) -> list[Request]:
@@ -61,22 +59,60 @@ class FakeNode:
     def received(self, kind: type) -> list[Request]:
         return [request for request in self.requests if isinstance(request, kind)]
 
+    def _respond(self) -> None:
+        route, _, body = self._socket.recv_multipart()
+        requests = codec.decode_requests(body)
+        self.batches.append(requests)
+        if responses := [response for response in map(self.responder, requests) if response is not None]:
+            header = codec.encode(ClientHeader(PROTOCOL_VERSION, "raft"))
+            self._socket.send_multipart([route, header, codec.encode(responses)])
+
+
+class SimulatedFakeNode(FakeNode):
+    """On a simulated machine, whose time passes only while a client waits."""
+
+    def __init__(self, node_id: str, network: Network) -> None:
+        ip = f"127.0.0.{len(network.routes) + 1}"  # a real client that gets it by mistake stays on this machine
+        network.routes[ip] = Machine(node_id)
+        self.host = SimulatedHost(network, network.routes[ip], Random(node_id))
+        super().__init__(node_id, sockets.new_socket(self.host.context(), zmq.ROUTER))
+        self.address = f"{ip}:1"
+        self._socket.bind(f"tcp://{self.address}")
+        self.host.start_thread("node", self._serve)
+
+    def stop(self) -> None:
+        self.host.kill()
+
+    def _serve(self) -> None:
+        poller = self.host.new_poller()
+        poller.register(self._socket, zmq.POLLIN)
+        while poller.poll():
+            self._respond()
+
+
+class LoopbackFakeNode(FakeNode):
+    """With a real socket and thread."""
+
+    def __init__(self, node_id: str, address: str = "127.0.0.1:*") -> None:
+        self._context = zmq.Context()
+        super().__init__(node_id, self._context.socket(zmq.ROUTER))
+        self._socket.linger = 0
+        self._socket.ipv6 = address.startswith("[")
+        self._socket.bind(f"tcp://{address}")
+        self.address = self._socket.last_endpoint.decode().removeprefix("tcp://")
+        self._ending = threading.Event()
+        self._thread = threading.Thread(target=self._serve, daemon=True)
+        self._thread.start()
+
     def stop(self) -> None:
         self._ending.set()
         self._thread.join()
         self._context.destroy(linger=0)
 
     def _serve(self) -> None:
-        header = codec.encode(ClientHeader(PROTOCOL_VERSION, "raft"))
         while not self._ending.is_set():
-            if not self._socket.poll(20):
-                continue
-            route, _, body = self._socket.recv_multipart()
-            requests = codec.decode_requests(body)
-            self.batches.append(requests)
-            responses = [response for response in map(self.responder, requests) if response is not None]
-            if responses:
-                self._socket.send_multipart([route, header, codec.encode(responses)])
+            if self._socket.poll(20):
+                self._respond()
 
 
 def status(node_id: str, role: str = "follower", term: int = 1, leader: "FakeNode | None" = None) -> NodeStatus:

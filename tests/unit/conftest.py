@@ -3,37 +3,57 @@
 import contextlib
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from random import Random
 
 import click
 import pytest
 
 from raft_zmq.client import command_line
 from raft_zmq.client.client import RaftClient
-from tests.unit.client_fakes import FakeNode, config
-from tests.unit.steady_clock import steady_clock
+from raft_zmq.host import REAL_HOST, Host
+from raftlab.node_simulator.host import SimulatedHost
+from raftlab.node_simulator.network import Machine, Network
+from raftlab.node_simulator.processes import Scheduler
+from tests.unit.client_fakes import FakeNode, LoopbackFakeNode, SimulatedFakeNode, config
 from tests.waiting import TIMEOUT_S
 
 
 @pytest.fixture
-def steady() -> Iterator[None]:
-    """No timeout ends because this process stood still."""
-    with steady_clock():
-        yield
+def network() -> Network:
+    network = Network(Scheduler(), Random(1), bytes_per_s=100 << 20)
+    network.latency_s = (0.001, 0.002)
+    return network
 
 
 @pytest.fixture
-def nodes(steady: None) -> Iterator[list[FakeNode]]:
-    """Three nodes named a, b, and c, which do not respond until the test gives them a role."""
-    three = [FakeNode(name) for name in "abc"]
+def host(network: Network, monkeypatch: pytest.MonkeyPatch) -> SimulatedHost:
+    """A simulated machine as the default host, so that the clients inside commands use it too."""
+    simulated = SimulatedHost(network, Machine("client"), Random(1))
+    for name in vars(Host):
+        if not name.startswith("_"):
+            monkeypatch.setitem(vars(REAL_HOST), name, getattr(simulated, name))
+    return simulated
+
+
+@pytest.fixture
+def nodes(network: Network, host: SimulatedHost) -> Iterator[list[FakeNode]]:
+    """Three nodes named a, b, and c in simulated time, which do not respond until the test gives them a role."""
+    three = [SimulatedFakeNode(name, network) for name in "abc"]
     yield three
     for node in three:
         node.stop()
 
 
 @pytest.fixture
-def node(steady: None) -> Iterator[FakeNode]:
-    """A single node named a."""
-    node = FakeNode("a")
+def node(nodes: list[FakeNode]) -> FakeNode:
+    """The node a."""
+    return nodes[0]
+
+
+@pytest.fixture
+def real_node() -> Iterator[FakeNode]:
+    """A node named a on loopback, for tests of libzmq, threads and processes."""
+    node = LoopbackFakeNode("a")
     yield node
     node.stop()
 

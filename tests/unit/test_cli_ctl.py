@@ -78,10 +78,12 @@ def test_misspelled_option_is_no_value(run):
 @pytest.mark.parametrize(
     "value", [b"", b"word", "señal".encode(), b"line\r\n\n", bytes(range(256)), b"\xff", b"\x1b[1m"]
 )
-def test_only_text_gets_a_new_line_in_a_file(leader, client_yaml, tmp_path, value):
+def test_only_text_gets_a_new_line_in_a_file(real_node, tmp_path, value):
     """Shell scripts read lines. Everything else, and all with --raw, is exactly what `put` has read."""
     (tmp_path / "value").write_bytes(value)
-    raftctl = f"{sys.executable} -m raft_zmq.cli.ctl --config {client_yaml}"
+    Leader(real_node)
+    (tmp_path / "client.yaml").write_text(f"auth: none\nendpoints: ['a={real_node.address}']\n")
+    raftctl = f"{sys.executable} -m raft_zmq.cli.ctl --config client.yaml --timeout-s 60"
     command = f"{raftctl} put f - <value && {raftctl} get --raw f >raw && {raftctl} get f >copy"
     subprocess.run(command, shell=True, cwd=tmp_path, check=True)
     assert (tmp_path / "raw").read_bytes() == value

@@ -1,7 +1,7 @@
 """The figures of the benchmark."""
 
 from collections import Counter
-from collections.abc import Sequence
+from contextlib import closing
 from itertools import cycle
 from typing import Any
 
@@ -25,17 +25,9 @@ def load(op: str = "write", **changes) -> Load:
     return Load(op=op, **{**plan, **changes})
 
 
-def measure(node: FakeNode, plan: Load, ends: Sequence[str] = ("ops", "errors", "unknown")) -> dict[str, Any]:
-    """Run the load; again and longer if no operation had such an end in that time, as on a busy machine."""
-    while True:
-        engine = Engine(config(node))
-        try:
-            figures = run(engine, plan)
-        finally:
-            engine.close()
-        if any(figures[end] for end in ends):
-            return figures
-        plan = msgspec.structs.replace(plan, seconds=2 * plan.seconds)
+def measure(node: FakeNode, plan: Load) -> dict[str, Any]:
+    with closing(Engine(config(node))) as engine:
+        return run(engine, plan)
 
 
 def test_figures_have_exactly_the_agreed_names(node):
@@ -70,7 +62,7 @@ def test_sessions_that_could_not_be_opened_are_errors(node):
         return Rejected(request.request_id, "disk_full", "no room") if full else leader.respond(request)
 
     leader.responders[Write] = respond
-    figures = measure(node, load(warmup_s=0.0), ends=["ops"])
+    figures = measure(node, load(warmup_s=0.0))
     assert figures["errors"] > 0
     assert figures["errors_by_kind"] == {"disk_full": figures["errors"]}
 

@@ -3,7 +3,6 @@
 import contextlib
 import math
 import re
-import threading
 import time
 from unittest.mock import Mock
 
@@ -12,7 +11,7 @@ import pytest
 
 from raft_zmq.client.calls import Call, State
 from raft_zmq.client.config import ClientConfig, Endpoint
-from raft_zmq.client.engine import Engine
+from raft_zmq.client.engine import SILENCE_S, Engine
 from raft_zmq.client.leader import ClusterView
 from raft_zmq.client.links import BROKEN_S
 from raft_zmq.core.membership import Member
@@ -31,10 +30,9 @@ from raft_zmq.wire.client_messages import (
     Write,
 )
 from raft_zmq.wire.commands import KEY_BYTES_MAX, VALUE_BYTES_MAX, CompareAndSwap, Put
-from tests.ports import free_port
-from tests.unit.client_fakes import FakeNode, Follower, Leader, config, status
+from tests.unit.client_fakes import Follower, Leader, LoopbackFakeNode, config, status
 from tests.unit.transport_world import ClosingPort, slow_link
-from tests.waiting import TIMEOUT_S, wait_until
+from tests.waiting import TIMEOUT_S
 
 
 def no_response(request: Request) -> None:
@@ -45,21 +43,14 @@ def disk_full(request: Request) -> Rejected:
     return Rejected(request.request_id, "disk_full", "no room")
 
 
-@pytest.fixture
-def no_resend(monkeypatch):
-    """For tests that count requests. A node can be so late that the client sends one again."""
-    monkeypatch.setattr("raft_zmq.client.calls.RESEND_S", math.inf)
-
-
-def test_client_follows_the_leader_of_the_highest_term(nodes, connect, monkeypatch):
-    monkeypatch.setattr("raft_zmq.client.engine.PROBE_S", TIMEOUT_S)  # the client asks each node only once
+def test_client_follows_the_leader_of_the_highest_term(nodes, connect):
     a, b, c = nodes
     stale = Leader(a, term=4)
     Leader(b, term=7, replica=stale.replica)  # both know the session, so it does not matter which one is found first
     Follower(c, term=5, leader=a)
     client = connect(*nodes)
     client.put(b"k", b"1")
-    wait_until(lambda: client.get(b"k") and client.engine.view.leader.node_id == "b", "the newer leader")
+    assert (client.get(b"k"), client.engine.view.leader.node_id) == (b"1", "b")
 
 
 def test_redirect_is_followed(nodes, connect):
@@ -84,7 +75,7 @@ def test_circular_redirects_cause_no_busy_loop(nodes, connect):
     assert len(a.received(Read)) + len(b.received(Read)) < 100
 
 
-def test_requests_of_one_turn_share_a_message(node, no_resend):
+def test_requests_of_one_turn_share_a_message(node):
     Leader(node)
     engine = Engine(config(node))
     done: list[Call] = []
@@ -101,16 +92,15 @@ def test_requests_of_one_turn_share_a_message(node, no_resend):
     ("retry_after_s", "rejections", "takes_s"),
     [(0.15, 2, 0.3), *((invalid, 7, 0.15) for invalid in (0.01, 0.0, -1.0, float("nan")))],
 )
-def test_retries_to_an_overloaded_node_back_off(node, connect, no_resend, retry_after_s, rejections, takes_s):
+def test_retries_to_an_overloaded_node_back_off(node, connect, host, retry_after_s, rejections, takes_s):
     """Without longer pauses, seven retries after 0.01 s take 0.07 s."""
     leader = Leader(node)
     leader.responders[Read] = lambda request: (
         Busy(request.request_id, retry_after_s) if len(node.received(Read)) <= rejections else leader.respond(request)
     )
     client = connect(node)
-    started_s = time.monotonic()
     assert client.get(b"k") is None
-    assert time.monotonic() - started_s >= takes_s
+    assert host.now_s() >= takes_s
     assert len(node.received(Read)) == rejections + 1
 
 
@@ -159,7 +149,7 @@ def test_write_without_session_is_reported_as_not_applied(node, connect):
         client.put(b"k", b"v", timeout_s=-1.0)
 
 
-def test_unknown_response_is_retried_with_the_same_bytes(node, connect, no_resend):
+def test_unknown_response_is_retried_with_the_same_bytes(node, connect):
     leader = Leader(node)
 
     def respond(request: Request):
@@ -173,7 +163,7 @@ def test_unknown_response_is_retried_with_the_same_bytes(node, connect, no_resen
     assert len({write.command for write in increments}) == 1
 
 
-def test_rejection_after_an_unknown_attempt_is_unknown(node, connect, no_resend):
+def test_rejection_after_an_unknown_attempt_is_unknown(node, connect):
     leader = Leader(node)
     client = connect(node)
     client.put(b"k", b"v")
@@ -188,7 +178,7 @@ def test_rejection_after_an_unknown_attempt_is_unknown(node, connect, no_resend)
         client.put(b"k", b"w")
 
 
-def test_expired_session_is_replaced_for_an_unsent_write(node, connect, no_resend):
+def test_expired_session_is_replaced_for_an_unsent_write(node, connect):
     Leader(node)
     client = connect(node)
     client.incr(b"n")
@@ -212,7 +202,7 @@ def test_client_follows_leadership_away_from_a_full_disk(nodes, connect):
     assert client.get(b"k") == b"v"
 
 
-def test_client_keeps_a_leader_with_full_disk(node, no_resend):
+def test_client_keeps_a_leader_with_full_disk(node):
     """The leader still serves reads. The client does not resend them after each rejected write."""
     Leader(node).responders = {Read: no_response, Write: disk_full}
     engine = Engine(config(node))
@@ -284,7 +274,7 @@ def test_client_keeps_the_connection_during_a_large_request(nodes, connect, alon
     client = connect(a) if alone else connect(a, b)
     client.put(b"k", b"v")
     believed, link = client.engine.view.leader, client.engine._links._links[a.address]
-    leader.responders[Read] = lambda request: time.sleep(2.5)
+    leader.responders[Read] = lambda request: a.host.sleep(2.5)
     call = client.engine.read(b"query", 3.0)
     with contextlib.suppress(NotDoneError):
         client.engine.wait_for(call)
@@ -292,16 +282,14 @@ def test_client_keeps_the_connection_during_a_large_request(nodes, connect, alon
     assert client.engine.view.leader is believed
 
 
-def test_client_replaces_a_connection_that_stays_silent(node, connect, monkeypatch):
+def test_client_replaces_a_connection_that_stays_silent(node, connect):
     """A proxy can keep a connection open that no longer leads to the leader."""
-    monkeypatch.setattr("raft_zmq.client.engine.RESTART_S", 0.1)
-    monkeypatch.setattr("raft_zmq.client.engine.SILENCE_S", 0.3)
     leader, client = Leader(node), connect(node)
     client.put(b"k", b"v")
     links = client.engine._links._links
     silent = links[node.address]
     node.responder = lambda request: None if links.get(node.address) is silent else leader(request)
-    assert client.get(b"k", timeout_s=20.0) == b"v"
+    assert client.get(b"k", timeout_s=2 * SILENCE_S) == b"v"
 
 
 def test_invalid_address_fails_only_its_own_requests(node, connect):
@@ -334,9 +322,9 @@ def test_request_that_is_sent_once_ends_soon_after_its_node(node):
     """A snapshot may take an hour, but not on a node that has failed."""
     engine = Engine(config(node))
     call = engine.ask(TakeSnapshot, 3600.0, address=node.address, retry=False)
-    wait_until(lambda: engine.has_ended(call, 0.05) or node.received(TakeSnapshot), "the request")
+    assert not engine.has_ended(call, 5.0)
     node.stop()
-    assert engine.has_ended(call, TIMEOUT_S)
+    assert engine.has_ended(call, 1.1)
     assert isinstance(call.error, OutcomeUnknownError)
     engine.close()
 
@@ -348,41 +336,38 @@ def test_membership_change_is_never_sent_twice(node, connect):
     assert len(node.received(ChangeMembers)) == 1
 
 
-def test_membership_change_after_idle_leader_died(nodes, connect):
+def test_membership_change_after_idle_leader_died(nodes, connect, host):
     """The client sends a change only once, so it must not choose a leader that is gone."""
-    _, b, c = nodes
-    dead = FakeNode("d", address=f"127.0.0.1:{free_port()}")
+    dead, b, c = nodes
     Leader(dead)
     client = connect(dead, b, c)
     client.get(b"k")
     dead.stop()
-    monitor = client.engine._links._links[dead.address].monitor
-    assert monitor.socket.poll(TIMEOUT_S * 1000), "the connection breaks while the client is idle"
+    host.sleep(1.0)  # the connection breaks while the client is idle
     Leader(b, term=2), Follower(c, term=2, leader=b)
     with pytest.raises(RejectedError, match="a fake leader cannot do that"):
         client.change_members(remove=["b"])
     assert len(b.received(ChangeMembers)) == 1
 
 
-def test_membership_change_waits_for_a_reachable_leader(node, connect):
+def test_membership_change_waits_for_a_reachable_leader(nodes, connect, network):
     """Followers name a dead leader until they elect another one."""
-    dead = FakeNode("d", address=f"127.0.0.1:{free_port()}")
+    node, dead, _ = nodes
     dead.stop()
     Follower(node, leader=dead)
-    elected = threading.Timer(0.5, lambda: Leader(node, term=2))
-    elected.start()
+    network.scheduler.at(0.5, Leader, node, 2)
     with pytest.raises(RejectedError, match="a fake leader cannot do that"):
         connect(node).change_members(remove=["a"])
-    elected.join()
 
 
-def test_idle_client_uses_little_cpu(node, connect):
+def test_idle_client_sleeps(node, connect, host):
     Leader(node)
     client = connect(node)
     client.get(b"k")
-    before_s = time.process_time()
+    client.engine.turn(0.5)  # ends when the response would have been late
+    before_s = host.now_s()
     client.engine.turn(0.5)
-    assert time.process_time() - before_s < 0.25, "the client uses more than half of a core"
+    assert host.now_s() - before_s == pytest.approx(0.5)
 
 
 def test_late_response_after_a_timeout_is_ignored(node, connect):
@@ -422,8 +407,9 @@ def test_client_accepts_members_of_a_recreated_cluster():
     assert view.addresses() == ["service:6000", "new:6000"]
 
 
-def test_request_survives_failed_handshakes(no_resend):
+def test_request_survives_failed_handshakes(monkeypatch):
     """The client sends it only when it is connected. Otherwise it would be lost until the client resends it."""
+    monkeypatch.setattr("raft_zmq.client.calls.RESEND_S", math.inf)
     engine = Engine(ClientConfig(cluster_id="raft", endpoints=(), keys=None))
     with ClosingPort() as port:
         call = engine.ask(Status, TIMEOUT_S, address=port.address)
@@ -431,7 +417,7 @@ def test_request_survives_failed_handshakes(no_resend):
         while time.monotonic() < until_s:
             engine.turn(0.01)
         assert call.state is State.WAITING
-    node = FakeNode("a", address=port.address)
+    node = LoopbackFakeNode("a", port.address)
     Leader(node)
     engine.wait_for(call)
     assert len(node.received(Status)) == 1
@@ -439,12 +425,12 @@ def test_request_survives_failed_handshakes(no_resend):
     node.stop()
 
 
-@pytest.mark.parametrize("host", ["127.0.0.1", "localhost"])
-def test_client_waits_for_slow_handshakes(node, host):
+@pytest.mark.parametrize("name", ["127.0.0.1", "localhost"])
+def test_client_waits_for_slow_handshakes(real_node, name):
     """A node needs time for each of many new clients. New connections would only add to the work."""
-    Leader(node)
-    with slow_link(int(node.address.rpartition(":")[2]), delay_s=2.5) as link:
-        address = link.address.replace("127.0.0.1", host)
+    Leader(real_node)
+    with slow_link(int(real_node.address.rpartition(":")[2]), delay_s=2.5) as link:
+        address = link.address.replace("127.0.0.1", name)
         engine = Engine(ClientConfig(cluster_id="raft", endpoints=(Endpoint("a", address),), keys=None))
         engine.wait_for(engine.ask(Status, TIMEOUT_S))
         engine.close()
@@ -460,7 +446,7 @@ def test_long_search_asks_less_often(nodes, connect):
     assert sum(len(node.received(Status)) for node in nodes) < 150  # every 20 ms, there would be 450
 
 
-def test_change_of_members_is_complete_without_its_response(node, connect):
+def test_change_of_members_is_complete_without_its_response(node, connect, host):
     """The leader has no connection yet to the node that forwarded the request, so the response is lost."""
     leader = Leader(node)
 
@@ -473,8 +459,7 @@ def test_change_of_members_is_complete_without_its_response(node, connect):
         )
 
     leader.responders[ChangeMembers] = change
-    started_s = time.monotonic()
     connect(node).change_members(add=[Member("d", "h:1", "h:2")], timeout_s=60)
-    assert time.monotonic() - started_s < 30
+    assert host.now_s() < 3
     assert len(node.received(ChangeMembers)) == 1
     assert len(node.received(Status)) >= 2

@@ -1,7 +1,6 @@
 """The scenario against correct and faulty nodes, and its output."""
 
 import json
-import time
 from types import SimpleNamespace
 
 import msgspec
@@ -12,12 +11,12 @@ from client.scenario import Plan, Scenario
 from client.scenario_log import ScenarioLog, Step
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
+from raft_zmq.host import REAL_HOST
 from raft_zmq.wire.client_messages import Done, Read, Status
 from raft_zmq.wire.commands import Outcome
 from raft_zmq.wire.invocations import Invocation
 from raftlab.workload.history import HistoryWriter
 from tests.unit.client_fakes import FakeNode, Follower, Leader, config
-from tests.waiting import TIMEOUT_S
 
 
 def run_scenario(tmp_path, node: FakeNode, kill_leader: str = "") -> tuple[bool, list[Step]]:
@@ -85,7 +84,9 @@ def test_operation_is_unknown_after_ctrl_c(tmp_path):
 
     log = ScenarioLog("client", "", "")
     with pytest.raises(KeyboardInterrupt), HistoryWriter(tmp_path / "h") as history:
-        Scenario(SimpleNamespace(query=interrupted), Plan(tag="t"), log, history)._execute(Invocation("get", "n"))
+        Scenario(SimpleNamespace(query=interrupted, host=REAL_HOST), Plan(tag="t"), log, history)._execute(
+            Invocation("get", "n")
+        )
     (line,) = map(json.loads, (tmp_path / "h").read_text().splitlines())
     assert (line["op"], line["result"], line["return"]) == ("get", "unknown", None)
 
@@ -99,9 +100,8 @@ def test_operation_is_unknown_after_ctrl_c(tmp_path):
     ],
     ids=["no leader", "elected", "not elected"],
 )
-def test_election_does_not_fail_the_redirect(nodes, connect, monkeypatch, change, passed, got):
+def test_election_does_not_fail_the_redirect(nodes, connect, change, passed, got):
     """The follower changes just before the read. If it knows no leader then, it does so a moment later."""
-    monkeypatch.setattr(cluster_steps, "ASK_TIMEOUT_S", TIMEOUT_S)
     a, b, _ = nodes
     Leader(a)
     follower = Follower(b, leader=a)
@@ -121,13 +121,13 @@ def test_election_does_not_fail_the_redirect(nodes, connect, monkeypatch, change
     assert [(step.passed, step.got) for step in log.steps] == [(passed, got)]
 
 
-def test_nodes_may_return_later_than_a_response(node, tmp_path):
+def test_nodes_may_return_later_than_a_response(node, host):
     """A killed pod starts again after 12 s or more, and a request waits 10 s at most."""
     leader = Leader(node)
-    begun_s = time.monotonic()
+    begun_s = host.now_s()
 
     def silent_at_first(request):
-        return leader.respond(request) if time.monotonic() > begun_s + 0.5 else None
+        return leader.respond(request) if host.now_s() > begun_s + 0.5 else None
 
     leader.responders[Status] = silent_at_first
     log = ScenarioLog("client", "http://client:1", node.address)

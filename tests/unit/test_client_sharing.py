@@ -31,10 +31,10 @@ if __name__ == "__main__":
 """
 
 
-def test_threads_share_a_client(node, connect):
+def test_threads_share_a_client(real_node, connect):
     """With one session for all, the state machine rejects some writes as outdated."""
-    Leader(node)
-    client = connect(node)
+    Leader(real_node)
+    client = connect(real_node)
 
     def write_and_read(number: int) -> bool:
         key = b"%d" % number
@@ -46,9 +46,9 @@ def test_threads_share_a_client(node, connect):
 
 
 @pytest.mark.parametrize("start_method", ["fork", "spawn"])
-def test_child_process_uses_the_client(node, connect, tmp_path, start_method):
-    Leader(node)
+def test_child_process_uses_the_client(real_node, connect, tmp_path, start_method):
+    Leader(real_node)
     program = tmp_path / "parent.py"
     program.write_text(PARENT)
-    subprocess.run([sys.executable, str(program), start_method, node.address], timeout=TIMEOUT_S, check=True)
-    assert connect(node).incr(b"n", 0) == 3
+    subprocess.run([sys.executable, str(program), start_method, real_node.address], timeout=TIMEOUT_S, check=True)
+    assert connect(real_node).incr(b"n", 0) == 3

@@ -7,7 +7,7 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire.client_messages import Done
 from tests.unit.client_fakes import FakeNode, config, status
-from tests.waiting import TIMEOUT_S, wait_until
+from tests.waiting import TIMEOUT_S
 
 
 @pytest.fixture
@@ -35,7 +35,7 @@ def test_unnamed_service_is_not_listed_as_a_node(nodes):
 def test_silent_node_has_no_status(nodes, connect):
     nodes[2].responder = lambda request: None
     client = connect(nodes[0])
-    wait_until(lambda: [found.status is None for found in client.survey(timeout_s=0.3)] == [False, False, True])
+    assert [found.status is None for found in client.survey()] == [False, False, True]
 
 
 def test_node_with_an_old_configuration_hides_no_member(nodes, connect):

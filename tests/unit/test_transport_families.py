@@ -14,7 +14,7 @@ from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.client.engine import Engine
 from raft_zmq.core.membership import Member
 from raft_zmq.wire.client_messages import Status
-from tests.unit.client_fakes import FakeNode, Leader
+from tests.unit.client_fakes import Leader, LoopbackFakeNode
 from tests.unit.transport_world import Node, until
 from tests.waiting import TIMEOUT_S
 
@@ -33,7 +33,7 @@ def run_with_hosts(hosts: Path, work: Callable[..., None], *arguments: str) -> N
 
 
 def ask_as_client(name: str, listens_at: str) -> None:
-    node = FakeNode("a", address=f"{listens_at}:*")
+    node = LoopbackFakeNode("a", f"{listens_at}:*")
     Leader(node)
     address = f"{name}:{node.address.rpartition(':')[2]}"
     engine = Engine(ClientConfig(cluster_id="raft", endpoints=(Endpoint("a", address),), keys=None))

@@ -123,8 +123,8 @@ def test_permanent_learner_does_not_vote(simulate):
     ("arguments", "expected"),
     [
         (("add", "n4"), "id=host:peer_port:client_port"),
-        (("add", "n4=192.0.2.9:70000:1"), "id=host:peer_port:client_port"),
-        (("add", "n2=192.0.2.9:7001:7000"), "To move a member, start it at its new address"),
+        (("add", "n4=127.0.0.1:70000:1"), "id=host:peer_port:client_port"),
+        (("add", "n2=127.0.0.1:7001:7000"), "To move a member, start it at its new address"),
         (("remove", "n9"), "n9"),
         (("promote", "n9"), "n9"),
         (("remove", "n1", "n2", "n3"), "at least one voter"),
