@@ -84,6 +84,10 @@ class SnapshotWritten(Input, frozen=True):
     snapshot_bytes: int = 0  # size of the snapshot
 
 
+class SnapshotStored(Input, frozen=True):
+    """The received snapshot is checked and synced, so SnapshotInstalled will follow. Applied entries can be freed."""
+
+
 class SnapshotInstalled(Input, frozen=True):
     """The caller has synced a received snapshot and restored the state machine from it.
 

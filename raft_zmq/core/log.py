@@ -90,13 +90,16 @@ class RaftLog:
     def compact(self, index: int, term: int, keep_from: int) -> None:
         """Drop the entries before `keep_from`, after a snapshot up to `index` was written (§7)."""
         self.snapshot_index, self.snapshot_term = index, term
-        keep_from = min(keep_from, index + 1)
-        if keep_from <= self.first_index:
+        self.compact_up_to(min(keep_from - 1, index))
+
+    def compact_up_to(self, index: int) -> None:
+        """Drop the entries up to `index`, which a snapshot on the disk must cover."""
+        if index < self.first_index:
             return
-        new_start_term = self.term_at(keep_from - 1)
+        new_start_term = self.term_at(index)
         assert new_start_term is not None
-        del self._entries[: keep_from - self.first_index]
-        self.first_index = keep_from
+        del self._entries[: index + 1 - self.first_index]
+        self.first_index = index + 1
         self.start_term = new_start_term
 
     def last_index_not_above(self, index: int, term: int) -> tuple[int, int]:

@@ -81,6 +81,8 @@ class Raft:
                 transfer.request(state, item)
             case inputs.SnapshotWritten():
                 self._snapshot_written(item)
+            case inputs.SnapshotStored():
+                state.log.compact_up_to(state.last_applied)  # the memory may be too small for them beside the new state
             case inputs.SnapshotInstalled(last_index):
                 following.snapshot_installed(state, last_index)
             case inputs.SnapshotFailed():

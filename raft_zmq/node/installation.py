@@ -4,7 +4,6 @@ Checking and restoring a large snapshot takes many seconds. A thread does that, 
 leader, to candidates and to probes. Meanwhile, the core returns no entries to apply, and starts no election.
 """
 
-from collections.abc import Callable
 from functools import partial
 
 import msgspec
@@ -42,6 +41,7 @@ class Installation(msgspec.Struct, eq=False):
         """Store a chunk. The last one starts the installation."""
         if chunk.done:
             self.running = True
+            self.replica.history.restart(self.replica.last_applied)  # the loop may still use the feeds of watchers
             self.host.start_thread("install", partial(self._install, self.storage.receiver.hand_over(), chunk))
             return
         try:
@@ -51,22 +51,29 @@ class Installation(msgspec.Struct, eq=False):
 
     def _install(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
         try:
-            ended = self._check_and_restore(receiver, last)
+            self._check_and_restore(receiver, last)
         except Exception as error:  # noqa: BLE001  # the old state may be gone, so the loop stops the node
-            ended = partial(_raise, error)
-        self.mailbox.post(ended)
+            self.mailbox.post(partial(_raise, error))
 
-    def _check_and_restore(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> Callable[[], None]:
+    def _check_and_restore(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
         try:
             receiver.receive(last)
         except (PeerError, DiskFullError) as error:
-            return partial(self._rejected, last, error)
+            self.mailbox.post(partial(self._rejected, last, error))
+            return
+        self.mailbox.post(partial(self._step, inputs.SnapshotStored()))
+        if self.replica.store is None:  # a custom state machine may rely on being called from one thread
+            self.mailbox.post(self._restore)
+        else:
+            self._restore()
+        self.mailbox.post(partial(self._installed, last))
+
+    def _restore(self) -> None:
         self.storage.snapshots.restore(self.replica)
-        return partial(self._installed, last)
 
     def _installed(self, last: InstallSnapshot) -> None:
         self.running = False
-        self.raft.step(self.host.now_s(), inputs.SnapshotInstalled(last.last_index))
+        self._step(inputs.SnapshotInstalled(last.last_index))
         installed = events.SnapshotInstalled(
             index=last.last_index, entry_term=last.last_term, digest=self.replica.digest, total_bytes=last.total_bytes
         )
@@ -78,7 +85,10 @@ class Installation(msgspec.Struct, eq=False):
         if isinstance(error, DiskFullError):
             self.disk.snapshot_found_no_space(self.host.now_s())
         self.log.message("warning", str(error))
-        self.raft.step(self.host.now_s(), inputs.SnapshotFailed(chunk.last_index))
+        self._step(inputs.SnapshotFailed(chunk.last_index))
+
+    def _step(self, item: inputs.Input) -> None:
+        self.raft.step(self.host.now_s(), item)
 
 
 def _raise(error: Exception) -> None:

@@ -149,8 +149,13 @@ def _majority(
 
 def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:
     for status in statuses:
-        if status.memory == "full":
-            used, limit = status.memory_bytes >> 20, status.memory_limit_bytes >> 20
+        used, limit = status.memory_bytes >> 20, status.memory_limit_bytes >> 20
+        if status.memory == "full" and status.role == "follower" and status.behind and not status.ready:
+            yield (
+                f"{status.node_id}: memory is too small for the data ({used} of {limit} MiB in use), so the node gets "
+                "no new entries. Raise its memory limit, or delete keys and then give it an empty disk."
+            )
+        elif status.memory == "full":
             yield (
                 f"{status.node_id}: memory is full ({used} of {limit} MiB in use). As leader the node rejects writes. "
                 "Delete keys, or raise the memory limit of all nodes."

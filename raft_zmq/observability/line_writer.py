@@ -79,6 +79,7 @@ class LineWriter:
 
     def _is_writable(self, timeout_s: float | None) -> bool:
         """Also True if the stream is broken, because a write then fails at once."""
+        assert self._descriptor is not None
         try:
             return bool(select.select([], [self._descriptor], [], timeout_s)[1])
         except (OSError, ValueError):

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.history import CHANGE_BYTES, HISTORY_BYTES
+from raft_zmq.state_machine.history import CHANGE_BYTES
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
 from raft_zmq.wire.commands import Change
@@ -72,7 +72,7 @@ class Watches:
         self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
         self._tokens = float(RESPONSES_PER_S)
         self._refilled_s = clock()
-        self._progress_at_bytes = HISTORY_BYTES // 2
+        self._progress_at_bytes = replica.history.bytes_max // 2
 
     def __bool__(self) -> bool:
         """Whether the next turn can send a response."""
@@ -99,7 +99,7 @@ class Watches:
         history = self._history
         if history.recorded_bytes >= self._progress_at_bytes:
             # An idle watcher learns the current revision in time to resume from the history of another node.
-            self._progress_at_bytes = history.recorded_bytes + HISTORY_BYTES // 2
+            self._progress_at_bytes = history.recorded_bytes + history.bytes_max // 2
             history.changed.update(self._held)
         if history.changed:
             for prefix in sorted(history.changed):

@@ -141,11 +141,11 @@ def reply_before_the_sync(sound: Any, node: Any, ready: Any) -> Any:
     return sound(node, ready)
 
 
-@_bug("node.compaction.Compaction.receive", "lose_disk", "isolate", load="large")
-def snapshot_leaves_the_old_data(sound: Any, compaction: Any, *arguments: Any) -> Any:
+@_bug("node.installation.Installation._restore", "lose_disk", "isolate", load="large")
+def snapshot_leaves_the_old_data(sound: Any, installation: Any, *arguments: Any) -> Any:
     """A follower installs a snapshot, but keeps the old data of its state machine."""
-    with patch.object(compaction.replica.machine, "restore", list):
-        return sound(compaction, *arguments)
+    with patch.object(installation.replica.machine, "restore", list):
+        return sound(installation, *arguments)
 
 
 @_bug("node.memory_watch.MemoryWatch._is_full", "snapshot", load="filling")

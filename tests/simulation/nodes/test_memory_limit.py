@@ -4,6 +4,7 @@ import pytest
 
 from raft_zmq import events
 from raft_zmq.errors import RejectedError
+from raft_zmq.observability.health import health
 
 KIB, MIB = 1 << 10, 1 << 20
 LIMIT_BYTES = 8 * MIB
@@ -47,8 +48,9 @@ def test_full_follower_gets_no_entries_until_its_limit_is_raised(simulate):
         for number in range(150):  # 9.4 MiB
             client.put(b"%d" % number, VALUE)
             cluster.run_for(0.01)
-    cluster.run_for(2.0)
+    cluster.run_until(lambda: not follower.status.ready, within_s=12.0)
     assert (follower.status.memory, follower.status.keys < 150) == ("full", True)
+    assert "gets no new entries" in " ".join(health(list(cluster.statuses().values())))
     follower.memory_limit_bytes = 0
     cluster.check()
 
@@ -74,6 +76,20 @@ def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     assert count * len(VALUE) > 0.6 * LIMIT_BYTES
     delete(cluster, count)
     cluster.run_until(lambda: all(node.status.memory == "good" and not node.status.keys for node in cluster))
+
+
+def test_installed_snapshot_takes_the_place_of_the_old_log(simulate):
+    cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    follower = cluster[cluster.followers()[0]]
+    with cluster.client() as client:
+        for _ in range(56):  # 3.5 MiB of log, and later 5.5 MiB of data
+            client.put(b"one", VALUE)
+    cluster.wait_until_equal()
+    follower.kill()
+    fill(cluster)
+    cluster.start(follower.name)
+    cluster.wait_until_equal()
+    assert follower.logged(events.SnapshotInstalled)[-1].total_bytes > 5 * MIB
 
 
 @pytest.mark.parametrize("recovers", [False, True], ids=["restart", "recover"])
