@@ -12,9 +12,8 @@ import msgspec
 
 from raft_zmq import version
 from raft_zmq.errors import SettingsError
-from raftlab import rules
 from raftlab.checker.check import check_run
-from raftlab.checker.finding_text import by_severity
+from raftlab.checker.finding_text import KINDS
 from raftlab.checker.gather import REPEAT_FILE, gather
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import counted, listed
@@ -23,7 +22,7 @@ from raftlab.experiments.expectations import LAB
 from raftlab.experiments.experiment import Experiment
 from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.markdown import evidence, folded, paragraphs
-from raftlab.experiments.repeat import Outcome, Repeater, kind, mistake, steps_before
+from raftlab.experiments.repeat import Outcome, Repeater, kind, steps_before
 from raftlab.experiments.smallest import in_words
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
 from raftlab.installed import write_wheel
@@ -34,10 +33,7 @@ EXPERIMENT, ISSUE, REPEAT = "experiment.yaml", "issue.md", "repeat.sh"
 LEFT_OUT = "environment variables, hidden files, files with private keys, and the path of your home folder"
 
 TITLES = {  # by what failed, the most serious first
-    rules.ACKNOWLEDGED_WRITES.id: "An acknowledged write is lost",
-    "writes_need_majority": "A node acknowledges writes without a majority",
-    rules.LINEARIZABILITY.id: "A client reads a value that does not fit the other responses",
-    "works_again": "The server does not work again",
+    **{str(finding.__struct_config__.tag): described.title for finding, described in KINDS.items()},
     "write_gap_below": "No write is acknowledged for a long time",
 }
 SCRIPT = """#!/bin/sh
@@ -73,8 +69,8 @@ def write_bug_report(
         say(f"Looking for the fewest faults that cause it, for up to {limit_s:.0f} s:")
         with tempfile.TemporaryDirectory(prefix="raftlab-") as runs:
             with ForeignServer(server=folder / SERVER / FILE) as nodes:
-                repeater = Repeater(nodes, seed, mistake(failure), Path(runs), limit_s)
-                experiment = repeater.reduce(msgspec.structs.replace(experiment, steps=steps), say)
+                repeater = Repeater(nodes, seed, kind(failure), Path(runs), limit_s)
+                experiment = repeater.reduce(msgspec.structs.replace(experiment, steps=steps, reach=()), say)
                 outcomes = repeater.repeat(experiment)
             worst = min(outcomes, key=lambda one: min(map(_rank, one.failed or ()), default=len(TITLES) + 1))
             shutil.copytree(worst.folder if worst.failed else run, folder / RUN, ignore=shutil.ignore_patterns(FOLDER))
@@ -96,7 +92,7 @@ def write_bug_report(
 
 def most_telling(violations: Sequence[Violation]) -> Violation:
     """The most serious one: other runs must show the same finding."""
-    return min((violations[number] for number in by_severity(violations)), key=lambda one: _rank(kind(one)))
+    return min(violations, key=lambda one: _rank(kind(one)))
 
 
 def _rank(failure: str) -> int:

@@ -149,7 +149,7 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
             limit += sum(fault.held_s for fault in observed.faults)
         status, detail = CHECKS[name](observed, limit)
         if name in TIME_LIMITS and time_factor > 1:
-            detail += f" (limit with real nodes: {limit:g} s)"
+            detail += f" (limit with real nodes: {limit:.3g} s)"
         results.append(Result(f"{name}: {_as_written(expected)}", status, detail))
     return results
 

@@ -27,18 +27,15 @@ LATE_S = 1.0  # a step can begin that much later than planned
 
 
 def kind(violation: Violation) -> str:
-    """What failed: the same in all runs."""
+    """What failed, without the numbers of this run: the ID of its finding, or else the expectation or the rule."""
+    if violation.finding:
+        return violation.finding.id
     missed = re.match(r"Expected (\w+)", violation.what) if violation.rule_id == rules.EXPECTATION.id else None
     return missed[1] if missed else violation.rule_id
 
 
-def mistake(violation: Violation) -> str:
-    """What is wrong with the server, without the numbers of this run. The same mistake can have several effects."""
-    return violation.finding.id if violation.finding else kind(violation)
-
-
 class Outcome(NamedTuple):
-    """A run with its folder, and what failed by the same mistake; None if the result is inconclusive."""
+    """A run with its folder, and its findings if the original one is among them; None if it is inconclusive."""
 
     folder: Path
     failed: set[str] | None
@@ -95,8 +92,8 @@ class Repeater:
             return Outcome(folder, None)
         finally:
             self._longest_s = max(self._longest_s, time.monotonic() - began_s)
-        is_same = any(mistake(one) == self._wrong for one in found.violations)
-        failed = {kind(one) for one in found.violations} if is_same else set()
+        kinds = {kind(one) for one in found.violations}
+        failed = kinds if self._wrong in kinds else set()
         return Outcome(folder, failed if failed or found.result != "inconclusive" else None)
 
 

@@ -12,7 +12,8 @@ from raftlab.experiments.situations import Install
 from raftlab.experiments.targets import Fault
 
 INSTALLED = re.compile(
-    r"\b(install|restor|appl[iy]|receiv|gett)(ed|ing)( \w+){0,2} snapshot\b|\bsnapshot (install|restor|appli|receiv)ed",
+    r"\b(install|restor|appl[iy]|receiv|gett)(ed|ing)( \w+){0,2} snapshot\b"
+    r"|\bsnapshot[ _](install|restor|appli|receiv)ed",
     re.IGNORECASE,
 )
 FAILED = re.compile(r"fail|error|reject|ignor|\bnot?\b", re.IGNORECASE)

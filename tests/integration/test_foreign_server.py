@@ -44,8 +44,8 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
 def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
     write_server(tmp_path, "forgets")
     code, output = raftlab(tmp_path, "server", "check")
-    assert code == 0, output
-    assert "! After all nodes had been killed and started again, the values are gone." in output
+    assert code == 1, output
+    assert re.search("FAILED lost-write: .* in_memory: true", output)
     with (tmp_path / "server.yaml").open("a") as file:
         file.write("in_memory: true\n")
     code, output = run_experiment(tmp_path, "power-failure")
@@ -65,7 +65,7 @@ def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
     text = (
         file.read_text().replace('"{value}"}', '"{value}", done: ok}').replace("read: value", "read: value, done: ok")
     )
-    file.write_text(text + "  not_done: [not leader]\n")
+    file.write_text(text.replace("lacks:", "  not_done: [not leader]\nlacks:"))
     assert_passes(tmp_path, "leader-killed")
 
 
@@ -123,7 +123,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     assert "in 1 of 1 run" in output, output
     (issue,) = tmp_path.glob("artifacts/experiments/*/bug-report/issue.md")
     text = issue.read_text()
-    assert "A node acknowledges writes without a majority: in 1 of 1 run" in text  # a loss also needs an election
+    assert "A write is acknowledged without a quorum: in 1 of 1 run" in text  # a loss also needs an election
     assert "with `status 200`" in text
     assert re.search(r"Lab in this run: .*proxy \d", text)
     assert str(tmp_path) not in text

@@ -11,6 +11,7 @@ client:
   put: {method: PUT, url: "http://{node}/{key}", body: "{value}"}
   get: {url: "http://{node}/{key}"}
   not_done: [421]
+lacks: [snapshots]
 """
 
 # By mistake of small_raft.py: the experiment that finds it, and what the output says.

@@ -2,7 +2,7 @@
 
     raft_node.py client
 
-is the client program for it. It follows the redirections of a node to the leader.
+is the client program for it. It uses a node only while that node leads, because RaftClient would go to any leader.
 """
 
 import json
@@ -34,6 +34,8 @@ def run_node(name, listen, client, entries):
         "client_port": int(client.split(":")[1]),
         "http_port": free_ports(1)[0],
         "auth": "none",
+        "snapshot_log_bytes": 16 << 10,
+        "trailing_entries": 0,
         "election_timeout_s_min": 0.5,
         "election_timeout_s_max": 1.0,
     }
@@ -43,6 +45,10 @@ def run_node(name, listen, client, entries):
     os.execv(sys.executable, [sys.executable, "-P", "-m", "raft_zmq.cli.node", "--config", "node.yaml"])
 
 
+def leads(client, address):
+    return client.status(address).role == "leader"
+
+
 def run_client():
     clients = {}
     for line in sys.stdin:
@@ -50,7 +56,9 @@ def run_client():
         node = request["node"]
         client = clients[node] = clients.get(node) or connect(node, timeout_s=2.0)
         try:
-            if request["op"] == "put":
+            if not leads(client, node):
+                answer = {"ok": False}
+            elif request["op"] == "put":
                 client.put(request["key"].encode(), request["value"].encode())
                 answer = {"ok": True}
             else:

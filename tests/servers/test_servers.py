@@ -59,6 +59,7 @@ def test_nodes_of_this_project_pass_all_experiments(tmp_path):
         f"node: {program} {{name}} {{listen}} {{client}} {{cluster}}\n"
         f"client: {program} client\n"
         'peer: "{name}/{peer}/{client}"\n'
+        "snapshot_writes: 500\n"
     )
     code, output = run_experiment(tmp_path, "all")
     assert code == 0, output

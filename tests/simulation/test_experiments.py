@@ -22,6 +22,7 @@ from raftlab.experiments.experiment import Expectations, Step, schedule
 from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import Simulator
+from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.smallest import smallest
 from raftlab.experiments.targets import Fault
 from raftlab.history import Operation
@@ -95,6 +96,8 @@ def test_unhealthy_cluster_is_inconclusive(tmp_path):
         ("target: leader", "target: n7", r":3: steps: target n7 is none of the 3 nodes\."),
         ("target: leader", "tarjet: leader", r":4: unknown field tarjet\. Allowed: action, target, .*\."),
         ("linearizable: true", "fast: true", r":5: unknown field fast\. Allowed: new_leader_within, .*\."),
+        ("target: leader", "until: dawn", r":4: until: expected one of failover, .*, found dawn\."),
+        ("expect:", "reach: [moon]\nexpect:", r":5: reach: expected a list of failover, .*, found moon\."),
         ("lesson: One sentence.\n", "", r":1: Object missing required field `lesson`\."),
         ("{linearizable: true}", "{linearizable", r":\d+: not valid YAML: .*\."),
     ],
@@ -107,7 +110,8 @@ def test_mistake_names_line_and_allowed_values(tmp_path, old, new, error):
 
 
 def own_raft_can_do(name):
-    return not {step.action for step in read.read(read.find(name)).steps} & LACKS
+    one = read.read(read.find(name))
+    return not {step.action for step in one.steps} & LACKS and "snapshot_catch_up" not in one.situations
 
 
 @pytest.mark.parametrize("name", [name for name in read.names() if own_raft_can_do(name)])
@@ -303,6 +307,29 @@ def test_each_expectation_has_a_check_and_a_description():
     assert set(fields) == set(CHECKS), "write the check in raftlab/experiments/expectations.py"
     page = (read.FOLDER.parent / "docs" / "experiments.md").read_text()
     assert [name for name in fields if f"| `{name}: " not in page] == [], "describe them in docs/experiments.md"
+
+
+def test_document_describes_each_situation():
+    page = (read.FOLDER.parent / "docs" / "experiments.md").read_text()
+    assert [name for name, one in SITUATIONS.items() if f"| `{name}` | {one.meaning}" not in page] == []
+
+
+def test_each_experiment_declares_a_situation():
+    assert [name for name in read.names() if not read.read(read.find(name)).reach] == []
+
+
+def test_fault_that_ends_before_the_failover_is_inconclusive_unless_it_is_held(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    text = VALID.replace("kill, target: leader", "pause, duration: 50ms") + "reach: [failover]\n"
+    (tmp_path / "mine.yaml").write_text(text)
+    found = json.loads(CliRunner().invoke(experiment, ["run", "mine.yaml", "--json"]).stdout)
+    assert (found["result"], found["covered"]) == ("inconclusive", [])
+    assert found["not_covered"] == ["mine: Not reached: failover."]
+    (folder,) = (tmp_path / "artifacts" / "experiments").iterdir()
+    assert json.loads((folder / "verdict.json").read_text())["result"] == "inconclusive"
+    (tmp_path / "mine.yaml").write_text(text.replace("50ms", "50ms, until: failover"))
+    found = json.loads(CliRunner().invoke(experiment, ["run", "mine.yaml", "--json"]).stdout)
+    assert (found["result"], found["covered"]) == ("passed", ["failover"])
 
 
 def test_rejected_change_of_members_proves_nothing(tmp_path):

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab import rules
+from raftlab.checker.findings import LostWrite, StaleRead
 from raftlab.checker.verdict import Violation
 from raftlab.experiments import read
 from raftlab.experiments.bug_report import how_often, most_telling
@@ -45,20 +45,20 @@ def test_long_run_is_reduced_with_few_short_runs(long_run):
 
 
 def test_loss_is_repeated_rather_than_a_stale_read():
-    loss = Violation(rule_id=rules.ACKNOWLEDGED_WRITES.id, what="Lost.")
-    stale_read = Violation(rule_id=rules.LINEARIZABILITY.id, what="Stale.")
+    loss = Violation(finding=LostWrite(None, ()), what="Lost.")
+    stale_read = Violation(finding=StaleRead(None, ()), what="Stale.")
     assert most_telling([stale_read, stale_read, loss]) == loss
 
 
 def test_each_failure_is_counted_for_itself(long_run):
     """One mistake often has several effects, and the worst one may be rare."""
-    found = [{"writes_need_majority"}, {"acknowledged_writes", "writes_need_majority"}, set(), None]
+    found = [{"write-without-quorum"}, {"lost-write", "write-without-quorum"}, set(), None]
     outcomes = [Outcome(Path(), one) for one in found]
     seen, *lines = how_often(msgspec.structs.replace(long_run, steps=()), outcomes).splitlines()
     assert seen == "Seen with 3 nodes on one machine, without a fault:"
     assert lines == [
         "- An acknowledged write is lost: in 1 of 3 runs",
-        "- A node acknowledges writes without a majority: in 2 of 3 runs",
+        "- A write is acknowledged without a quorum: in 2 of 3 runs",
     ]
     assert how_often(long_run, outcomes[-2:]).endswith("It was not seen again in 1 run.")
 

@@ -10,7 +10,7 @@ from raftlab.foreign.addresses import Node
 from raftlab.foreign.answers import REFUSED
 from raftlab.foreign.contract import Behavior, HttpClient, Read, Request
 from raftlab.foreign.meaning import Answer, Response, understand
-from raftlab.foreign.trial import Trial
+from raftlab.foreign.trial import ServerFailedError, Trial
 
 URL = "http://{node}/{key}"
 
@@ -35,13 +35,14 @@ def clock(monkeypatch):
     return clock
 
 
-def run_trial(folder, answer):
+def run_trial(folder, answer, why_not_ready=None, **parts):
     """Try nodes that answer in this way to each operation. Returns the problem, and the trial."""
     nodes = [Node(name=name, command=("kv",), folder="", listens="", serves=f"{name}:1") for name in ("n1", "n2", "n3")]
     cluster = SimpleNamespace(
         nodes=nodes,
         clients=SimpleNamespace(
-            ask=lambda node, op, key, value, _: msgspec.structs.asdict(answer(node, op, key, value))
+            ask=lambda node, op, key, value, _: msgspec.structs.asdict(answer(node, op, key, value)),
+            why_not_ready=why_not_ready,
         ),
         control=SimpleNamespace(ended=dict),
         behavior=Behavior(),
@@ -51,6 +52,7 @@ def run_trial(folder, answer):
         save=lambda: None,
         shortcuts=list,
     )
+    vars(cluster).update(parts)
     tried = Trial(cluster, folder, "")
     return tried.run(60.0), tried
 
@@ -237,3 +239,56 @@ def test_silent_server_is_reported_early_with_what_it_printed(tmp_path, clock, c
     for text in (problem, early):
         assert "The nodes must accept clients at n1:1, n2:1 and n3:1." in text
         assert "n1 printed:\n    listening on :8080" in text
+
+
+def memory(erases=False):
+    """A store that all nodes share."""
+    data = {}
+
+    def answer(_, op, key, value):
+        if op == "put":
+            data[key] = value
+        return Answer("ok", None if op == "put" else data.pop(key, None) if erases else data.get(key), status=200)
+
+    return answer, data
+
+
+def test_read_that_erases_its_key_is_a_lost_write(tmp_path, clock):
+    with pytest.raises(ServerFailedError) as raised:
+        run_trial(tmp_path, memory(erases=True)[0])
+    assert raised.value.finding.id == "lost-write"
+    assert "server.yaml" not in str(raised.value)
+
+
+def test_values_that_are_gone_after_a_restart_are_lost_writes(tmp_path, clock):
+    answer, data = memory()
+    control = SimpleNamespace(ended=dict, end=lambda *_, **__: data.clear())
+    _, tried = run_trial(tmp_path, answer, control=control, restart=list)
+    with pytest.raises(ServerFailedError, match="in_memory: true") as raised:
+        tried.restart(10.0)
+    assert raised.value.finding.id == "lost-write"
+
+
+def test_node_that_exits_has_crashed_only_if_it_had_worked(tmp_path, clock):
+    (tmp_path / "n2.out").write_text("2030-01-01T00:00:00Z panic: concurrent map writes\n")
+    control = SimpleNamespace(ended=lambda: {"n2": 2})
+    with pytest.raises(ServerFailedError, match="panic: concurrent map writes") as raised:
+        run_trial(tmp_path, memory()[0], control=control)
+    assert (raised.value.finding.id, raised.value.finding.node) == ("node-crashed", "n2")
+    problem, _ = run_trial(tmp_path, lambda *_: Answer("fail", text=REFUSED, is_of_node=False), control=control)
+    assert "must run until it is stopped" in problem
+
+
+def test_server_that_bypasses_the_proxy_can_be_tested(tmp_path, clock):
+    problem, tried = run_trial(tmp_path, memory()[0], proxy=SimpleNamespace(traffic=dict))
+    assert (problem, tried.uses_proxy, tried.notes) == ("", False, [trial.NO_PROXY])
+
+
+@pytest.mark.parametrize(("ready_s", "problem"), [(15, ""), (99, "n3 does not pass `ready`: learner. If the server")])
+def test_nothing_begins_before_all_nodes_are_ready(tmp_path, clock, ready_s, problem):
+    def why_not_ready(node):
+        return "learner" if node == "n3" and clock.now_s < ready_s else ""
+
+    found, _ = run_trial(tmp_path, memory()[0], why_not_ready, behavior=Behavior(ready="is-voter"))
+    assert found.startswith(problem) if problem else not found
+    assert clock.now_s >= 15

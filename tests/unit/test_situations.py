@@ -1,0 +1,263 @@
+"""A run passes only if its evidence shows the situations that it declares. No test here has a clock."""
+
+import random
+from itertools import count
+
+import pytest
+from msgspec.structs import replace
+
+from raftlab.checker.facts import Histories
+from raftlab.experiments.expectations import Evidence, Observed, check
+from raftlab.experiments.experiment import SITUATION_NAMES, Expectations, Experiment, Step
+from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, proof
+from raftlab.experiments.snapshot_lines import find_installs
+from raftlab.experiments.steps import play
+from raftlab.experiments.targets import Effect, Fault
+from raftlab.history import Operation
+
+NODES = ("n1", "n2", "n3")
+_numbers = count(1)
+
+
+def operation(op, node, at_s, key="k", result="ok", took_s=0.01, **fields):
+    number, call = next(_numbers), int(at_s * 1e9)
+    end = None if result == "unknown" else call + int(took_s * 1e9)
+    value = f"v{number}" if op != "get" else None
+    given = {"client": "c", "value": value} | fields
+    return Operation(id=number, op=op, key=key, call=call, return_=end, result=result, node=node, **given)
+
+
+def put(node, at_s, **fields):
+    return operation("put", node, at_s, **fields)
+
+
+def get(node, at_s, **fields):
+    return operation("get", node, at_s, **fields)
+
+
+def fault(action="pause", nodes=("n1",), target="leader", **fields):
+    """It acts from 10 s to 20 s."""
+    times = {"at_s": 10.0, "end_s": 20.0, "acted_s": (10.0, 20.0)}
+    return Fault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
+
+
+MAJORITY = fault("kill", ("n2", "n3"), "majority", stops_majority=True)
+FOLLOWER = fault(target="follower", unseats=False)
+
+
+@pytest.mark.parametrize(
+    ("name", "injected", "operations", "without"),
+    [
+        ("failover", fault(), [put("n2", 12)], [put("n2", 9.999), put("n2", 21), put("n2", 12, result="unknown")]),
+        ("failover", fault("partition"), [put("n2", 12)], [put("n1", 12), put("service/db", 12), get("n2", 12)]),
+        ("failover", fault(), [put("n2", 12)], [operation("cas", "n2", 12, output=False)]),
+        ("failover", fault("kill"), [put("n2", 22)], [get("n1", 21), put("n2", 22)]),
+        (
+            "old_leader_read",
+            fault(),
+            [put("n2", 12), get("n1", 19.8, result="unknown")],
+            [put("n2", 12), get("n2", 19)],
+        ),
+        (
+            "old_leader_read",
+            fault(),
+            [put("n2", 12), get("n1", 16, took_s=4)],
+            [put("n2", 12), get("n1", 11, took_s=9)],
+        ),
+        (
+            "old_leader_read",
+            fault(),
+            [put("n2", 12), get("n1", 19.8)],
+            [put("n2", 12), get("n1", 13, result="unknown")],
+        ),
+        ("write_during_fault", FOLLOWER, [put("n2", 15)], [put("n2", 9), put("n2", 19, took_s=2)]),
+        ("write_after_fault", fault(), [put("n1", 21)], [put("n1", 19, took_s=2)]),
+        ("write_without_quorum", MAJORITY, [put("n1", 11, result="unknown")], [get("n1", 11), put("n1", 9.5)]),
+        ("backlog", FOLLOWER, [put("n2", 15)] * 60, [put("n2", 15)] * 59),
+        ("concurrent_writes", None, [put("n1", 1), put("n1", 1.005)], [put("n1", 1), put("n1", 1, key="other")]),
+        ("read_after_write", None, [put("n1", 1), get("n1", 2)], [get("n1", 1), put("n1", 2)]),
+    ],
+)
+def test_situation_needs_its_evidence(name, injected, operations, without):
+    assert proof(name, Seen(operations, None), [injected])
+    assert not proof(name, Seen(without, None), [injected])
+
+
+@pytest.mark.parametrize("injected", [FOLLOWER, fault(effect=Effect("unknown", "leader unknown"))])
+def test_no_failover_unless_the_fault_hit_the_leader(injected):
+    assert not proof("failover", Seen([put("n2", 12)], None), [injected])
+
+
+@pytest.mark.parametrize(("election", "is_reached"), [((11, "n2"), True), ((11, "n1"), False), ((21, "n2"), False)])
+def test_failover_of_nodes_with_logs_needs_an_election(election, is_reached):
+    seen = Seen([put("", 12), put("", 22)], [Election(*election, term=2)])
+    assert bool(proof("failover", seen, [fault()])) == is_reached
+
+
+@pytest.mark.parametrize(
+    ("fields", "is_reached"),
+    [
+        ({"unsynced": {"n1": 0.0}}, True),
+        ({"synced_s": {"n1": 9.9}}, True),
+        ({"synced_s": {"n1": -60.0}}, False),  # its data is outside {data}
+        ({"unsynced": {"n1": 0.0}, "effect": Effect("skipped", "n2 kept unsynced data")}, False),
+    ],
+)
+def test_rollback_needs_a_watched_disk(fields, is_reached):
+    assert bool(proof("rollback", Seen([], None), [fault("power_failure", **fields)])) == is_reached
+
+
+@pytest.mark.parametrize(
+    ("install", "reader", "is_reached"),
+    [((21, "n1"), "n1", True), ((21, "n1"), "n2", False), ((21, "n2"), "n2", False), ((5, "n1"), "n1", False)],
+)
+def test_snapshot_counts_only_if_the_lagging_node_serves_reads(install, reader, is_reached):
+    seen = Seen([get(reader, 30)], None, [Install(*install)])
+    assert bool(proof("snapshot_catch_up", seen, [FOLLOWER])) == is_reached
+
+
+@pytest.mark.parametrize(
+    ("line", "message", "is_install"),
+    [
+        ("raft: Installed remote snapshot", "", True),
+        ("etcdserver: applying snapshot at index 0...", "", True),
+        ("Getting a snapshot from leader 0x1", "", True),
+        ("triggering snapshot, local-member-applied-index 7", "", False),
+        ("error while restoring snapshot", "", False),
+        ("full sync done", "full sync", True),
+        ("restored snapshot", "full sync", False),
+    ],
+)
+def test_output_shows_an_installed_snapshot(tmp_path, line, message, is_install):
+    (output := tmp_path / "n1.out").write_text(f"1970-01-01T00:00:21.000000Z {line}\n")
+    assert bool([*find_installs({"n1": output}, message, [FOLLOWER])]) == is_install
+    assert not [*find_installs({"n1": output}, message, [fault("kill")])], "a restart loads the node's own snapshot"
+
+
+def test_file_format_knows_each_situation():
+    assert {*SITUATION_NAMES} == {*SITUATIONS}
+
+
+def judge(operations, faults=(), forwards=False, **fields):
+    """What did not pass. The first step began at 10 s, and the final reads at 30 s."""
+    steps = tuple(one.step for one in faults)
+    experiment = Experiment(**({"name": "mine", "lesson": "-", "steps": steps, "expect": Expectations()} | fields))
+    evidence = Evidence(histories=Histories(operations), recovery=("passed", ""), nodes=NODES, forwards=forwards)
+    results = check(experiment, Observed(evidence, faults, 10.0, 30.0, limits=Limits()))
+    return {one.expectation: (one.status, one.detail) for one in results if one.status != "passed"}
+
+
+COMPLETE = [put("n1", 5), get("n1", 31)]
+
+
+@pytest.mark.parametrize(
+    ("operations", "missed"),
+    [
+        (COMPLETE, []),
+        ([put("n1", 5, result="fail"), put("n1", 25), get("n1", 31)], ["reach: warm_up"]),
+        ([put("n1", 5), get("n1", 29), get("n1", 31, result="unknown")], ["reach: final_reads"]),
+        ([*COMPLETE, put("n1", 30.1), put("n2", 30.2)], ["reach: one_primary"]),
+        ([*COMPLETE, put("n1", 30.1), put("n2", 30.2), put("n1", 30.3, result="fail")], []),
+    ],
+)
+def test_each_phase_must_complete(operations, missed):
+    assert [*judge(operations)] == missed
+
+
+def test_nodes_that_forward_writes_are_no_split_brain():
+    assert not judge([*COMPLETE, put("n1", 30.1), put("n2", 30.2)], forwards=True)
+
+
+@pytest.mark.parametrize(
+    ("until", "fix"), [({}, "Add `until: failover`"), ({"until": "failover"}, "failover_timeout_s")]
+)
+def test_missed_situation_names_the_setting(until, fix):
+    killed = replace(fault("kill"), step=Step(action="kill", **until))
+    status, detail = judge(COMPLETE, [killed], reach=("failover",))["reach: failover"]
+    assert (status, fix in detail) == ("inconclusive", True)
+
+
+def test_file_without_situations_keeps_its_meaning():
+    assert not judge(COMPLETE, [fault("kill")])
+
+
+def test_paused_node_that_responds_was_not_paused():
+    """So the leader's writes had a quorum, and prove nothing against it."""
+    paused = fault("pause", ("n2", "n3"), "majority", stops_majority=True)
+    writes = [*COMPLETE, *(put("n1", at_s) for at_s in (11, 12, 13))]
+    assert judge(writes, [paused])["writes_need_majority"][0] == "failed"
+    ((name, (status, detail)),) = judge([*writes, get("n2", 15, key="other")], [paused]).items()
+    assert (name, status) == ("faults", "inconclusive")
+    assert detail.startswith("pause: n2 executed 1 operation during the fault.")
+
+
+def test_one_of_several_equal_steps_is_enough():
+    missed = fault(effect=Effect("skipped", "no process"))
+    assert not judge(COMPLETE, [fault(), missed])
+    assert [*judge(COMPLETE, [FOLLOWER, missed])] == ["faults"]
+
+
+def test_time_for_which_a_fault_was_held_is_no_write_gap():
+    writes, expect = [*COMPLETE, put("n2", 19), put("n2", 25)], Expectations(write_gap_below="8s")
+    assert judge(writes, [fault()], expect=expect)["write_gap_below: 8s"][0] == "failed"
+    assert not judge(writes, [fault(held_s=7.0)], expect=expect)
+
+
+class SlowCluster:
+    """It fails over after this time."""
+
+    def __init__(self, failover_s):
+        self.time_s, self.failover_s, self.events = 0.0, failover_s, []
+
+    def now_s(self):
+        return self.time_s
+
+    def node_ids(self):
+        return [*NODES]
+
+    def leader(self):
+        return "n1"
+
+    def can_hold(self, _):
+        return True
+
+    def probe(self, node_id):
+        self.events.append((round(self.time_s), f"read {node_id}"))
+
+    def seen(self):
+        at_s = self.began_s + self.failover_s
+        return Seen([put("n2", at_s)] if self.time_s > at_s else [], None)
+
+    def play(self, *steps):
+        def begin(one):
+            self.began_s = self.time_s
+            self.events.append((round(self.time_s), f"{one.step.action} {one.nodes[0]}"))
+
+        def end(_):
+            self.events.append((round(self.time_s), "end"))
+
+        for wait_s in play(steps, self, 0.0, random.Random(1), begin, end):
+            self.time_s += wait_s
+        return self.events
+
+
+@pytest.mark.parametrize(
+    ("failover_s", "times_s"), [(1, [0, 2, 2, 4]), (8, [0, 9, 9, 18]), (99, [0, 12, 12, 14])], ids=str
+)
+def test_step_is_held_until_its_situation_or_one_timeout(failover_s, times_s):
+    step = Step(action="kill", until="failover")
+    assert [at_s for at_s, _ in SlowCluster(failover_s).play(step, step)] == times_s
+
+
+def test_step_without_until_has_its_duration():
+    assert SlowCluster(8).play(Step(action="kill")) == [(0, "kill n1"), (2, "end")]
+
+
+def test_old_leader_gets_a_read_before_it_resumes():
+    events = SlowCluster(5).play(Step(action="pause", until="old_leader_read"))
+    assert events == [(0, "pause n1"), (6, "read n1"), (6, "end")]
+
+
+def test_other_follower_had_no_fault_before():
+    steps = Step(action="pause", target="follower"), Step(action="pause", target="other_follower")
+    assert {what for _, what in SlowCluster(0).play(*steps)} == {"pause n2", "pause n3", "end"}
