@@ -71,6 +71,8 @@ def _measure(name: str, plan: Plan) -> Result | None:
     for figure in result.figures:
         met = {True: "met", False: "NOT MET", None: ""}[figure.reached]
         print(f"  {figure.what:62} {figure.result:>18}  {figure.target:8} {met:7} {figure.note}".rstrip())
+    for doubt in result.doubts:
+        print(f"  doubtful: {doubt}")
     print(f"  in {result.seconds:.0f} s; other processes used {result.others_busy_before:.0%} of the machine before")
     return result
 

@@ -1,8 +1,7 @@
-"""The options of a run, and the command that measures etcd."""
+"""The options of a run."""
 
 import contextlib
 import json
-import os
 import shutil
 import subprocess
 from collections.abc import Iterator
@@ -18,7 +17,6 @@ from tests.performance.cluster import Cluster
 
 ROOT = Path(__file__).parents[2]
 FOLDER = ROOT / "build" / "performance"  # clusters and etcd store their data here, on the same disk
-PEERS = ROOT.parent / "shared" / "peers" / "bench"
 
 _T = TypeVar("_T")
 
@@ -44,17 +42,6 @@ class Plan(msgspec.Struct, frozen=True):
         finally:
             local.down(folder)
         shutil.rmtree(folder)
-
-
-def has_etcd() -> bool:
-    home = Path(os.environ.get("PEERS_HOME") or Path.home() / ".cache" / "raft-peers")
-    return PEERS.exists() and (home / "bin" / "etcd").exists()
-
-
-def run_peers(*arguments: str, timeout_s: float) -> dict[str, Any]:
-    """Run the benchmark of etcd and return its JSON object."""
-    environment = {**os.environ, "PEERS_DATA": str(FOLDER)}
-    return run_json([str(PEERS), *arguments, "--json"], timeout_s, env=environment)
 
 
 def run_json(command: list[str], timeout_s: float, **options: Any) -> dict[str, Any]:

@@ -9,16 +9,20 @@ from tests.performance.rows import (
     compare,
     disks,
     failover,
+    libraries,
     overload,
     planned,
     release,
     size,
     soak,
     watched,
+    watchers,
 )
 
 ROWS: dict[str, ModuleType] = {
     "compare": compare,
+    "libraries": libraries,
+    "watchers": watchers,
     "failover": failover,
     "planned": planned,
     "release": release,

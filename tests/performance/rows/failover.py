@@ -11,8 +11,9 @@ import time
 
 from raft_zmq.client.client import RaftClient
 from tests.performance.cluster import Cluster
+from tests.performance.etcd import failover_s, missing, running_etcd
 from tests.performance.figures import Figure, Measured
-from tests.performance.plan import Plan, has_etcd, run_peers
+from tests.performance.plan import Plan
 
 MEDIAN_S = 0.4
 WORST_S = 0.8
@@ -31,10 +32,11 @@ def measure(plan: Plan) -> Measured:
         Figure(what="unexpected elections", value=elected - rounds - 1, at_most=0),
     ]
     measured = Measured(figures=figures, raw={"gaps_s": gaps_s, "elections": elected})
-    if has_etcd():
-        etcd = run_peers("failover", "etcd", "--runs", str(plan.choose(5, 2)), timeout_s=600)
-        measured.raw["etcd"], measured.etcd = etcd, etcd["etcd"]
-        figures.append(Figure(what="etcd's median (election timeout 1 s)", value=etcd["median_s"], unit="s"))
+    if not missing("etcd"):
+        with running_etcd() as etcd:
+            measured.raw["etcd_gaps_s"] = [failover_s(etcd, len(VALUE)) for _ in range(plan.choose(5, 2))]
+        measured.etcd, median_s = etcd.version, statistics.median(measured.raw["etcd_gaps_s"])
+        figures.append(Figure(what="etcd's median (election timeout 1 s)", value=median_s, unit="s"))
     return measured
 
 
