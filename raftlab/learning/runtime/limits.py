@@ -1,6 +1,6 @@
 """The limits of a student's program. They are the same for each language, unless a reason is beside them.
 
-"Grade a class" in docs/write-your-own.md names them, too.
+"Limits" in docs/teaching.md names them, too.
 """
 
 import contextlib
