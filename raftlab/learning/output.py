@@ -31,6 +31,7 @@ class TextOutput:
         self._lesson = 0
         self._random_runs = 0  # that have passed in this lesson
         self._failed = False
+        self._left_out = (0, "")  # the lesson and the reason of the last scenario that was not applicable
 
     def show(self, result: Result, file: Path) -> None:
         """Print one line, and the explanation of the first failure."""
@@ -50,7 +51,7 @@ class TextOutput:
                 click.echo("\n" + say(Text("Counting the points …")))
             return
         if result.not_applicable:
-            _paragraph(Text("N/A"), f"{result.scenario}: {say(result.not_applicable)}", width=7)
+            self._show_left_out(result)
         elif self._only or not result.scenario.startswith("Random"):
             _print_line(PASSED, result.scenario)
         else:
@@ -59,6 +60,14 @@ class TextOutput:
                 _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
         if self._only:  # otherwise, the lines of all scenarios would hide the failure
             _show_printed(result)
+
+    def _show_left_out(self, result: Result) -> None:
+        """A reason that holds for several scenarios is printed once."""
+        before, self._left_out = self._left_out, (result.lesson, result.not_applicable)
+        if before != self._left_out:
+            _paragraph(Text("N/A"), f"{result.scenario}: {say(result.not_applicable)}", width=7)
+        elif not result.scenario.startswith("Random"):
+            _paragraph(Text("N/A"), result.scenario, width=7)
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:  # noqa: ARG002 - for JSON
         """The total, after one line for each lesson with the names of its first failed scenarios."""

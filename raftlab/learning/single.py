@@ -18,6 +18,7 @@ from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.output import Output
+from raftlab.mit.solution import defines_make
 from raftlab.texts import Text, for_terminal
 
 RUNS = Path("artifacts") / "lessons"
@@ -33,6 +34,7 @@ def grade_single(
     results: list[Result] = []
     problem = ""
     for lessons in by_file(course.lessons):
+        file = None
         try:
             with (
                 _found(submission, lessons, as_handed_in=bool(platform)) as (file, shown),
@@ -42,7 +44,8 @@ def grade_single(
                     results.append(result)
                     output.show(result, shown)
         except RaftLabError as error:
-            if not platform and (submission.is_dir() or is_archive(submission)):
+            is_solution = file is not None and defines_make(file)  # of the MIT lab, which is always a folder
+            if not platform and not is_solution and (submission.is_dir() or is_archive(submission)):
                 raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
             if not platform:
                 raise

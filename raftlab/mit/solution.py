@@ -92,6 +92,11 @@ def require_solution(path: Path) -> Solution:
     )
 
 
+def defines_make(file: Path) -> bool:
+    """Whether this is the main file of a solution."""
+    return file.suffix == ".go" and MAKE.search(file.read_bytes()) is not None
+
+
 def _is_library(file: Path) -> bool:
     return re.search(rb"^package main\b", file.read_bytes(), re.MULTILINE) is None
 
@@ -101,7 +106,7 @@ def _solutions(top: Path, depth_max: int) -> Iterator[Path]:
         folder = Path(name)
         is_deepest = len(folder.relative_to(top).parts) == depth_max
         folders[:] = [] if is_deepest else sorted(each for each in folders if not each.startswith("."))
-        found = [file for file in source_files(folder) if MAKE.search(file.read_bytes())]
+        found = [file for file in source_files(folder) if defines_make(file)]
         yield from found
         if found:
             folders.clear()  # copies in a subfolder, such as old/

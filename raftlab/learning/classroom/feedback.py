@@ -1,6 +1,7 @@
 """The feedback for a student: one paragraph with the points of each lesson and its first failure."""
 
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from raftlab.learning.lessons.explain import HIDDEN, Result
 from raftlab.learning.lessons.marks import LessonMarks
@@ -31,7 +32,8 @@ def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
     if failure.problem != HIDDEN:
         yield failure.problem
     if failure.line:
-        yield Text("See line {0}: `{1}`.", failure.line, failure.code)
+        line = f"{failure.line} ({Path(failure.file).name})" if failure.file else failure.line
+        yield Text("See line {0}: `{1}`.", line, failure.code)
     if failure.hint:
         yield Text("Hint: {0}", failure.hint)
 

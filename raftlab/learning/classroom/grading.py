@@ -21,6 +21,7 @@ from raftlab.learning.lessons.grade import Lesson, run_all
 from raftlab.learning.runtime.kinds import SERVICE
 from raftlab.learning.runtime.languages import built
 from raftlab.learning.runtime.limits import SUBMISSION_S_MAX
+from raftlab.mit.solution import defines_make, source_files
 from raftlab.texts import Text, changed, said
 
 
@@ -54,7 +55,7 @@ def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, onl
             for some in by_file(lessons):
                 with _noting_problem(graded):
                     file = find(Path(folder), some, missing)
-                    graded.runs |= runs_of(file)
+                    graded.runs = graded.runs.union(*map(runs_of, _sources(file)))
                     for result in () if only_reads else run(file, some, secret):
                         graded.results.append(result)
         graded.problem = changed(
@@ -64,9 +65,14 @@ def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, onl
     return graded
 
 
+def _sources(file: Path) -> list[Path]:
+    """The main file of an MIT solution can be little more than the course's skeleton, which all students share."""
+    return source_files(file.parent) if defines_make(file) else [file]
+
+
 def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[Result]:
     """Run the lessons in a folder of their own, and delete the build afterwards."""
-    program = built(file)
+    program = file if defines_make(file) else built(file)
     try:
         with (
             tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch,

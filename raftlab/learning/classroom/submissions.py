@@ -14,6 +14,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
 from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
+from raftlab.mit.solution import defines_make
 
 SOURCES = (".py", *LANGUAGES)
 NESTED_MAX = 3  # archives inside each other
@@ -139,6 +140,7 @@ def find_raft(submission: Path) -> Path:
     return _choose(
         submission,
         [path for path in rafts if SENDS.search(path.read_bytes())],
+        [path for path in files if defines_make(path)],  # the course's repository also has programs
         [path for path in files if path.suffix.lower() in LANGUAGES and _is_main(path)],
         [path for path in files if path.suffix.lower() in LANGUAGES],
         [path for path in files if is_program_file(path)],  # after the source that it was built from
@@ -151,6 +153,7 @@ def has_raft(path: Path) -> bool:
     """Whether a student has written a Raft in this file or folder, in any language."""
     return any(
         path.suffix.lower() == ".ipynb"
+        or defines_make(path)
         or (path.suffix.lower() in LANGUAGES and _is_main(path))
         or (path.suffix.lower() == ".py" and HAS_RAFT.search(path.read_bytes()) is not None)
         for path in (_files(path) if path.is_dir() else [path])

@@ -7,6 +7,7 @@ package peer
 import (
 	"fmt"
 	"reflect"
+	"runtime"
 
 	"lab/labrpc"
 	"lab/raft"
@@ -125,6 +126,12 @@ func (p *Peer) Handle(method string, encoded []byte) []byte {
 	}
 	handler.Call([]reflect.Value{passed, reflect.ValueOf(reply)})
 	return labrpc.Encode(reply)
+}
+
+// Definition returns the first line of a method of the solution.
+func (p *Peer) Definition(method string) (file string, line int) {
+	found, _ := reflect.TypeOf(p.Raft).MethodByName(method)
+	return runtime.FuncForPC(found.Func.Pointer()).FileLine(found.Func.Pointer())
 }
 
 func (p *Peer) handler(method string) reflect.Value {

@@ -1,0 +1,284 @@
+"""A cluster of an MIT solution, with the methods that scenarios use on the simulator's `Cluster`.
+
+Logs and commit indexes are private to a solution, so the checks use only GetState and the apply channel.
+"""
+
+import itertools
+import random
+import re
+from collections.abc import Callable
+
+import msgspec
+
+from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, UNRELIABLE
+from raftlab.learning.lessons.mit.applying import InvariantBrokenError, check_order
+from raftlab.learning.lessons.mit.simulation import EMPTY, Applied, Disk, Event, Restored, Simulation, Started, State
+from raftlab.learning.runtime.failure import RuleBrokenError, expect
+from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
+from raftlab.simulator.network import NORMAL, Conditions
+from raftlab.texts import Text
+
+# Figure 2 lets a leader go back by one entry per heartbeat, and that progress is invisible here.
+AGREE_S = 60.0
+STABLE_S = 0.3  # for which a new leader must last, because its first heartbeat may wait for a tick
+COMMAND = re.compile(rb"command \d+;")
+
+
+class Server(msgspec.Struct):
+    """What one server has shown since its start."""
+
+    name: str
+    instance: int = 0  # 0 while it is down
+    disk: Disk = EMPTY  # at its last crash
+    term: int = 0
+    is_leader: bool = False
+    changed_s: float = 0.0  # when GetState changed
+    last_applied: int = 0
+    last_accepted: int = 0  # the index from Start
+
+
+class MitCluster:
+    """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
+
+    def __init__(self, simulation: Simulation, servers: int, seed: int, snapshot_entries: int = 0) -> None:
+        self.simulation, self._snapshot_entries = simulation, snapshot_entries
+        self.rng = random.Random(seed)
+        self.names = [f"n{number}" for number in range(1, servers + 1)]
+        self.connected = set(self.names)
+        self.events: list[str] = []
+        self.proposed: set[bytes] = set()
+        self._servers = {name: Server(name) for name in self.names}
+        self._conditions = NORMAL
+        self._muted = ""
+        self._numbers = itertools.count(1)
+        self._leaders: dict[int, str] = {}  # by term
+        self._committed: dict[int, tuple[str, str]] = {}  # by index: the command, and the first server that applied it
+        self._started: list[Started] = []
+        self._update_network()
+        self._boot(self.names)
+
+    def note(self, what: str, at_s: float | None = None) -> None:
+        self.events.append(Text("{0} s  {1}", f"{at_s or self.simulation.now_s:6.2f}", what))
+
+    # -- observation ---------------------------------------------------------------------------------------------------
+
+    def wait(self, seconds: float = ELECTION_S) -> None:
+        self.simulation.run(seconds, until_event=False)
+        self._take_events()
+
+    def _wait_until(self, condition: Callable[[], object], seconds: float) -> bool:
+        end_s = self.simulation.now_s + seconds
+        while not condition():
+            if self.simulation.now_s >= end_s:
+                return False
+            self.simulation.run(min(STABLE_S, end_s - self.simulation.now_s))
+            self._take_events()
+        return True
+
+    def _take_events(self) -> None:
+        servers = {server.instance: server for server in self._servers.values()}
+        for event in self.simulation.take():
+            self._check(servers[event.instance], event)
+
+    def _check(self, server: Server, event: Event) -> None:
+        match event:
+            case State():
+                self._check_state(server, event)
+            case Started():
+                self._started.append(event)
+            case Applied() | Restored():
+                check_order(server.name, server.last_applied, event)
+                server.last_applied = event.index
+                if isinstance(event, Applied):
+                    self._check_command(server.name, event)
+
+    def _check_state(self, server: Server, state: State) -> None:
+        if state.term < server.term:
+            problem = Text("{0} goes from term {1} back to term {2}.", server.name, server.term, state.term)
+            raise InvariantBrokenError(TERM_NEVER_GOES_BACK, problem)
+        server.term, server.is_leader, server.changed_s = state.term, state.is_leader, state.at_s
+        if state.is_leader:
+            self.note(Text("{0} leads term {1}", server.name, state.term), state.at_s)
+            if (first := self._leaders.setdefault(state.term, server.name)) != server.name:
+                problem = Text("Both {0} and {1} lead term {2}.", first, server.name, state.term)
+                raise InvariantBrokenError(ELECTION_SAFETY, problem)
+
+    def _check_command(self, name: str, event: Applied) -> None:
+        command, first = self._committed.setdefault(event.index, (event.command, name))
+        if command != event.command:
+            found, expected = (repr(each.strip()) for each in (event.command, command))
+            problem = Text(
+                "{0} applies {1} at index {2}, where {3} applied {4}.", name, found, event.index, first, expected
+            )
+            raise InvariantBrokenError(STATE_MACHINE_SAFETY, problem)
+
+    # -- faults --------------------------------------------------------------------------------------------------------
+
+    def _update_network(self) -> None:
+        cut = [
+            (sender, receiver)
+            for (sender, first), (receiver, second) in itertools.permutations(enumerate(self.names), 2)
+            if first == self._muted or not {first, second} <= self.connected
+        ]
+        self.simulation.set_conditions(cut=cut, **msgspec.structs.asdict(self._conditions))
+
+    def disconnect(self, *names: str) -> None:
+        self.note(Text("disconnect {0}", ", ".join(names)))
+        self.connected, self._muted = self.connected - set(names), ""
+        self._update_network()
+
+    def connect(self, *names: str) -> None:
+        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
+        self.connected, self._muted = self.connected | set(names or self.names), ""
+        self._update_network()
+
+    def mute(self, name: str) -> None:
+        self.note(Text("all messages from {0} are dropped", name))
+        self._muted = name
+        self._update_network()
+
+    def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
+        self.note(Text("the network loses and delays messages"))
+        self._conditions = conditions
+        self._update_network()
+
+    def reliable(self) -> None:
+        self.note(Text("the network is reliable again"))
+        self._conditions = NORMAL
+        self._update_network()
+
+    def is_up(self, name: str) -> bool:
+        return bool(self._servers[name].instance)
+
+    def crash(self, *names: str) -> None:
+        for name in filter(self.is_up, names):
+            self.note(Text("crash {0}", name))
+            disk = self.simulation.kill(self._servers[name].instance)
+            self._take_events()
+            self._servers[name] = Server(name, disk=disk)
+
+    def restart(self, *names: str) -> None:
+        self.connect(*names)
+        self._boot([name for name in names if not self.is_up(name)])
+
+    def _boot(self, names: list[str]) -> None:
+        for name in names:
+            server, me = self._servers[name], self.names.index(name)
+            server.instance = self.simulation.make(
+                me, len(self.names), server.disk, networked=True, snapshots=self._snapshot_entries
+            )
+        self._take_events()
+
+    # -- elections -----------------------------------------------------------------------------------------------------
+
+    def _reachable(self) -> list[Server]:
+        return [server for name, server in self._servers.items() if server.instance and name in self.connected]
+
+    def leaders(self) -> list[Server]:
+        """The connected leader of the newest term that has one, or []."""
+        return sorted((server for server in self._reachable() if server.is_leader), key=lambda each: each.term)[-1:]
+
+    def current_leader(self) -> str:
+        leaders = ((server.term, name) for name, server in self._servers.items() if server.is_leader)
+        return max(leaders, default=(0, ""))[1]
+
+    def leader(self) -> str:
+        """Wait until a majority follows one connected leader. Returns its name."""
+        problem = "{0} of {1} servers are connected, but did not elect a leader within {2} s."
+        is_elected = self._wait_until(lambda: any(map(self._is_followed, self.leaders())), LEADER_S)
+        expect(is_elected, problem, len(self._reachable()), len(self.names), LEADER_S)
+        return self.leaders()[0].name
+
+    def _is_followed(self, leader: Server) -> bool:
+        followers = sum(server.term == leader.term for server in self._reachable())
+        return 2 * followers > len(self.names) and self.simulation.now_s >= leader.changed_s + STABLE_S
+
+    def others(self, name: str) -> list[str]:
+        place = self.names.index(name)
+        return self.names[place + 1 :] + self.names[:place]
+
+    def terms(self) -> set[int]:
+        return {server.term for server in self._reachable()}
+
+    # -- agreement -----------------------------------------------------------------------------------------------------
+
+    def command(self) -> bytes:
+        return f"command {next(self._numbers)};".encode()
+
+    def start(self, name: str, command: bytes | None = None) -> int:
+        """Call Start. Returns the command's index; 0 if the server rejected it."""
+        command, server = command or self.command(), self._servers[name]
+        self.proposed.add(command)
+        if not server.instance:
+            return 0
+        self._started.clear()
+        self.simulation.start(server.instance, command.decode())
+        self._take_events()
+        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
+        expect(self._wait_until(lambda: self._started, LEADER_S), problem, "Start", name, LEADER_S)
+        if not self._started[0].is_leader:
+            return 0
+        server.last_accepted = self._started[0].index
+        return server.last_accepted
+
+    def agreed(self, index: int, command: bytes) -> int:
+        """The number of servers that have applied this command at this index."""
+        if self._committed.get(index, ("", ""))[0] != command.decode():
+            return 0
+        return sum(server.last_applied >= index for server in self._servers.values())
+
+    def one(self, servers: int, command: bytes | None = None) -> int:
+        """Propose a command until this number of servers has applied it. Returns its index."""
+        chosen, end_s = command or self.command(), self.simulation.now_s + AGREE_S
+        while self._wait_until(self.leaders, end_s - self.simulation.now_s) and self.simulation.now_s < end_s:
+            index = self.start(self.leaders()[0].name, chosen)
+            if self._is_applied(index, chosen, servers):
+                return index
+        raise self._no_agreement(servers)
+
+    def _is_applied(self, index: int, command: bytes, servers: int) -> bool:
+        return self._wait_until(lambda: self.agreed(index, command) >= servers, RETRY_S)
+
+    def _no_agreement(self, servers: int) -> RuleBrokenError:
+        for server in self._reachable():
+            self.note(
+                Text("{0} is in term {1} and has applied index {2}", server.name, server.term, server.last_applied)
+            )
+        problem = Text("{0} servers are connected, but did not all apply a command within {1} s.", servers, AGREE_S)
+        return RuleBrokenError(problem)
+
+    def some(self, count: int, servers: int) -> None:
+        for _ in range(count):
+            self.one(servers)
+
+    def finish(self) -> None:
+        self.one(len(self.names))
+
+    def copied(self) -> None:
+        """Wait until all servers have applied the same entries. A new leader cannot commit without a new command."""
+        terms = self.terms()
+
+        def is_done() -> bool:
+            return len({server.last_applied for server in self._reachable()}) == 1 or self.terms() != terms
+
+        expect(self._wait_until(is_done, AGREE_S), "A follower did not get the newest entries within {0} s.", AGREE_S)
+
+    def wait_applied(self, name: str) -> None:
+        server = self._servers[name]
+        self._wait_until(lambda: server.last_applied >= server.last_accepted, RETRY_S)
+
+    def committed_commands(self) -> list[bytes]:
+        return [command.encode() for _, (command, _) in sorted(self._committed.items())]
+
+    # -- budgets -------------------------------------------------------------------------------------------------------
+
+    def calls(self) -> int:
+        return self.simulation.calls
+
+    def sent_bytes(self) -> int:
+        return self.simulation.sent_bytes
+
+    def longest_log(self) -> int:
+        """The most commands in any Persister, where gob and JSON both store them verbatim."""
+        disks = (self.simulation.disk(each.instance) if each.instance else each.disk for each in self._servers.values())
+        return max(len(set(COMMAND.findall(disk.state))) for disk in disks)

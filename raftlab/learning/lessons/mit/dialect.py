@@ -1,0 +1,242 @@
+"""Translate between the messages of Figure 2 and the RPC structs of one solution.
+
+A short run of three servers shows which RPCs the solution has and how it fills them. Whatever this run leaves in doubt
+makes the scenarios that need it not applicable: a request that the solution misreads would prove nothing.
+"""
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from raftlab.learning import AppendEntries, Entry, RequestVote
+from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, State
+from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.texts import Text
+
+OBSERVE_S = 10.0  # for an election and one command
+SETTLE_S = 1.0  # after the command, until the followers know that it is committed
+COMMAND = "first command"
+
+# Patterns for field names in lower case, by the name in Figure 2. The first one that matches decides.
+ROUTING = {"term": "^(cur(rent)?|leaders?|candidates?)?term$", "receiver": "^(to|target|receiver)(id)?$"}
+VOTE_ARGS = ROUTING | {
+    "lastLogIndex": "last.*(index|idx)",
+    "lastLogTerm": "last.*term",
+    "sender": "^cand|^(from|sender|id|me)$",
+}
+APPEND_ARGS = ROUTING | {
+    "leaderCommit": "commit",
+    "prevLogIndex": "^pre.*(index|idx)|index.*before",
+    "prevLogTerm": "^pre.*term|term.*before",
+    "entries": "entries|^logs?$|^entry$",
+    "sender": "^leader(id|idx|index)?$|^(from|sender|id|me)$",
+}
+OUTCOME = ("grant|^voted?$", "^(is)?(succ|ok$|accept)", "^(err|status|result|code)$")
+REPLY_TERM = re.compile("^(cur(rent)?|reply|follower)?term$")
+
+
+class Exchange(NamedTuple):
+    """One RPC of the observed run."""
+
+    sender: int
+    call: Called
+    reply: Body
+
+
+class Rpc:
+    """One RPC of the solution. `granted` is an exchange with a positive reply."""
+
+    def __init__(self, exchanges: Sequence[Exchange], granted: Exchange, patterns: Mapping[str, str]) -> None:
+        self.method, self._args, self._granted = granted.call.method, granted.call.args, granted.reply
+        self.fields: dict[str, str] = {}  # the solution's name, by that of Figure 2
+        for field in self._args:
+            name = next((name for name, pattern in patterns.items() if re.search(pattern, _plain(field))), "")
+            if name:
+                self.fields.setdefault(name, field)
+        self._doubts = [field for each in exchanges for field in self._unexplained(each)]
+
+    def _unexplained(self, exchange: Exchange) -> Iterable[str]:
+        """The fields that the lessons could not fill."""
+        args = exchange.call.args
+        yield from self._unknown(args)
+        for name, expected in (("sender", exchange.sender), ("receiver", exchange.call.to)):
+            if name in self.fields and args[self.fields[name]] != expected:
+                yield self.fields[name]
+
+    def _unknown(self, args: Body) -> list[str]:
+        """The fields in use that Figure 2 lacks. Strings are taken for labels in the solution's own log."""
+        others = {field: value for field, value in args.items() if field not in self.fields.values()}
+        return [field for field, value in others.items() if value and not isinstance(value, str)]
+
+    def args(self, sender: int, receiver: int, **values: object) -> Body:
+        """Arguments with these values. A field may be missing if its value is zero, as in a solution of part A."""
+        if self._doubts:
+            problem = Text("The lessons cannot fill the field {0} of {1}.", self._doubts[0], self.method)
+            raise NotApplicableError(problem)
+        for name, value in values.items():
+            if value and name not in self.fields:
+                raise _missing(self.method, name)
+        values |= {"sender": sender, "receiver": receiver}
+        return self._args | {field: values[name] for name, field in self.fields.items()}
+
+    def number(self, args: Body, name: str) -> int:
+        """A missing field counts as zero, unless an unknown one may hold its value."""
+        if name not in self.fields and self._unknown(args):
+            raise _missing(self.method, name)
+        return int(args[self.fields[name]]) if name in self.fields else 0
+
+    def outcome(self, reply: Body) -> tuple[int, bool]:
+        """The term of a reply, and whether it is positive."""
+        term = next((field for field in reply if REPLY_TERM.search(_plain(field))), "")
+        outcome = next((field for pattern in OUTCOME for field in reply if re.search(pattern, _plain(field))), "")
+        if not term or not outcome:
+            raise _missing(self.method, "success/voteGranted" if term else "term")
+        value = reply[outcome]
+        return int(reply[term]), value if isinstance(value, bool) else value == self._granted[outcome]
+
+
+class Dialect:
+    """Raises NotApplicableError unless the solution's first election and first command look like Figure 2."""
+
+    def __init__(self, exchanges: Sequence[Exchange], leader: int) -> None:
+        methods = list(dict.fromkeys(each.call.method for each in exchanges))
+        if leader < 0:
+            raise NotApplicableError(Text("The solution elects no leader yet, so its RPCs are unknown."))
+        if len(methods) != 2:
+            problem = Text("Expected the two RPCs of Figure 2, but the servers call: {0}.", ", ".join(methods))
+            raise NotApplicableError(problem)
+        votes, appends = ([each for each in exchanges if each.call.method == method] for method in methods)
+        carrying = next((each for each in appends if _entry_with_command(each.call.args)), appends[-1])
+        self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
+        self.append = Rpc(appends, carrying, APPEND_ARGS)
+        self._entry = _entry_with_command(carrying.call.args)
+        # The term of the entry before the first one is 0 in the paper, and -1 in some solutions.
+        self._start_term = self.vote.number(votes[0].call.args, "lastLogTerm")
+        self.has_no_op = False  # whether a new leader appends an entry of its own
+        self._check_numbering(votes[0], carrying, appends[-1])
+
+    def _check_numbering(self, vote: Exchange, carrying: Exchange, last: Exchange) -> None:
+        numbers = [(self.vote.number(vote.call.args, "lastLogIndex"), 0)]
+        if self._entry:
+            args = carrying.call.args
+            if "entries" not in self.append.fields or not _term_field(self._entry):
+                raise _missing(self.append.method, "entries")
+            index = self.append.number(args, "prevLogIndex") + self._entries(args).index(self._entry) + 1
+            self.has_no_op = index == 2 and self.append.number(args, "term") in self._terms_before(args)
+            numbers.append((index, 1 + self.has_no_op))
+            if committed := self.append.number(last.call.args, "leaderCommit"):
+                numbers.append((committed, index))
+        if any(found != expected for found, expected in numbers):
+            raise NotApplicableError(Text("The RPCs do not number the first log entry 1, as Figure 2 does."))
+
+    def _terms_before(self, args: Body) -> list[int]:
+        """The term of the entry before the observed command."""
+        entries = self._entries(args)
+        terms = [self.append.number(args, "prevLogTerm"), *(entry[_term_field(entry)] for entry in entries)]
+        return [terms[entries.index(self._entry)]]
+
+    def _entries(self, args: Body) -> list[Body]:
+        return list(args.get(self.append.fields.get("entries", "")) or [])
+
+    def encode(self, message: RequestVote | AppendEntries, sender: int, receiver: int) -> tuple[str, Body]:
+        """The method and the arguments of a request."""
+        if isinstance(message, RequestVote):
+            index, term = message.last_log_index, message.last_log_term
+            return self.vote.method, self.vote.args(
+                sender, receiver, term=message.term, lastLogIndex=index, lastLogTerm=term if index else self._start_term
+            )
+        return self.append.method, self.append.args(
+            sender,
+            receiver,
+            term=message.term,
+            prevLogIndex=message.prev_log_index,
+            prevLogTerm=message.prev_log_term if message.prev_log_index else self._start_term,
+            entries=[self._encode_entry(entry) for entry in message.entries],
+            leaderCommit=message.leader_commit,
+        )
+
+    def _encode_entry(self, entry: Entry) -> Body:
+        if not self._entry:
+            raise NotApplicableError(Text("The solution replicates no command yet, so its log entries are unknown."))
+        indexes = {field: entry.index for field in self._entry if re.search("index|idx", _plain(field))}
+        commands = {field: command_of(entry) for field, value in self._entry.items() if value == COMMAND}
+        return self._entry | indexes | commands | {_term_field(self._entry): entry.term}
+
+    def decode(self, call: Called) -> RequestVote | AppendEntries | None:
+        """None for any other RPC, which is taken for InstallSnapshot."""
+        args = call.args
+        if call.method == self.vote.method:
+            term, index, last_term = (self.vote.number(args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
+            return RequestVote(term, index, self._known_term(index, last_term))
+        if call.method != self.append.method:
+            return None
+        names = ("term", "prevLogIndex", "prevLogTerm", "leaderCommit")
+        term, previous, previous_term, commit = (self.append.number(args, name) for name in names)
+        entries = (
+            Entry(index, entry[_term_field(entry)], b"x")
+            for index, entry in enumerate(self._entries(args), previous + 1)
+        )
+        return AppendEntries(term, previous, self._known_term(previous, previous_term), tuple(entries), commit)
+
+    def _known_term(self, index: int, term: int) -> int:
+        return term if index else 0
+
+    def outcome(self, method: str, reply: Body) -> tuple[int, bool]:
+        return (self.vote if method == self.vote.method else self.append).outcome(reply)
+
+
+def readdressed(args: Body, sender: int, receiver: int) -> Body:
+    """The arguments of any RPC, as if they went between two other servers."""
+    new = {APPEND_ARGS["sender"]: sender, APPEND_ARGS["receiver"]: receiver}
+    return args | {field: new[pattern] for field in args for pattern in new if re.search(pattern, _plain(field))}
+
+
+def command_of(entry: Entry) -> str:
+    """A command that names its entry, so that the apply channel and the Persister show which entries they have."""
+    return f"entry {entry.index} of term {entry.term};"
+
+
+def index_of(command: str) -> int:
+    """The inverse of `command_of`; 0 for an entry of the solution's own."""
+    found = re.fullmatch(r"entry (\d+) of term \d+;", command)
+    return int(found[1]) if found else 0
+
+
+def observe(simulation: Simulation) -> Dialect:
+    """Deliver the RPCs of three servers until they have applied one command. Raises NotApplicableError."""
+    instances = [simulation.make(me, 3) for me in range(3)]
+    handling: dict[int, list[tuple[int, Called]]] = {instance: [] for instance in instances}
+    exchanges, leader, end_s = [], -1, OBSERVE_S
+    while simulation.now_s < end_s:
+        simulation.run(0.001 if simulation.events else end_s - simulation.now_s, until_event=not simulation.events)
+        for event in simulation.take():
+            me = instances.index(event.instance)
+            if isinstance(event, Called):
+                handling[instances[event.to]].append((me, event))
+                simulation.request(instances[event.to], event.method, event.args)
+            elif isinstance(event, Replied):
+                exchanges.append(Exchange(*handling[event.instance].pop(0), event.reply))
+                simulation.reply(exchanges[-1].call, event.reply)
+            elif isinstance(event, State) and event.is_leader and leader < 0:
+                leader = me
+                simulation.start(event.instance, COMMAND)
+            elif isinstance(event, Applied):
+                end_s = min(end_s, simulation.now_s + SETTLE_S)
+    return Dialect(exchanges, leader)
+
+
+def _plain(field: str) -> str:
+    return field.lower().replace("_", "")
+
+
+def _term_field(entry: Body) -> str:
+    return next((field for field in entry if "term" in _plain(field)), "")
+
+
+def _entry_with_command(args: Body) -> Body:
+    entries = (entry for value in args.values() if isinstance(value, list) for entry in value)
+    return next((entry for entry in entries if isinstance(entry, dict) and COMMAND in entry.values()), {})
+
+
+def _missing(method: str, name: str) -> NotApplicableError:
+    return NotApplicableError(Text("{0} has no field that is named like {1} in Figure 2.", method, name))

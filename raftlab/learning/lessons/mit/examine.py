@@ -1,0 +1,155 @@
+"""Run a scenario on an MIT solution, and explain its failure."""
+
+import contextlib
+import linecache
+import random
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, cast
+
+from raftlab.learning.lessons.explain import CALLERS_MAX, EVENTS_MAX, HIDDEN, Failure, Result
+from raftlab.learning.lessons.grade import Examine, Lesson
+from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
+from raftlab.learning.lessons.mit import wording
+from raftlab.learning.lessons.mit.applying import InvariantBrokenError
+from raftlab.learning.lessons.mit.cluster import MitCluster
+from raftlab.learning.lessons.mit.dialect import Dialect, observe
+from raftlab.learning.lessons.mit.simulation import CrashError, Lines, Simulation
+from raftlab.learning.lessons.mit.solo import MitSolo
+from raftlab.learning.lessons.solo import SAVES
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError
+from raftlab.learning.runtime.limits import environment
+from raftlab.mit.build import build
+from raftlab.mit.solution import Solution
+from raftlab.rules import PROMISE_IS_DURABLE
+from raftlab.texts import Text, said
+
+OTHER_LESSONS = {
+    5: Text("In the MIT lab, reads go through the log, so Raft has no code for them."),
+    7: Text("The MIT lab has no membership changes."),
+}
+RESTARTS = ("UseStoredState",)  # scenarios whose single server must get its initial state from the Persister
+
+
+@contextlib.contextmanager
+def examining(solution: Solution) -> Iterator[Examine]:
+    """Build the solution once. Raises SettingsError."""
+    with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:
+        program = Path(folder, "lessons")
+        build(solution, "lessons", program, environment())
+        yield Examiner(program).examine
+
+
+class Examiner:
+    """Runs scenarios on one built solution."""
+
+    def __init__(self, program: Path) -> None:
+        self.program = program
+        self._dialect: Dialect | str = ""  # or why it is unknown; "" until a scenario needs it
+        self._results: dict[tuple[int, str], Result] = {}
+
+    def dialect(self) -> Dialect:
+        """Raises NotApplicableError, or CrashError if the solution cannot even run three servers."""
+        if not self._dialect:
+            with contextlib.closing(Simulation(self.program, 0)) as simulation:
+                try:
+                    self._dialect = observe(simulation)
+                except NotApplicableError as error:
+                    self._dialect = said(error)
+        if isinstance(self._dialect, str):
+            raise NotApplicableError(self._dialect)
+        return self._dialect
+
+    def examine(self, lesson: Lesson, scenario: Scenario) -> Result:
+        """Each scenario runs once: Go's scheduler is random, so a second run could hide the first one's failure."""
+        key = (lesson.number, scenario.name)
+        if key not in self._results:
+            self._results[key] = self._run(lesson, scenario)
+        return self._results[key]
+
+    def _run(self, lesson: Lesson, scenario: Scenario) -> Result:
+        result = Result(lesson=lesson.number, scenario=scenario.name)
+        if lesson.number in OTHER_LESSONS:
+            result.not_applicable = OTHER_LESSONS[lesson.number]
+            return result
+        with contextlib.closing(MitLab(self, lesson.number, scenario)) as lab:
+            try:
+                scenario.run(cast("Lab", lab))
+            except NotApplicableError as error:
+                result.not_applicable = said(error)
+            except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
+                result.failure = _explain(error, scenario, lab.made)
+            if lab.made and not scenario.secret:
+                result.printed = lab.made.simulation.printed()
+        return result
+
+
+class MitLab:
+    """What `Lab` offers to a scenario."""
+
+    milliseconds = ()  # Go's durations have a unit
+
+    def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario) -> None:
+        self._examiner, self._lesson, self.scenario = examiner, lesson, scenario
+        self._seeds = random.Random(f"{scenario.secret}/{scenario.name}")
+        self._open = contextlib.ExitStack()
+        self.made: MitSolo | MitCluster | None = None  # the last one
+
+    def close(self) -> None:
+        self._open.close()
+
+    def _simulation(self) -> Simulation:
+        simulation = Simulation(self._examiner.program, self._seeds.getrandbits(32))
+        return self._open.enter_context(contextlib.closing(simulation))
+
+    def server(self, *terms: int, **state: Any) -> MitSolo:
+        restarts = self.scenario.name in RESTARTS
+        checks_disk = self._lesson == SAVE_LESSON and not restarts
+        self.made = solo = MitSolo(self._simulation, self._examiner.dialect(), checks_disk=checks_disk)
+        solo.start(*terms, **state)
+        if restarts:
+            solo.restart()
+        return solo
+
+    def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> MitCluster:
+        if built_in:
+            raise NotApplicableError(Text("A solution's RPC structs are its own, so it cannot join other servers."))
+        seed, snapshot_entries = self._seeds.getrandbits(32), options.get("snapshot_entries", 0)
+        self.made = MitCluster(self._simulation(), servers, seed, snapshot_entries)
+        return self.made
+
+
+def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:
+    failure = Failure(problem=wording.problem(said(error)), rule=scenario.rule, hint=scenario.hint)
+    lines: Lines = made.lines if isinstance(made, MitSolo) else []
+    if isinstance(error, CrashError):
+        failure.rule, failure.hint, lines = "", "", error.lines
+    elif isinstance(error, RuleBrokenError):
+        failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
+        failure.unsafe = error.unsafe
+        failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
+    if isinstance(error, InvariantBrokenError):
+        failure.invariant = error.invariant.id
+    failure.alone = isinstance(made, MitSolo)
+    failure.hint = wording.hint(failure.hint, scenario.name)
+    _add_lines(failure, lines)
+    if scenario.secret:
+        failure.problem = HIDDEN if failure.rule else failure.problem
+    elif made:
+        failure.events = made.events[-EVENTS_MAX:]
+    return failure
+
+
+def _shortened(file: Path) -> str:
+    return str(file.relative_to(Path.cwd()) if file.is_relative_to(Path.cwd()) else file)
+
+
+def _add_lines(failure: Failure, lines: Lines) -> None:
+    if not lines:
+        return
+    (file, failure.line), *callers = lines
+    failure.file, failure.code = _shortened(Path(file)), linecache.getline(file, failure.line).strip()
+    failure.callers = [
+        f"{Path(file).name}:{line}: {linecache.getline(file, line).strip()}" for file, line in callers[:CALLERS_MAX]
+    ]

@@ -1,0 +1,112 @@
+"""The other servers of a scenario with one server: which of its calls they answer, and with what."""
+
+from collections.abc import Sequence
+
+import msgspec
+
+from raftlab.learning import AppendEntries, AppendReply, Entry, RequestVote, VoteReply
+from raftlab.learning.lessons.mit.known_state import KnownState
+from raftlab.learning.lessons.mit.simulation import Called
+from raftlab.learning.lessons.solo import Follower
+
+VOTE_FAILS_S = 2.5  # until an unanswered RequestVote returns false: long enough for a late reply in the next election
+CALL_FAILS_S = 0.1  # the same for other calls, because a solution may send its next heartbeat only afterwards
+
+
+class Call(msgspec.Struct):
+    """An RPC of the server. `request` is None for InstallSnapshot."""
+
+    event: Called
+    request: RequestVote | AppendEntries | None
+
+    @property
+    def to(self) -> str:
+        return name_of(self.event.to)
+
+
+class Answer(msgspec.Struct):
+    """What Figure 2 requires as the reply to a call, and the state of the peer that would give it."""
+
+    call: Call
+    reply: VoteReply | AppendReply | None  # None for InstallSnapshot
+    log: Sequence[Entry] = ()
+    rival_term: int = 0  # in which the peer has voted for another candidate
+
+
+class Peers:
+    """A peer is silent unless it is one of the scenario's `followers`, or has all entries of a request."""
+
+    def __init__(self, followers: dict[str, Follower]) -> None:
+        self._followers = followers
+        self.open: list[Call] = []
+        self._asked: set[tuple[str, type, int]] = set()  # receiver, type and term of each call so far
+        self._stored: dict[tuple[str, int], int] = {}  # by peer and leader's term: the last entry that the peer has
+        self._reported: dict[tuple[str, int], int] = {}  # the same, as far as replies have told the leader
+        self._silent: set[str] = set()  # whose last call has failed
+
+    def add(self, call: Call) -> None:
+        self.open.append(call)
+        if call.request is not None:
+            self._asked.add((call.to, type(call.request), call.request.term))
+
+    def was_asked(self, peer: str, kind: type, term: int) -> bool:
+        return (peer, kind, term) in self._asked
+
+    def newest(self, peer: str, kind: type, term: int) -> Call | None:
+        """The last open call of this kind and term."""
+        calls = (call for call in reversed(self.open) if call.to == peer and type(call.request) is kind)
+        return next((call for call in calls if call.request and call.request.term == term), None)
+
+    def take_failed(self, now_s: float) -> list[Call]:
+        """Remove the calls that have waited too long."""
+        failed = [
+            call
+            for call in self.open
+            if now_s >= call.event.at_s + (VOTE_FAILS_S if isinstance(call.request, RequestVote) else CALL_FAILS_S)
+        ]
+        self.open = [call for call in self.open if call not in failed]
+        self._silent |= {call.to for call in failed}
+        return failed
+
+    def is_majority_silent(self, servers: int) -> bool:
+        return 2 * len(self._silent) >= servers
+
+    def store(self, peer: str, term: int, index: int) -> None:
+        """From now on, the peer has the log of this term's leader up to this entry."""
+        self._stored[peer, term] = max(index, self._stored.get((peer, term), 0))
+
+    def has_reported(self, peer: str, term: int, index: int) -> bool:
+        return self._reported.get((peer, term), -1) >= index
+
+    def next_answer(self, leader: KnownState) -> Answer | None:
+        """The answer to the oldest call that gets one without a step of the scenario."""
+        call = next(filter(self._gets_answer, self.open), None)
+        if call is None:
+            return None
+        self._silent.discard(call.to)
+        follower = self._followers.get(call.to) or Follower(leader.terms())
+        log = [Entry(index, term, b"x") for index, term in enumerate(follower.terms)][1:]
+        if not isinstance(call.request, AppendEntries):
+            follower.terms[1:] = leader.terms()[: leader.log[0].index]
+            return Answer(call, None, log)
+        reply = follower.copy(call.request)
+        if reply.success:
+            key = (call.to, reply.term)
+            self._reported[key] = max(reply.match_index, self._reported.get(key, 0))
+        return Answer(call, reply, log)
+
+    def _gets_answer(self, call: Call) -> bool:
+        if isinstance(call.request, RequestVote):
+            return False
+        if call.to in self._followers or call.request is None:
+            return call.to in self._followers
+        last = call.request.prev_log_index + len(call.request.entries)
+        return last <= self._stored.get((call.to, call.request.term), 0)
+
+
+def name_of(index: int) -> str:
+    return f"n{index + 1}"
+
+
+def index_of_server(name: str) -> int:
+    return int(name[1:]) - 1

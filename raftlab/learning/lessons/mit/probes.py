@@ -1,0 +1,130 @@
+"""Questions that only another instance of the solution can answer.
+
+The instances run in a process of their own, so that the server under test loses no time and gets no extra message.
+"""
+
+import contextlib
+from collections.abc import Iterator
+from typing import NamedTuple, TypeVar
+
+import msgspec
+
+from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
+from raftlab.learning.lessons.mit.dialect import Dialect
+from raftlab.learning.lessons.mit.peers import Answer
+from raftlab.learning.lessons.mit.simulation import EMPTY, Body, Called, CrashError, Disk, Replied, Simulation, State
+from raftlab.learning.lessons.solo import ELECTION_S
+from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.texts import Text
+
+FAR = 1_000_000  # an index beyond every log
+
+Wanted = TypeVar("Wanted", Called, Replied, State)
+
+
+class Stored(NamedTuple):
+    """What a server knows after a restart."""
+
+    term: int
+    keeps_vote: bool
+    last: Entry
+
+
+def unreachable() -> NotApplicableError:
+    """If a bug is the cause, the scenario that tests its rule reports it."""
+    return NotApplicableError(Text("The solution does not reach the state that this scenario starts from."))
+
+
+class Probes:
+    """Short-lived instances for a scenario whose server has the index 0. Raises NotApplicableError."""
+
+    def __init__(self, simulation: Simulation, dialect: Dialect, servers: int) -> None:
+        self._simulation, self._dialect, self._servers = simulation, dialect, servers
+        self._replies: dict[bytes, Body] = {}
+        self._stored: dict[tuple[Disk, int], Stored] = {}
+
+    def reply(self, answer: Answer) -> Body:
+        """Let a real peer give the answer: only the solution can fill its extra fields, such as for fast backup."""
+        key = msgspec.json.encode([answer.call.to, answer.call.event.args, answer.log, answer.rival_term])
+        if key not in self._replies:
+            with self._instance(answer.call.event.to) as instance:
+                self._prepare(instance, answer)
+                self._replies[key] = self._call(instance, answer.call.event.method, answer.call.event.args)
+        self._check(answer, self._replies[key])
+        return self._replies[key]
+
+    def _prepare(self, instance: int, answer: Answer) -> None:
+        peer, request, log = answer.call.event.to, answer.call.request, tuple(answer.log)
+        if log and not self._is_granted(instance, AppendEntries(log[-1].term, 0, 0, log, 0), 0, peer):
+            raise unreachable()
+        if answer.rival_term:
+            self._is_granted(instance, RequestVote(answer.rival_term, FAR, answer.rival_term), self._other(peer), peer)
+        elif isinstance(request, AppendEntries):  # the peer has taken part in the election
+            self._is_granted(instance, RequestVote(request.term, FAR, request.term), 0, peer)
+
+    def _check(self, answer: Answer, body: Body) -> None:
+        """A wrong reply is a bug of the follower's code, for which the scenario must not blame the leader's."""
+        if answer.reply is None or answer.call.request is None:
+            return
+        term, is_positive = self._dialect.outcome(answer.call.event.method, body)
+        expected = answer.reply.vote_granted if isinstance(answer.reply, VoteReply) else answer.reply.success
+        if is_positive != expected or answer.call.request.term < answer.reply.term != term:
+            raise unreachable()
+
+    def stored(self, disk: Disk, voted_for: int) -> Stored:
+        """Restart the server from this disk. It has kept its vote if it rejects any other candidate."""
+        if (disk, voted_for) not in self._stored:
+            with self._instance(0, disk) as instance:
+                term = _next_event(self._simulation, instance, State).term
+                last = self._next_election(self._simulation, instance)
+            with self._instance(0, disk) as instance:
+                votes_again = self._is_granted(instance, RequestVote(term, FAR, term), self._other(voted_for), 0)
+            self._stored[disk, voted_for] = Stored(term, not votes_again, last)
+        return self._stored[disk, voted_for]
+
+    def end_of_log(self, simulation: Simulation, instance: int) -> Entry:
+        """The last entry of a follower in another simulation, which stays as it is."""
+        try:
+            with contextlib.closing(simulation.fork()) as copy:
+                return self._next_election(copy, instance)
+        except CrashError as error:
+            raise unreachable() from error
+
+    def _next_election(self, simulation: Simulation, instance: int) -> Entry:
+        """A candidate states where its log ends."""
+        request = self._dialect.decode(_next_event(simulation, instance, Called))
+        if not isinstance(request, RequestVote):
+            raise unreachable()
+        return Entry(request.last_log_index, request.last_log_term)
+
+    def _other(self, server: int) -> int:
+        return next(index for index in range(1, self._servers) if index != server)
+
+    @contextlib.contextmanager
+    def _instance(self, me: int, disk: Disk = EMPTY) -> Iterator[int]:
+        try:
+            instance = self._simulation.make(me, self._servers, disk)
+            yield instance
+            self._simulation.kill(instance)
+        except CrashError as error:
+            raise unreachable() from error
+
+    def _call(self, instance: int, method: str, args: Body) -> Body:
+        self._simulation.request(instance, method, args)
+        return _next_event(self._simulation, instance, Replied).reply
+
+    def _is_granted(self, instance: int, request: RequestVote | AppendEntries, sender: int, receiver: int) -> bool:
+        method, args = self._dialect.encode(request, sender, receiver)
+        return self._dialect.outcome(method, self._call(instance, method, args))[1]
+
+
+def _next_event(simulation: Simulation, instance: int, kind: type[Wanted]) -> Wanted:
+    """Wait for an event, and discard those before it."""
+    end_s = simulation.now_s + ELECTION_S
+    while simulation.now_s < end_s:
+        while simulation.events:
+            event = simulation.events.pop(0)
+            if isinstance(event, kind) and event.instance == instance:
+                return event
+        simulation.run(end_s - simulation.now_s)
+    raise unreachable()

@@ -1,0 +1,261 @@
+"""The Go process that runs instances of a solution. raftlab/mit/go/lessons is the other side."""
+
+import contextlib
+import itertools
+import os
+import re
+import select
+import subprocess
+import tempfile
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from raft_zmq.errors import RaftLabError
+from raftlab.learning.runtime.limits import (
+    PRINTED_CHARACTERS_MAX,
+    PRINTED_LINES_MAX,
+    PROCESS_LIMITS,
+    PROCESS_S_MAX,
+    environment,
+    limit_process,
+)
+from raftlab.remote.process_group import send_signal
+from raftlab.texts import Text
+
+# One thread and a seed make runs as repeatable as Go allows. synctest needs the timers of Go 1.23.
+GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0", "GOTRACEBACK": "single"}
+RESPONSE_S_MAX = PROCESS_S_MAX  # one request can simulate many seconds
+TAIL_BYTES = 16 << 10  # of the solution's output
+FRAME = re.compile(r"^\t(/.+\.go):(\d+)", re.MULTILINE)  # only the solution's files have absolute paths
+
+Body = dict[str, Any]  # the arguments or the reply of an RPC, by the solution's field names
+Lines = list[tuple[str, int]]  # file and line in the solution, then its callers
+
+
+class Disk(msgspec.Struct, frozen=True):
+    """The content of a Persister."""
+
+    state: bytes = b""
+    snapshot: bytes = b""
+
+
+EMPTY = Disk()
+
+
+class _Event(msgspec.Struct, kw_only=True, tag=str.lower):
+    instance: int
+    at_s: float
+    disk: Disk = EMPTY  # at that moment; not for instances on the network
+
+
+class State(_Event):
+    """GetState has a new result."""
+
+    term: int
+    is_leader: bool
+
+
+class Started(_Event):
+    """Start has returned."""
+
+    index: int
+    term: int
+    is_leader: bool
+
+
+class Applied(_Event):
+    """A command on the apply channel. It is "" if the lessons did not create it."""
+
+    index: int
+    command: str
+
+
+class Restored(_Event):
+    """A snapshot on the apply channel, or in the Persister at the start. `content_index` is -1 if it is damaged."""
+
+    index: int
+    content_index: int
+
+
+class Called(_Event):
+    """A scripted instance waits for the reply to an RPC."""
+
+    number: int
+    to: int
+    method: str
+    args: Body
+    lines: Lines
+
+
+class Replied(_Event):
+    """An RPC handler of a scripted instance has returned."""
+
+    reply: Body
+    lines: Lines
+
+
+class _Disk(_Event, tag="disk"):
+    pass
+
+
+Event = State | Started | Applied | Restored | Called | Replied | _Disk
+
+
+class _Response(msgspec.Struct):
+    now_s: float
+    events: list[Event]
+    calls: int
+    bytes: int
+
+
+class CrashError(RaftLabError):
+    """The solution panicked, exited, or never let the clock advance."""
+
+    def __init__(self, sentence: str, lines: Lines) -> None:
+        super().__init__(sentence)
+        self.lines = lines
+
+
+class Simulation:
+    """One process with its own clock. Events wait in `events` until the caller takes them. Raises CrashError."""
+
+    def __init__(self, program: Path, seed: int) -> None:
+        self._program, self._seed = program, seed
+        self.now_s = 0.0
+        self.events: list[Event] = []
+        self.calls = self.sent_bytes = 0  # on the network
+        self._history: list[bytes] = []
+        self._ids = itertools.count(1)
+        self._open = contextlib.ExitStack()
+        self._folder = Path(self._open.enter_context(tempfile.TemporaryDirectory(prefix="raftlab-")))
+        self._start_process()
+
+    def _start_process(self) -> None:
+        """Requests and responses have pipes of their own, because a solution may print to stdout."""
+        (requests_in, requests_out), (responses_in, responses_out) = os.pipe(), os.pipe()
+        self._requests = self._open.enter_context(os.fdopen(requests_out, "wb", buffering=0))
+        self._responses = self._open.enter_context(os.fdopen(responses_in, "rb"))
+        with (self._folder / "output").open("wb") as output, (self._folder / "crash").open("wb") as crash:
+            passed = (requests_in, responses_out, crash.fileno())
+            self._process = subprocess.Popen(
+                [self._program, *map(str, (*passed, self._seed))],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                pass_fds=passed,
+                cwd=self._folder,
+                env=environment() | GO_ENVIRONMENT,
+                preexec_fn=limit_process,
+                start_new_session=True,
+            )
+        os.close(requests_in)
+        os.close(responses_out)
+        self._open.callback(self._process.wait)
+        self._open.callback(send_signal, self._process)
+
+    def close(self) -> None:
+        self._open.close()
+
+    def fork(self) -> "Simulation":
+        """Another process that has executed the same requests, and can be examined without disturbing this one."""
+        copy = Simulation(self._program, self._seed)
+        with contextlib.ExitStack() as on_error:
+            on_error.callback(copy.close)
+            for line in self._history:
+                copy._exchange(line)
+            on_error.pop_all()
+        copy.events.clear()
+        return copy
+
+    def take(self) -> list[Event]:
+        events, self.events = self.events, []
+        return events
+
+    # -- requests ------------------------------------------------------------------------------------------------------
+
+    def make(self, me: int, count: int, disk: Disk = EMPTY, *, networked: bool = False, snapshots: int = 0) -> int:
+        """Call Make, and return the instance's ID. Its service takes a snapshot every `snapshots` entries."""
+        instance = next(self._ids)
+        self._ask(
+            "make", instance=instance, me=me, count=count, disk=disk, networked=networked, snapshotEntries=snapshots
+        )
+        return instance
+
+    def kill(self, instance: int) -> Disk:
+        """Crash an instance, and return what it has saved."""
+        return self._ask_disk("kill", instance)
+
+    def disk(self, instance: int) -> Disk:
+        return self._ask_disk("disk", instance)
+
+    def request(self, instance: int, method: str, args: Body) -> None:
+        """Call an RPC handler. `Replied` follows when it returns."""
+        self._ask("request", instance=instance, method=method, body=args)
+
+    def reply(self, call: Called, reply: Body | None) -> None:
+        """End a call. Without a reply, it returns false."""
+        self._ask("reply", call=call.number, body=reply)
+
+    def start(self, instance: int, command: str) -> None:
+        """Call Start. `Started` follows when it returns."""
+        self._ask("start", instance=instance, command=command)
+
+    def snapshot(self, instance: int, index: int) -> None:
+        self._ask("snapshot", instance=instance, index=index)
+
+    def set_conditions(self, **conditions: object) -> None:
+        """Describe the network, as `conditions` in network.go does."""
+        self._ask("conditions", conditions={name.replace("_", ""): value for name, value in conditions.items()})
+
+    def run(self, seconds: float, *, until_event: bool = True) -> None:
+        self._ask("run", seconds=max(seconds, 1e-6), untilEvent=until_event)
+
+    def _ask_disk(self, op: str, instance: int) -> Disk:
+        self._ask(op, instance=instance)
+        (found,) = (event for event in self.events if isinstance(event, _Disk))
+        self.events.remove(found)
+        return found.disk
+
+    def _ask(self, op: str, **fields: object) -> None:
+        self._exchange(msgspec.json.encode({"op": op, **fields}) + b"\n")
+
+    def _exchange(self, request: bytes) -> None:
+        self._history.append(request)
+        with contextlib.suppress(BrokenPipeError):  # the missing response tells
+            self._requests.write(request)
+        if not select.select([self._responses], [], [], RESPONSE_S_MAX)[0]:
+            raise CrashError(_never_blocks(), [])
+        line = self._responses.readline()
+        if not line.endswith(b"\n"):
+            raise self._crash()
+        response = msgspec.json.decode(line, type=_Response)
+        self.now_s, self.calls, self.sent_bytes = response.now_s, response.calls, response.bytes
+        self.events += response.events
+
+    # -- what the solution has printed ---------------------------------------------------------------------------------
+
+    def _crash(self) -> CrashError:
+        code = self._process.wait()
+        report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
+        if report:
+            # Go writes the first line of a fatal error only to stderr.
+            output = (self._folder / "output").read_text(encoding="utf-8", errors="replace")
+            cause = re.findall(r"^(?:panic|fatal error): .*", report + output[-TAIL_BYTES:], re.MULTILINE)
+            lines = [(file, int(line)) for file, line in FRAME.findall(report)]
+            return CrashError(Text("The solution crashed: {0}", (cause or report.split("\n", 1))[0]), lines)
+        return CrashError(_never_blocks() if code < 0 else Text("The solution exited with code {0}.", code), [])
+
+    def printed(self) -> list[str]:
+        """The last lines, without a crash report. The first one is … if there were more."""
+        with (self._folder / "output").open("rb") as output:
+            output.seek(max(0, output.seek(0, os.SEEK_END) - TAIL_BYTES))
+            text = output.read().decode(errors="replace")
+        text = re.split(r"^(?:panic|fatal error): ", text, maxsplit=1, flags=re.MULTILINE)[0]
+        lines = [line[:PRINTED_CHARACTERS_MAX] for line in text.splitlines()]
+        return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]
+
+
+def _never_blocks() -> Text:
+    return Text("The simulated clock stopped. Look for a loop that neither sleeps nor waits. {0}", PROCESS_LIMITS)

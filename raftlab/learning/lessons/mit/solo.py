@@ -1,0 +1,345 @@
+"""One server of an MIT solution, with the methods of `Solo`.
+
+Scenarios send requests and replies as separate messages. Here, a request calls a handler, and a reply ends a call that
+the server has made.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
+from raftlab.learning.lessons.mit.applying import check_order
+from raftlab.learning.lessons.mit.dialect import Dialect, command_of, index_of, readdressed
+from raftlab.learning.lessons.mit.known_state import KnownState
+from raftlab.learning.lessons.mit.peers import Answer, Call, Peers, index_of_server
+from raftlab.learning.lessons.mit.probes import Probes, unreachable
+from raftlab.learning.lessons.mit.simulation import (
+    EMPTY,
+    Applied,
+    Body,
+    Called,
+    Disk,
+    Event,
+    Lines,
+    Replied,
+    Restored,
+    Simulation,
+    Started,
+    State,
+)
+from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, Solo, show
+from raftlab.learning.runtime.failure import NotApplicableError, expect
+from raftlab.texts import Text
+
+SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
+LEADER = "n2"  # that gives the server its first entries, and its snapshots
+
+Request = RequestVote | AppendEntries
+
+
+class MitSolo(Solo):
+    """The server n1. `raft` is a KnownState: what its messages have shown, in place of its attributes."""
+
+    raft: Any
+
+    def __init__(self, new_simulation: Callable[[], Simulation], dialect: Dialect, *, checks_disk: bool) -> None:
+        super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
+        self._new_simulation, self._dialect, self._checks_disk = new_simulation, dialect, checks_disk
+        self.simulation = new_simulation()
+        self.lines: Lines = []  # of the solution, where it handled the last event
+        self._peers = Peers(self.followers)
+        self._handling: tuple[str, Request | None] | None = None  # the sender, and the request if Figure 2 has it
+        self._heard_leader_s = -HEARTBEAT_S
+        self._is_before_log = False  # whether the last request began before the server's snapshot
+        self._started: list[Started] = []
+        self._last_applied = 0
+        self._shown: set[str] = set()  # events since the scenario's last step, so that heartbeats appear once
+
+    # -- the initial state ---------------------------------------------------------------------------------------------
+
+    def start(
+        self, *terms: int, term: int = 0, voted_for: str | None = None, servers: int = 3, snapshot: int = 0
+    ) -> None:
+        """A solution's disk format is private, so the server gets into this state through RPCs."""
+        super().start(*terms, term=term, voted_for=voted_for, servers=servers, snapshot=snapshot)
+        described, checks_disk, self._checks_disk = list(self.events), self._checks_disk, False
+        self._servers, self._probes = servers, Probes(self._new_simulation(), self._dialect, servers)
+        self._instance = self.simulation.make(0, servers)
+        self._take_events()
+        term = max([term, *terms])
+        if terms:
+            entries = tuple(Entry(index, each, b"x") for index, each in enumerate(terms, 1))
+            self._request(LEADER, AppendEntries(terms[-1], 0, 0, entries, 0))
+        if snapshot:
+            self._compact(snapshot)
+        self._reach_term(term, voted_for)
+        found = (self.raft.current_term, self.raft.log[-1].index, self.raft.log[0].index)
+        if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):
+            raise unreachable()
+        self.events, self.sent, self.lines, self._checks_disk = described, [], [], checks_disk
+
+    def _reach_term(self, term: int, voted_for: str | None) -> None:
+        if voted_for == ME:
+            self._reach_term(term - 1, None)
+            self.time_out()
+        elif voted_for:
+            self._request(voted_for, RequestVote(term, self.raft.log[-1].index, self.raft.log[-1].term))
+        elif term > self.raft.current_term:
+            self._request("n3", RequestVote(term, 0, 0))
+
+    def restart(self) -> None:
+        """Crash the server and start it from its Persister. Replies to its earlier calls are lost."""
+        self._instance = self.simulation.make(0, self._servers, self.simulation.kill(self._instance))
+        self._peers.open, self._last_applied, self.raft.candidate_term = [], 0, -1
+        self._take_events()
+
+    # -- what the server does ------------------------------------------------------------------------------------------
+
+    def _take_events(self) -> None:
+        for event in self.simulation.take():
+            self.has_saved |= event.disk != EMPTY
+            self._see(event)
+
+    def _see(self, event: Event) -> None:
+        match event:
+            case State():
+                self.raft.see_state(event.term, event.is_leader, self._dialect.has_no_op)
+            case Started():
+                self._started.append(event)
+            case Called():
+                self._see_call(Call(event, self._dialect.decode(event)))
+            case Replied():
+                self._see_reply(event)
+            case Applied() | Restored():
+                check_order(ME, self._last_applied, event)
+                self._last_applied = event.index
+                self.raft.see_commit(index_of(event.command) if isinstance(event, Applied) else event.index)
+                self._read_disk(event.disk)
+
+    def _see_call(self, call: Call) -> None:
+        self._peers.add(call)
+        if call.request is None:
+            self.snapshots.append(call.to)
+            self._show(Text("n1 sends {0} to {1}", call.event.method, call.to))
+        else:
+            self.raft.see_request(call.request)
+            self._record(call.to, call.request, call.event)
+
+    def _see_reply(self, event: Replied) -> None:
+        assert self._handling is not None
+        (sender, request), self._handling, self.lines = self._handling, None, event.lines
+        if request is None:
+            return
+        rpc = self._dialect.vote if isinstance(request, RequestVote) else self._dialect.append
+        term, is_positive = rpc.outcome(event.reply)
+        if is_positive:
+            self.raft.see_accepted(sender, request)
+        if isinstance(request, AppendEntries):
+            self._heard_leader_s = event.at_s if is_positive else self._heard_leader_s
+            verified = request.prev_log_index + len(request.entries)
+            self._record(sender, AppendReply(term, is_positive, verified if is_positive else 0), event)
+        else:
+            self._record(sender, VoteReply(term, is_positive), event)
+
+    def _record(self, to: str, message: Message, event: Called | Replied) -> None:
+        self.sent.append((to, message))
+        self._show(Text("n1 sends {0} to {1}", _show(message), to))
+        self.lines = event.lines
+        if isinstance(message, AppendEntries):
+            self._check_previous(to, message)
+        if self._checks_disk:
+            self._read_disk(event.disk)
+            self._check_saved(to, message)
+
+    def _show(self, line: str) -> None:
+        if line not in self._shown:
+            self._shown.add(line)
+            self.events.append(line)
+
+    def _read_disk(self, disk: Disk) -> None:
+        """Set `saved` to what the server would know after a crash at this moment."""
+        if self._checks_disk:
+            vote, log = self.raft.voted_for, self.raft.log
+            term, keeps_vote, last = self._probes.stored(disk, index_of_server(vote) if vote else 0)
+            stored = [entry for entry in log if entry.index <= last.index] if self.raft.has(last) else [last]
+            self.saved = (term, vote if keeps_vote else None, stored)
+
+    # -- time ----------------------------------------------------------------------------------------------------------
+
+    def wait(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
+        end_s = self.simulation.now_s + seconds
+        while not until():
+            if self.simulation.now_s >= end_s:
+                return False
+            if answer := self._peers.next_answer(self.raft):
+                self.simulation.run(MESSAGE_S, until_event=False)
+                self._answer(answer)
+            else:
+                self._idle(min(REACTION_S, end_s - self.simulation.now_s))
+        return True
+
+    def _idle(self, seconds: float) -> None:
+        was_leader = self.raft.role == "leader"
+        self.simulation.run(seconds)
+        for call in self._peers.take_failed(self.simulation.now_s):
+            self.simulation.reply(call.event, None)
+        self._take_events()
+        if was_leader and self.raft.role != "leader" and self._peers.is_majority_silent(self._servers):
+            raise NotApplicableError(Text("The leader steps down when a majority is silent, as thesis 6.2 allows."))
+
+    def _reaction_s(self) -> float:
+        return HEARTBEAT_S  # any change may wait for the solution's ticker
+
+    # -- requests to the server ----------------------------------------------------------------------------------------
+
+    def _deliver(self, sender: str, message: Message) -> None:
+        self._shown.clear()
+        if isinstance(message, VoteReply | AppendReply):
+            self._deliver_reply(sender, message)
+            return
+        self._is_before_log = isinstance(message, AppendEntries) and message.prev_log_index < self.raft.log[0].index
+        has_commits = isinstance(message, AppendEntries) and message.leader_commit > self.raft.commit_index
+        self._request(sender, message)
+        if has_commits:
+            self._keep_following(sender, message)
+
+    def _request(self, sender: str, request: Request) -> None:
+        self._show(Text("{0} sends {1}", sender, show(request)))
+        self._call_handler(sender, request, *self._dialect.encode(request, index_of_server(sender), 0))
+        hears_leader = self.simulation.now_s < self._heard_leader_s + HEARTBEAT_S
+        if isinstance(request, RequestVote) and self.raft.current_term < request.term and hears_leader:
+            raise NotApplicableError(Text("The server ignores candidates while it hears a leader, as §6 allows."))
+
+    def _call_handler(self, sender: str, request: Request | None, method: str, args: Body) -> None:
+        self._handling = (sender, request)
+        self.simulation.request(self._instance, method, args)
+        self._take_events()
+        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
+        expect(self.wait(COPY_S, lambda: self._handling is None), problem, method, ME, COPY_S)
+
+    def _keep_following(self, leader: str, request: Request) -> None:
+        """Give the server time to apply entries. Repeating the request prevents an election, and changes nothing."""
+        before = list(self.sent), list(self.events), self.lines
+        for _ in range(round(SETTLE_S / REACTION_S)):
+            self.wait(REACTION_S)
+            self._request(leader, request)
+        self.sent, self.events, self.lines = before
+
+    def command(self, command: bytes | Configuration = b"x") -> bool:  # noqa: ARG002 - a command names its entry
+        self.sent, self._started = [], []
+        self._shown.clear()
+        self.events.append(Text("a client sends {0} to n1", Text("a command")))
+        entry = Entry(self.raft.log[-1].index + 1, self.raft.current_term, b"x")
+        self.simulation.start(self._instance, command_of(entry))
+        self._take_events()
+        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
+        expect(self.wait(COPY_S, lambda: self._started), problem, "Start", ME, COPY_S)
+        if self._started[0].is_leader and not self.raft.has(entry):
+            self.raft.log.append(entry)
+        return self._started[0].is_leader
+
+    # -- replies to the server's calls ---------------------------------------------------------------------------------
+
+    def _deliver_reply(self, sender: str, reply: VoteReply | AppendReply) -> None:
+        """A call gets at most one reply, so a second one is dropped, as is one to a call that has already failed."""
+        kind = RequestVote if isinstance(reply, VoteReply) else AppendEntries
+        if reply.term > self.raft.current_term:
+            self._report_newer_term(sender, reply.term)
+        elif isinstance(reply, AppendReply) and reply.success and reply.term == self.raft.current_term:
+            self._acknowledge(sender, reply.term, reply.match_index)
+        elif not self._peers.was_asked(sender, kind, reply.term):
+            raise NotApplicableError(Text("RPC code cannot receive a reply to a call that it has not made."))
+        elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
+            self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
+
+    def _report_newer_term(self, sender: str, term: int) -> None:
+        """Use a call of the current role: a solution may no longer listen to those of an earlier one."""
+        leads = self.raft.role == "leader"
+        newest = partial(self._peers.newest, sender, AppendEntries if leads else RequestVote, self.raft.current_term)
+        self.wait(HEARTBEAT_S, newest)
+        if (call := newest()) is None:
+            raise unreachable()
+        self._answer(Answer(call, AppendReply(term, False) if leads else VoteReply(term, False), rival_term=term))
+
+    def _acknowledge(self, peer: str, term: int, index: int) -> None:
+        self._peers.store(peer, term, index)
+        if not self.wait(COPY_S, lambda: self._peers.has_reported(peer, term, index)):
+            raise NotApplicableError(Text("The leader sends no request that ends with entry {0}.", index))
+        self.wait(SETTLE_S)
+
+    def _answer(self, answer: Answer) -> None:
+        call, body = answer.call, self._probes.reply(answer)
+        if answer.reply is not None:
+            self._show(Text("{0} sends {1}", call.to, _show(answer.reply, names_entries=True)))
+        self._peers.open.remove(call)
+        self.simulation.reply(call.event, body)
+        self._take_events()
+        self.lines = call.event.lines
+
+    # -- snapshots -----------------------------------------------------------------------------------------------------
+
+    def node_has_snapshot(self, last: Entry) -> None:
+        """The service takes a snapshot if the log has this entry. Otherwise, a leader sends one."""
+        self.sent = []
+        self._shown.clear()
+        if self.raft.has(last):
+            self._compact(last.index)
+        else:
+            self._install(last)
+
+    def _compact(self, index: int) -> None:
+        """The log counts as compacted when its first command has left the Persister."""
+        commit = AppendEntries(self.raft.current_term, self.raft.log[-1].index, self.raft.log[-1].term, (), index)
+        self._deliver(LEADER, commit)
+        if self.raft.commit_index != index:
+            raise unreachable()
+        self.events.append(Text("the service calls Snapshot({0})", index))
+        self.simulation.snapshot(self._instance, index)
+        self.lines = []
+        self._keep_following(LEADER, commit)
+        disk = self.simulation.disk(self._instance)
+        if disk.snapshot and command_of(self.raft.log[1]).encode() not in disk.state:
+            self.raft.compact(self.raft.log[index])
+
+    def _install(self, last: Entry) -> None:
+        """Only the solution can fill its InstallSnapshot, so another instance leads and sends it."""
+        leader = MitSolo(self._new_simulation, self._dialect, checks_disk=False)
+        leader.start(*[last.term] * last.index, snapshot=last.index)
+        leader.elect()
+        leader.command()
+        leader.follow(LEADER, terms=())
+        if not leader.wait(COPY_S, lambda: LEADER in leader.snapshots):
+            raise unreachable()
+        call = next(call.event for call in leader._peers.open if call.request is None and call.to == LEADER)
+        self.events.append(Text("{0} sends a snapshot up to entry {1} of term {2}", LEADER, last.index, last.term))
+        self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
+        self._keep_following(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), 0))
+        self.raft.compact(last)
+
+    # -- checks --------------------------------------------------------------------------------------------------------
+
+    def replies(self, because: str, **fields: object) -> None:
+        """Figure 2 has no match_index in a reply, and lets a server reject a request that begins before its log."""
+        fields.pop("match_index", None)
+        if self._is_before_log:
+            fields.pop("success", None)
+        super().replies(because, **fields)
+
+    def has_log(self, because: str, *terms: int) -> None:
+        """Compare the end of the log, which a copy of the server reveals when its election timeout expires."""
+        super().has_log(because, *terms)
+        found, last = self._probes.end_of_log(self.simulation, self._instance), self.raft.log[-1]
+        problem = "The log of n1 ends with entry {0} of term {1}; expected entry {2} of term {3}, because {4}."
+        is_equal = (found.index, found.term) == (last.index, last.term)
+        expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=True)
+
+
+def _show(message: Message, *, names_entries: bool = False) -> str:
+    """A reply has no match_index here. `names_entries` adds the last entry of its request."""
+    if not isinstance(message, AppendReply):
+        return show(message)
+    reply = f"AppendReply(term={message.term}, success={message.success})"
+    if names_entries and message.success:
+        return Text("{0} for the entries up to {1}", reply, message.match_index)
+    return reply

@@ -1,0 +1,46 @@
+"""The scenarios speak of this project's programming interface. These texts replace those that would confuse."""
+
+import re
+
+from raftlab.texts import Text
+
+OUR_INTERFACE = re.compile(r"\bnode\b|\bon_[a-z]+\b|__init__|[Yy]our class")
+
+PROBLEMS = {
+    "n1 starts no election within {0} s. Call node.set_timer when n1 starts, and in each election.": Text(
+        "n1 starts no election within {0} s."
+    ),
+    "n1 starts no second election within {0} s. Call node.set_timer in each election.": Text(
+        "n1 starts no second election within {0} s."
+    ),
+    "n1 is a follower, but on_command did not return False.": Text("n1 is a follower, but Start reports a leader."),
+    "n1 is the leader, but on_command returned False.": Text("n1 is the leader, but Start rejects the command."),
+}
+
+PERSIST = Text("Call persist() after each change of currentTerm, votedFor or the log, before you release the lock.")
+RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes end.")
+RESEND = Text("If nextIndex is in the snapshot, send InstallSnapshot, and repeat it until the follower replies.")
+HINTS = {
+    "NewerTerm": Text("Compare the term of every request and reply with currentTerm. A new term resets votedFor."),
+    "StartElection": Text("Keep the election timer running while the server is a candidate."),
+    "Heartbeats": Text("Send each heartbeat in its own goroutine, so that a silent peer delays no other one."),
+    "InitialElection": RANDOM_TIMEOUT,
+    "ConcurrentStarts": Text("Start must return without waiting for replies."),
+    "UseStoredState": Text("Call readPersist in Make, and do not overwrite the restored values afterwards."),
+    "Compact": Text("Snapshot discards the entries up to its index, and saves state and snapshot together."),
+    "SendSnapshot": RESEND,
+    "SnapshotInstall": RESEND,
+    "SnapshotInit": Text("Pass the current snapshot to every call of Save, including after a restart."),
+}
+
+
+def problem(text: str) -> str:
+    if isinstance(text, Text) and text.template in PROBLEMS:
+        return Text(PROBLEMS[text.template], **text.parts)
+    return text
+
+
+def hint(text: str, scenario: str) -> str:
+    if "node.save" in text and scenario not in HINTS:
+        return PERSIST
+    return HINTS.get(scenario, "") if OUR_INTERFACE.search(text) else text

@@ -1,0 +1,179 @@
+"""The lessons pass a correct MIT solution, and find each bug that is injected into it."""
+
+import inspect
+import json
+import re
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from raft_zmq.errors import SettingsError
+from raftlab.cli import raftlab
+from raftlab.learning.lessons.grade import LESSONS, run_all
+from raftlab.learning.lessons.mit import simulation, wording
+from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
+from raftlab.learning.lessons.scenarios import election, replication
+from raftlab.learning.lessons.solo import SAVES
+from raftlab.mit.build import build
+from raftlab.mit.solution import find_solution, require_solution
+from tests.simulation import mit
+from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding
+
+pytestmark = pytest.mark.go
+
+# Unusual, but allowed.
+HABITS = [
+    Bug("sleeps with its lock", *adding("if isDue := ", "time.Sleep(time.Millisecond)"), "ReElection", ""),
+    Bug("polls", *adding("var message raftapi.ApplyMsg", "time.Sleep(60 * time.Millisecond)"), "FollowerCommits", ""),
+    Bug("seeds", *adding("rf.committed = sync", "rand.Seed(time.Now().UnixNano())"), "InitialElection", ""),
+    Bug("prints", *adding("isCurrent := ", 'println("request of term", args.Term)'), "OlderTerm", ""),
+]
+SPINS = Bug("spins", *adding("go rf.apply(applyCh)", "go func() { for {} }()"), "InitialElection", "clock stopped")
+STICKY = Bug(
+    "sticky",
+    *adding("rf.observeTerm(args.Term)\n\treply.Term", "if rf.lastIndex() > 0 { return }"),
+    "UpToDateLog",
+    "as §6 allows",
+)
+
+
+@pytest.fixture(scope="module")
+def program(tmp_path_factory):
+    folder = mit.write(tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY))
+    build(require_solution(folder), "lessons", folder.with_name("lessons"))
+    return folder.with_name("lessons")
+
+
+def examine(program, monkeypatch, bug):
+    monkeypatch.setenv(BUG_VARIABLE, bug.name)
+    (result,) = run_all(Examiner(program).examine, LESSONS, only=bug.scenario)
+    return result
+
+
+def grade(*arguments):
+    return CliRunner().invoke(raftlab, ["grade", *map(str, arguments)], catch_exceptions=False)
+
+
+def test_correct_solution_passes_each_scenario_that_it_can_experience(program):
+    results = list(run_all(Examiner(program).examine, LESSONS))
+    assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
+    left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
+    assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
+    assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
+
+
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+def test_injected_bug_is_found(program, monkeypatch, bug):
+    result = examine(program, monkeypatch, bug)
+    assert result.failure, result.not_applicable
+    assert bug.problem in result.failure.problem
+    assert not wording.OUR_INTERFACE.search(f"{result.failure.problem} {result.failure.hint}")
+
+
+@pytest.mark.parametrize(
+    ("name", "lesson", "is_attempted"),
+    [
+        ("sends no snapshot", 6, True),
+        ("keeps its whole log", 6, False),
+        ("does not save its vote", 3, True),
+        ("commits entries of earlier terms", 4, True),
+    ],
+)
+def test_lesson_with_a_bug_counts_as_attempted(program, monkeypatch, name, lesson, is_attempted):
+    monkeypatch.setenv(BUG_VARIABLE, name)
+    results = run_all(Examiner(program).examine, [LESSONS[lesson - 1]])
+    assert next(each.failure for each in results if each.failure).attempted == is_attempted
+
+
+@pytest.mark.parametrize("habit", HABITS, ids=lambda habit: habit.name)
+def test_unusual_solution_passes(program, monkeypatch, habit):
+    result = examine(program, monkeypatch, habit)
+    assert (result.failure, result.not_applicable) == (None, "")
+    assert ("request of term 4" in result.printed) == (habit.name == "prints")
+
+
+def test_extension_of_the_paper_is_not_a_failure(program, monkeypatch):
+    assert STICKY.problem in examine(program, monkeypatch, STICKY).not_applicable
+
+
+def test_busy_loop_ends_the_scenario(program, monkeypatch):
+    monkeypatch.setattr(simulation, "RESPONSE_S_MAX", 0.5)
+    assert SPINS.problem in examine(program, monkeypatch, SPINS).failure.problem
+
+
+def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
+    failure = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == "indexes before its log")).failure
+    assert Path(failure.file).resolve() == program.with_name("raft1") / "raft.go"
+    assert failure.code.startswith("func (rf *Raft) termAt")
+    assert re.match(r"replication.go:\d+: if rf.termAt\(args.PrevLogIndex\)", failure.callers[0])
+
+
+def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
+    files = mit.edited(mit.sources(), "LastLogIndex", "Height")
+    build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
+    examiner = Examiner(tmp_path / "lessons")
+    (scripted,) = run_all(examiner.examine, LESSONS, only="UpToDateLog")
+    assert scripted.not_applicable == "RequestVote has no field that is named like lastLogIndex in Figure 2."
+    (candidate,) = run_all(examiner.examine, LESSONS, only="StartElection")
+    assert candidate.not_applicable == scripted.not_applicable
+    (cluster,) = run_all(examiner.examine, LESSONS, only="Persist3")
+    assert (cluster.failure, cluster.not_applicable) == (None, "")
+
+
+def test_repository_of_an_earlier_year_without_snapshots(tmp_path):
+    repository = mit.write(tmp_path, mit.before_2025())
+    before = {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()}
+    report = json.loads(grade(repository, "--lesson", "3,5,6", "--json").stdout)
+    found = [(each["lesson"], each["points"], each["possible"], each["attempted"]) for each in report["lessons"]]
+    assert found == [(3, 10, 10, True), (5, 0, 0, True), (6, 0, 12, False)]
+    assert {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()} == before
+
+
+def test_any_file_of_the_package_names_the_solution(tmp_path):
+    folder = mit.write(tmp_path, mit.before_2025()) / "src"
+    for path in (tmp_path, folder / "raft", folder / "raft/raft.go", folder / "raft/election.go"):
+        assert find_solution(path).file == folder / "raft/raft.go"
+    assert find_solution(folder / "main") is None
+
+
+def test_two_solutions_are_named(tmp_path):
+    for name in ("raft", "raft1"):
+        mit.write(tmp_path / name, mit.sources())
+    with pytest.raises(SettingsError, match=r"several solutions.*raft/raft.go, .*raft1/raft.go. Name one"):
+        find_solution(tmp_path)
+
+
+def test_compiler_error_has_the_original_path_and_line(tmp_path):
+    files = mit.edited(mit.sources(), "votes := 1", "votes := missing")
+    line = files["election.go"].partition("votes := missing")[0].count("\n") + 1
+    with pytest.raises(SettingsError, match=f"{re.escape(str(tmp_path))}/election.go:{line}: undefined: missing"):
+        grade(mit.write(tmp_path, files) / "raft.go")
+
+
+def test_solution_is_not_a_raft_for_our_nodes():
+    with pytest.raises(SettingsError, match="raftlab server new --like mit"):
+        raftlab.main(
+            ["experiment", "run", "leader-killed", "--raft", str(mit.SOLUTION / "raft.go")], standalone_mode=False
+        )
+
+
+def test_reworded_texts_still_exist():
+    scenarios = inspect.getsource(election) + inspect.getsource(replication)
+    assert [template for template in wording.PROBLEMS if template not in scenarios] == []
+    hints = {each.name: each.hint for lesson in LESSONS for each in lesson.scenarios()}
+    assert [name for name in wording.HINTS if not wording.OUR_INTERFACE.search(hints[name])] == []
+    assert wording.hint(SAVES[1], "SaveVote") == wording.PERSIST
+
+
+def test_class_table_has_repositories_and_single_files(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    mit.write(Path("class/ana"), mit.before_2025())
+    bodies = [text[text.index("\ntype ") :] for name, text in mit.sources().items() if name != "raft.go"]
+    single = mit.sources()["raft.go"].replace('"sync"', '"slices"; "sync"') + "".join(bodies)
+    Path("class/bo.go").write_text(single.replace("&& isFree", "&& (isFree || true)"), encoding="utf-8")
+    grade("class", "--table", "marks.csv", "--lesson", "1", "--jobs", "1")
+    ana, bo = Path("marks.csv").read_text(encoding="utf-8-sig").splitlines()[1:]
+    assert ana.startswith("ana,15,15,")
+    assert "See line" in bo
+    assert "(bo.go): `func (rf *Raft) RequestVote" in bo
