@@ -15,7 +15,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.verdict import Verdict
-from raftlab.checker.words import listed
+from raftlab.checker.words import counted
 from raftlab.report import experiment, foreign, latency, logs
 from raftlab.report.timeline import build_timeline, seconds
 from raftlab.rules import ACKNOWLEDGED_WRITES
@@ -96,10 +96,10 @@ def headline(verdict: Verdict, counts_losses: bool = False) -> str:
         return f"{writes.detail}."
     if verdict.violations:
         first = verdict.violations[0]
-        others = {one.rule for one in verdict.violations} - {first.rule}
-        more = f" {listed(sorted(others))} {'was' if len(others) == 1 else 'were'} violated too." if others else ""
-        broken = f"{first.rule} ({first.section}) was violated." if "§" in first.section else f"{first.rule}: failed."
-        return broken + more
+        others = len({one.rule for one in verdict.violations}) - 1
+        more = f" {counted(others, 'other check')} failed too." if others else ""
+        section = f" ({first.section})" if "§" in first.section else ""
+        return f"{first.failure}{section}.{more}" if first.failure else f"{first.rule}{section}: failed.{more}"
     if verdict.result == "passed":
         return f"All {count} checks passed."
     lacking = [check.name for check in verdict.checks if check.status == "inconclusive"]

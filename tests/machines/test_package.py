@@ -14,7 +14,7 @@ from tests.infra.named_tests import ROOT
 from tests.machines.conftest import installed_pythons
 
 README = (ROOT / "README.md").read_text()
-SECTIONS = ("Run it", "Use the key-value store")
+SECTIONS = ("For students", "For Python developers")
 EXPERIMENT = """name: mine
 lesson: A cluster accepts writes.
 workload: {clients: 1, keys: 1}

@@ -34,7 +34,7 @@ def test_failed_experiment_explains_and_writes_report(tmp_path, monkeypatch):
     assert "FAILED  A server voted for two candidates in one term" in done.output
     assert "Smallest set of faults that causes it: delay of all nodes, kill of the leader\n" in done.output
     (page,) = tmp_path.glob("artifacts/experiments/*/report.html")
-    assert "was violated." in page.read_text()
+    assert "Failed:</span> a server voted for two candidates in one term (Figure 2, §5.2)." in page.read_text()
 
 
 def test_node_that_votes_twice_is_found(tmp_path, monkeypatch):

@@ -75,7 +75,7 @@ def test_violation_is_explained_and_placed(tmp_path: Path) -> None:
     sample = Sample()
     sample.logs["raft-1"][8].update(digest="0123456789abcdef")
     page = page_of(sample.write(tmp_path))
-    assert "State Machine Safety was violated too." in page
+    assert "1 other check failed too." in page
     assert "raft-1 have applied different entries up to entry" in page
     assert 'data-violation="0"' in page
     assert data_of(page)["violations"][0]["at"] > 0
