@@ -70,21 +70,26 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     begin_s, end_s = fault.window_s
     if not fault.unseats or fault.stops_majority or fault.effect.state != "installed":
         return None
+    # A leader whose process ends has lost its role, even if the lab cannot keep it down.
+    has_ended = fault.step.action in ENDS_PROCESS
     if seen.elections is not None:
-        won = (one for one in seen.elections if fault.at_s < one.at_s <= end_s and one.node_id not in fault.nodes)
-        proofs = (
-            (write, election.node_id)
-            for election in won
-            for write in seen.acknowledged(begin_s)
-            if write.end / 1e9 >= election.at_s
-        )
-    else:
-        if fault.step.action in ENDS_PROCESS:  # the old leader has lost its role, even if it is restarted at once
-            back = (one for one in seen.operations if one.node in fault.nodes and one.result == "ok")
-            end_s = min((one.call / 1e9 for one in back if one.call / 1e9 > begin_s), default=math.inf)
-        others = (one for one in seen.acknowledged(begin_s, end_s) if one.node not in fault.nodes)
-        proofs = ((one, one.node) for one in others if not one.node.startswith(SERVICE))
-    return min(proofs, key=lambda proof: proof[0].end, default=None)
+        won = next((one for one in seen.elections if one.at_s > fault.at_s), None)
+        if won is None or won.node_id in fault.nodes or (won.at_s > end_s and not has_ended):
+            return None
+        writes = (one for one in seen.acknowledged(begin_s) if one.end / 1e9 >= won.at_s)
+        return min(((one, won.node_id) for one in writes), key=lambda found: found[0].end, default=None)
+    windows = [(begin_s, end_s), *(_outage(seen, fault) if has_ended else ())]
+    writes = (one for window in windows for one in seen.acknowledged(*window) if one.node not in fault.nodes)
+    first = min((one for one in writes if not one.node.startswith(SERVICE)), key=lambda one: one.end, default=None)
+    return first and (first, first.node)
+
+
+def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:
+    """The first time in which the nodes of the fault executed nothing. A pod goes on for a while after its deletion."""
+    asked = [one for one in seen.operations if one.node in fault.nodes and one.call / 1e9 >= fault.window_s[0]]
+    if down := min((one.call for one in asked if one.result != "ok"), default=0):
+        executed = (one.call for one in asked if one.result == "ok" and one.call > down + PENDING_S * 1e9)
+        yield down / 1e9, min(executed, default=math.inf) / 1e9
 
 
 def _failover(seen: Seen, fault: Fault) -> str:

@@ -89,29 +89,24 @@ def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Ite
     if not until or not fault.nodes or fault.effect.state == "skipped":
         return
     awaited = "failover" if probes else until
-    can_hold = cluster.can_hold(fault) and awaited not in futile
     fault.end_s = math.inf
-    waited, is_reached = yield from _await(awaited, fault, cluster, can_hold)
-    if waited and not is_reached:
+    waits = cluster.can_hold(fault) and awaited not in futile and not proof(awaited, cluster.seen(), [fault])
+    if waits and not (yield from _await(awaited, fault, cluster)):
         futile.add(awaited)
     if probes:
         for node_id in fault.nodes:
             cluster.probe(node_id)
         yield PROBE_S
     fault.end_s = cluster.now_s()
-    fault.held_s = max(0.0, fault.end_s - due_s) if waited else 0.0
+    fault.held_s = max(0.0, fault.end_s - due_s) if waits else 0.0
 
 
-def _await(situation: str, fault: Fault, cluster: Cluster, can_hold: bool) -> Generator[float, None, tuple[bool, bool]]:
-    """Wait for the situation. Returns whether this took any time, and whether it has arisen."""
-    seen = cluster.seen()
-    is_reached = bool(proof(situation, seen, [fault]))
-    if is_reached or not can_hold:
-        return False, is_reached
-    until_s = cluster.now_s() + seen.limits.timeout_s(situation)
+def _await(situation: str, fault: Fault, cluster: Cluster) -> Generator[float, None, bool]:
+    """Wait for the situation. Returns whether it has arisen before the timeout."""
+    until_s = cluster.now_s() + cluster.seen().limits.timeout_s(situation)
     while cluster.now_s() < until_s:
         yield POLL_S
         if proof(situation, cluster.seen(), [fault]):
             yield LINGER_S
-            return True, True
-    return True, False
+            return True
+    return False

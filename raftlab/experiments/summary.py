@@ -6,11 +6,10 @@ from typing import NamedTuple
 
 import click
 
-from raftlab.checker.table import RESULT_STYLES
+from raftlab.checker.table import RESULT_STYLES, TEXT_WIDTH_MIN, new_console
 from raftlab.checker.words import counted
 
 NOT_RUN = "not run"
-WIDTH = 80
 
 
 class Row(NamedTuple):
@@ -53,15 +52,15 @@ def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Seque
 
 def wrapped(head: str, text: str, indent: int) -> str:
     """The text after its head if both fit one line, and otherwise below it."""
-    if len(head + text) <= WIDTH:
+    if len(head + text) <= new_console().width:
         return (head + text).rstrip()
     return f"{head.rstrip()}\n{_fill(text, ' ' * indent)}"
 
 
 def _fill(text: str, first: str) -> str:
-    rest = " " * len(first)
+    rest, width = " " * len(first), max(new_console().width, len(first) + TEXT_WIDTH_MIN)
     return textwrap.fill(
-        text, WIDTH, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
+        text, width, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
     )
 
 

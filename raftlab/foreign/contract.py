@@ -99,7 +99,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     rate: Annotated[float, Meta(ge=1, le=2000, description="operations per second, from 1 to 2000")] = 200.0
     ready: Annotated[str | Request | None, Meta(description="a command, or a mapping with url")] = None
     start_timeout_s: Seconds = 60.0
-    failover_timeout_s: Seconds = 30.0
+    failover_timeout_s: Seconds = 45.0  # a paused primary of MongoDB is replaced after more than 20 s
     stale_reads: Flag = False
     asynchronous: Flag = False
     lacks: Annotated[

@@ -65,7 +65,7 @@ def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
     text = (
         file.read_text().replace('"{value}"}', '"{value}", done: ok}').replace("read: value", "read: value, done: ok")
     )
-    file.write_text(text.replace("lacks:", "  not_done: [not leader]\nlacks:"))
+    file.write_text(text + "  not_done: [not leader]\n")
     assert_passes(tmp_path, "leader-killed")
 
 

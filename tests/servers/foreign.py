@@ -11,7 +11,6 @@ client:
   put: {method: PUT, url: "http://{node}/{key}", body: "{value}"}
   get: {url: "http://{node}/{key}"}
   not_done: [421]
-lacks: [snapshots]
 """
 
 # By mistake of small_raft.py: the experiment that finds it, and what the output says.
@@ -37,7 +36,7 @@ def quoted(*words):
 def write_server(folder, mistake="none"):
     """Describe small_raft.py in server.yaml."""
     node = quoted(sys.executable, SERVERS / "small_raft.py")
-    (folder / "server.yaml").write_text(f"node: {node} {{i}} {mistake} {{peers}}{HTTP}")
+    (folder / "server.yaml").write_text(f"lacks: [snapshots]\nnode: {node} {{i}} {mistake} {{peers}}{HTTP}")
 
 
 def raftlab(folder, *arguments):

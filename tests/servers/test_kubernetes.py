@@ -52,7 +52,7 @@ def test_server_of_a_course_runs_from_its_folder(tmp_path, run_in_cluster):
     assert code == 0, output
     code, output = run_in_cluster("power-failure")
     assert code == 1, output
-    assert "keep nothing on disk" in output
+    assert "lost-write" in output
 
 
 DOCKERFILE = """
@@ -90,10 +90,10 @@ def test_dockerfile_and_manifest_stay_in_use(tmp_path, run_in_cluster):
     (tmp_path / "server.yaml").write_text(f"node: {command}\nmanifest: kv.yaml{HTTP}")
     code, output = run_in_cluster("leader-isolated")
     assert code == 1, output
-    assert "while no majority could be reached" in output
+    assert "without a quorum" in output
 
 
-@pytest.mark.parametrize(("mistake", "code", "says"), [("none", 0, "PASSED"), ("never-syncs", 1, "had synced no file")])
+@pytest.mark.parametrize(("mistake", "code", "says"), [("none", 0, "PASSED"), ("never-syncs", 1, "lost-write")])
 def test_power_failure_in_pods_loses_unsynced_data(tmp_path, run_in_cluster, mistake, code, says):
     shutil.copy(SERVERS / "small_raft.py", tmp_path)
     (tmp_path / "server.yaml").write_text(f"node: python3 small_raft.py {{i}} {mistake} {{peers}}{HTTP}")
@@ -126,7 +126,7 @@ def test_pods_use_several_ports_between_them(tmp_path, run_in_cluster):
     description.write_text(description.read_text().replace("node: sh ", f"node: {variables} sh "))
     code, output = run_in_cluster("leader-isolated")
     assert code == 1, output
-    assert "while no majority could be reached" in output
+    assert "without a quorum" in output
     assert "#quorum 2/2" in "".join(path.read_text() for path in tmp_path.glob("artifacts/experiments/*/*.out"))
 
 

@@ -120,7 +120,7 @@ def test_tenant_cuts_with_a_policy_or_learns_why_not(tmp_path, tenant):
     assert "No kill and no pause" in before
     assert "A NetworkPolicy isolates pods" in before
     is_cut = "was not isolated: the network of this cluster" not in after
-    assert ("while no majority could be reached" if is_cut else "inconclusive faults") in after
+    assert ("without a quorum" if is_cut else "inconclusive faults") in after
     assert not guests()
 
 
@@ -150,7 +150,7 @@ def test_nothing_happens_without_an_agreement(tmp_path):
     [
         ("keeps", "leader-isolated", 0, "PASSED"),
         ("keeps", "leader-restarted", 0, "PASSED"),
-        ("loses", "leader-isolated", 1, "while no majority could be reached"),
+        ("loses", "leader-isolated", 1, "without a quorum"),
     ],
 )
 def test_running_server_is_judged(tmp_path, name, experiment, code, reason):

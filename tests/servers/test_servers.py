@@ -84,7 +84,7 @@ def test_missing_syncs_of_etcd_are_found(tmp_path, etcd):
     etcd.write_text(etcd.read_text().replace("etcd --name", "etcd --unsafe-no-fsync --name"))
     code, output = run_experiment(tmp_path, "power-failure")
     assert code == 1, output
-    assert "had synced no file since" in output
+    assert "lost-write" in output
 
 
 def test_stale_reads_of_etcd_are_found(tmp_path, etcd):
@@ -93,7 +93,7 @@ def test_stale_reads_of_etcd_are_found(tmp_path, etcd):
     assert etcd.read_text() != text
     code, output = run_experiment(tmp_path, "follower-isolated")
     assert code == 1, output
-    assert "answered with old data" in output
+    assert "stale-read" in output
 
 
 def test_isolated_master_of_redis_acknowledges_writes(tmp_path):
@@ -118,4 +118,4 @@ def test_server_of_a_course_is_tested_with_the_written_client(tmp_path):
     assert code == 0, output
     code, output = run_experiment(tmp_path, "power-failure")
     assert code == 1, output
-    assert "keep nothing on disk" in output
+    assert "lost-write" in output

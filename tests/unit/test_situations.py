@@ -42,6 +42,8 @@ def fault(action="pause", nodes=("n1",), target="leader", **fields):
 
 
 MAJORITY = fault("kill", ("n2", "n3"), "majority", stops_majority=True)
+DELETED = fault("restart", acted_s=(10.0, 10.0))  # a pod, which Kubernetes starts again
+DOWN = get("n1", 11, result="fail")
 FOLLOWER = fault(target="follower", unseats=False)
 
 
@@ -51,7 +53,8 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("failover", fault(), [put("n2", 12)], [put("n2", 9.999), put("n2", 21), put("n2", 12, result="unknown")]),
         ("failover", fault("partition"), [put("n2", 12)], [put("n1", 12), put("service/db", 12), get("n2", 12)]),
         ("failover", fault(), [put("n2", 12)], [operation("cas", "n2", 12, output=False)]),
-        ("failover", fault("kill"), [put("n2", 22)], [get("n1", 21), put("n2", 22)]),
+        ("failover", fault("kill"), [DOWN, put("n2", 22)], [DOWN, get("n1", 21), put("n2", 22)]),
+        ("failover", DELETED, [get("n1", 10.5), DOWN, put("n2", 12)], [get("n1", 10.5), put("n2", 10.6)]),
         (
             "old_leader_read",
             fault(),
@@ -92,6 +95,10 @@ def test_no_failover_unless_the_fault_hit_the_leader(injected):
 def test_failover_of_nodes_with_logs_needs_an_election(election, is_reached):
     seen = Seen([put("", 12), put("", 22)], [Election(*election, term=2)])
     assert bool(proof("failover", seen, [fault()])) == is_reached
+
+
+def test_election_may_follow_the_restart_of_a_killed_leader():
+    assert proof("failover", Seen([put("", 22)], [Election(21, "n2", 2)]), [fault("lose_disk")])
 
 
 @pytest.mark.parametrize(
