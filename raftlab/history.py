@@ -11,7 +11,7 @@ from raft_zmq.wire.invocations import Invocation, OperationName, Result
 Output = str | int | bool | UnsetType | None
 Int64 = Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
-SERVICE = "service/"  # begins the `node` of an operation that any node can have answered
+SERVICE = "service/"  # begins the `node` of an operation that any node may have served
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaults=True):
@@ -19,7 +19,7 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaul
 
     `call` and `return_` are nanoseconds of one monotonic clock; `return_` is None without a response. The `result`
     "fail" means "certainly not applied", "unknown" means "applied at any time since the call, or never". `node` is the
-    server that was asked, and `answer` what it said besides a value, if the client recorded them.
+    server that got the request, and `answer` its raw response, if the client recorded them.
     """
 
     client: str | int

@@ -193,7 +193,7 @@ LEADER_COMMITS_ITS_OWN_TERM = Rule(
     "leader_commits_its_own_term",
     "Leaders count only entries of their own term",
     "§5.4.2, Figure 8",
-    "A leader counts copies only of entries of its own term, which commits all earlier entries.",
+    "A leader counts replicas only of entries of its own term, which commits all earlier entries.",
     "Compare the term of the entry with current_term.",
     "commit_index",
     failure="a leader committed an entry from an earlier term",

@@ -9,7 +9,7 @@ from raftlab.history import Operation
 from raftlab.texts import Text
 
 VALUE_LENGTH_MAX = 60  # characters shown of a value
-OF_PROGRAM = '{"ok"'  # begins the answers of client programs
+OF_PROGRAM = '{"ok"'  # begins the responses of client programs
 
 Utc = Callable[[int], str]  # converts a time of the history
 
@@ -63,6 +63,6 @@ def short(value: object) -> str:
 
 
 def answered(operation: Operation) -> str:
-    """What the node answered, if the client recorded it. A client program only repeats what was done."""
+    """The raw response, if the client recorded it. That of a client program would add nothing."""
     text = "" if operation.answer.startswith(OF_PROGRAM) else operation.answer
     return f", response `{shortened(text)}`" if text else ""

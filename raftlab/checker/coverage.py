@@ -27,6 +27,7 @@ def cover(run: Run) -> Coverage:
         end=max(logged, default=""),
         clients_begin=utc(operations[0].call) if operations else "",
         clients_end=utc(max(one.return_ or one.call for one in operations)) if operations else "",
+        zero=run.zero_ts,
     )
 
 

@@ -172,7 +172,7 @@ class Promises(msgspec.Struct, frozen=True):
 class Run(msgspec.Struct):
     """All files of one run. `client` has the log lines of the client, `repeat` is the command that runs it again.
 
-    `outputs` has the files with what the nodes of a foreign server printed, by node. Such nodes log no events.
+    `outputs` has the files with what the nodes of a server under test printed, by node. Such nodes log no events.
     """
 
     logs: list[NodeLog] = []
@@ -180,6 +180,7 @@ class Run(msgspec.Struct):
     faults: list[Fault] = []
     expectations: list[Expectation] = []
     repeat: str = ""
+    zero_ts: str = ""  # when the first step of its experiment began
     client: list[str] | None = None
     simulated: Simulated | None = None
     primary: Primary | None = None

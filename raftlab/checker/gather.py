@@ -19,10 +19,11 @@ Kind = TypeVar("Kind", bound=msgspec.Struct)
 
 CLIENT_LOG = "client.log"
 JEPSEN_LOG = "jepsen.log"
-OUTPUT = ".out"  # ending of the files with the output of a foreign server's nodes
+OUTPUT = ".out"  # suffix of the files with the output of a server under test
 FAULTS_FILE = "faults.jsonl"  # written by `raftlab experiment run`, like the next two
 PRIMARY_FILE = "primary.json"  # only of a server with a primary
 PROMISES_FILE = "promises.json"  # only of a server that promises less than linearizability
+EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
 REPEAT_FILE = "repeat.txt"  # the command that did all of the run, so it can repeat it
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
@@ -48,7 +49,7 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
 
 def _read_folder(folder: Path, run: Run) -> None:
     run.logs = [read_node_log(path.stem, read_lines(path)) for path in node_files(folder)]
-    if not any(log.events for log in run.logs):  # otherwise, such a file is not of a foreign server: nohup.out
+    if not any(log.events for log in run.logs):  # otherwise, such a file is unrelated: nohup.out
         run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
         if not run.outputs and not find_histories(folder):
             reject_misplaced(folder)
@@ -60,12 +61,14 @@ def _read_folder(folder: Path, run: Run) -> None:
     run.histories.has_primary = run.primary is not None
     run.allows_stale_reads |= any(found.stale_reads for found in _decode_lines(folder / PROMISES_FILE, Promises))
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
+    if (folder / EXPERIMENT_FILE).exists():
+        run.zero_ts = str((json_object(read_text(folder / EXPERIMENT_FILE)) or {}).get("zero_ts", ""))
     if (folder / REPEAT_FILE).exists():
         run.repeat = read_text(folder / REPEAT_FILE).strip()
 
 
 def read_output(path: Path) -> Iterator[dict[str, Any]]:
-    """Each line that a node of a foreign server printed, as the event `message`. JSON becomes a message with fields."""
+    """Each line of a server under test, as the event `message`. JSON becomes a message with fields."""
     with path.open(encoding="utf-8", errors="replace", newline="\n") as file:
         for line in file:
             ts, _, text = line.rstrip().partition(" ")

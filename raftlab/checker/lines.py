@@ -20,7 +20,7 @@ TextLine = tuple[str, str]  # its place, for example "raft-0.log:12", and the te
 def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
     """Yield the lines without the timestamps of kubectl; `blank` includes empty lines.
 
-    Bytes that are no UTF-8 become surrogates, which `text_problem` finds. Raises SettingsError for a packed file.
+    Bytes that are not UTF-8 become surrogates, which `text_problem` finds. Raises SettingsError for a compressed file.
     """
     with path.open("rb") as file:
         head = file.read(HEAD_BYTES)
@@ -59,7 +59,7 @@ def write_lines(path: Path, values: Iterable[object]) -> None:
 
 
 def text_problem(place: str, text: str) -> str:
-    """Describe the first byte of the line that is no UTF-8; "" if there is none."""
+    """Describe the first byte of the line that is not UTF-8; "" if there is none."""
     try:
         text.encode()
     except UnicodeEncodeError as error:

@@ -2,6 +2,7 @@
 
 import datetime
 import os
+import re
 import sys
 import textwrap
 from collections.abc import Iterator
@@ -10,6 +11,7 @@ from rich.console import Console
 from rich.text import Text
 
 from raftlab.checker.gather import REPORT_FILE
+from raftlab.checker.times import with_run_times
 from raftlab.checker.verdict import Check, Coverage, Verdict, Violation
 from raftlab.checker.words import capitalized, clock, counted
 
@@ -17,6 +19,8 @@ STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
 TEXT_WIDTH_MIN = 20  # beside a label, in a very narrow terminal
+UNIT = re.compile(r"(?<=\d) s\b")  # stays on the line of its number
+GLUE = "\N{NO-BREAK SPACE}"
 CONTINUED = " \\"
 
 
@@ -32,7 +36,9 @@ def print_wrapped(console: Console, text: str, label: Text | str = "", style: st
 
 
 def _wrap(text: str, width: int) -> list[str]:
-    return textwrap.wrap(text, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
+    glued = UNIT.sub(f"{GLUE}s", text)
+    lines = textwrap.wrap(glued, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
+    return [line.replace(GLUE, " ") for line in lines]
 
 
 def _print_lines(console: Console, lines: list[str], label: Text | str, style: str = "") -> None:
@@ -78,7 +84,7 @@ def explain(verdict: Verdict, console: Console) -> None:
     """Print the first violation of each broken rule, in the order of time: the first one often causes the others."""
     shown = {violation.rule: violation for violation in reversed(verdict.violations)}
     for violation in sorted(shown.values(), key=verdict.violations.index):
-        show_violation(violation, verdict.coverage.begin, console)
+        show_violation(violation, verdict.coverage.begin, console, verdict.coverage.zero)
     if rest := len(verdict.violations) - len(shown):
         print_wrapped(console, f"verdict.json lists {counted(rest, 'more violation')} of these rules.")
         console.print()
@@ -87,13 +93,16 @@ def explain(verdict: Verdict, console: Console) -> None:
         print_wrapped(console, f"Smallest set of faults that causes it: {faults}")
 
 
-def show_violation(violation: Violation, begin: str, console: Console) -> None:
-    """Print one violation; `begin` is the start of the report's time axis, "" without a report."""
+def show_violation(violation: Violation, begin: str, console: Console, zero: str = "") -> None:
+    """Print one violation; `begin` is the start of the report's time axis, "" without a report.
+
+    With `zero`, times are seconds since then, as for the steps of an experiment and in the report.
+    """
     source = f" [{violation.finding.id}]" if violation.finding else _source(violation.section)
     head = f"{capitalized(violation.failure or violation.rule)}{source}"
     print_wrapped(console, head, Text.assemble(("FAILED", "bold red"), "  "), "bold")
     print_wrapped(console, violation.what, "  ")
-    rows = list(_rows(violation, begin))
+    rows = list(_rows(violation, begin, zero))
     width = max((len(label) for label, _ in rows), default=0)
     for label, text in rows:
         padded = Text.assemble((f"  {label:<{width}}  ", "dim"))
@@ -110,14 +119,19 @@ def _wrap_command(command: str, width: int) -> list[str]:
     return [*(line + CONTINUED for line in first), last]
 
 
-def _rows(violation: Violation, begin: str) -> Iterator[tuple[str, str]]:
-    moment = ", ".join(filter(None, (clock(violation.ts), f"term {violation.term}" * bool(violation.term))))
+def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, str]]:
+    def in_run_time(text: str) -> str:
+        return with_run_times(text, zero, 0.0 if zero else None)
+
+    at = clock(violation.ts)
+    when = f"{in_run_time(at)} ({at} UTC)" if zero and at else at  # the logs have UTC
+    moment = ", ".join(filter(None, (when, f"term {violation.term}" * bool(violation.term))))
     if moment:
         yield "When", moment
     if violation.claim and not violation.finding:
         yield "Rule", f"{violation.rule}: {violation.claim[:1].lower()}{violation.claim[1:]}"
     for number, reason in enumerate(violation.why):
-        yield "" if number else "Evidence", reason
+        yield "" if number else "Evidence", in_run_time(reason)
     for number, cause in enumerate(violation.usual_causes):
         yield "" if number else "Usual causes", cause
     if begin and violation.ts:

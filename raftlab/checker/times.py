@@ -4,6 +4,8 @@
 """
 
 import datetime
+import math
+import re
 from collections.abc import Callable
 
 from raft_zmq.events import BecameLeader, Checkpoint, Event
@@ -13,6 +15,9 @@ from raftlab.checker.words import utc
 
 SLACK_S = 5.0  # clients may begin before the first log line and end after the last one
 FIRST_ENTRIES = 2  # the entries that exist before the first client: the configuration and the leader's no-op
+ROUNDING_MS = 0.0005  # more than the error of a Unix time as a float, less than the microsecond of the logs
+DAY_S = 86_400
+_CLOCK = re.compile(r"\b\d\d:\d\d:\d\d\.\d{3}\b")
 
 
 def utc_offset_s(run: Run) -> tuple[float, bool]:
@@ -55,3 +60,20 @@ def to_unix_s(ts: str) -> float:
         return datetime.datetime.fromisoformat(ts).timestamp()
     except ValueError:
         return 0.0
+
+
+def with_run_times(text: str, ts: str, at: float | None) -> str:
+    """Replace times of day by times of the run; `ts` and `at` are the same moment in both."""
+    if at is None:
+        return text
+
+    def run_time(found: re.Match[str]) -> str:
+        apart = to_unix_s(f"1970-01-01T{found[0]}Z") - to_unix_s(ts)
+        return seconds(at + (apart + DAY_S / 2) % DAY_S - DAY_S / 2)  # maybe over midnight
+
+    return _CLOCK.sub(run_time, text)
+
+
+def seconds(at: float) -> str:
+    """A time of the run, rounded to milliseconds like the times of day; view.js writes it in the same way."""
+    return f"{math.floor(at * 1000 + 0.5 + ROUNDING_MS) / 1000:.3f} s"

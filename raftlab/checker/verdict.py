@@ -86,12 +86,13 @@ class Check(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Coverage(msgspec.Struct, frozen=True, kw_only=True):
-    """The time that the logs and the operations of clients cover, in UTC."""
+    """The time that the logs and the operations of clients cover, in UTC. `zero` is shown as 0 s, if it is known."""
 
     begin: str = ""
     end: str = ""
     clients_begin: str = ""
     clients_end: str = ""
+    zero: str = ""
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):

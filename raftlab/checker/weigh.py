@@ -18,8 +18,8 @@ from raftlab.history import Operation
 
 STATUS = re.compile(r"status \d+")
 VARIABLE = re.compile(r"[^\s\"'{}\[\]:,=]*\d[^\s\"'{}\[\]:,=]*")  # a number, an address, an ID: not the same each time
-PROVEN_MIN = 5  # answers that show what an answer looks like
-FORMS_SHARE_MAX = 0.25  # if answers with the same meaning differ more, a new form is no sign
+PROVEN_MIN = 5  # responses that establish the usual form
+FORMS_SHARE_MAX = 0.25  # if responses with the same meaning differ more, a new form is no sign
 
 ASK = {
     "done": "counts as success, but no read returns the write",
@@ -31,7 +31,7 @@ ASK = {
 class Weighed(NamedTuple):
     """The result for each key, the operations without the effect of ambiguous responses, and what to ask the user.
 
-    `questions` decide the result, and `other_questions` only what else the answers seem to show.
+    `questions` decide the result, and `other_questions` only what else the responses seem to show.
     """
 
     verdicts: list[KeyVerdict]
@@ -78,7 +78,7 @@ class AmbiguousResponses:
         ]
 
     def _meaning(self, one: Operation) -> str:
-        """What the answer counts as, if this is ambiguous."""
+        """What the response counts as, if this is ambiguous."""
         if one.op == "put" and one.result == "fail":
             return "not done" if self._is_shown(one) else ""
         if one.result != "ok" or not one.answer:
@@ -96,14 +96,14 @@ class AmbiguousResponses:
 
     @cached_property
     def _of_done(self) -> Counter[str]:
-        """The forms of answers to writes that were done."""
+        """The forms of responses to writes that were done."""
         return Counter(
             _form(one) for one in self._operations if one.op == "put" and one.result == "ok" and self._is_shown(one)
         )
 
     @cached_property
     def _of_missing(self) -> Counter[str]:
-        """The forms of answers about keys that nobody had written."""
+        """The forms of responses about keys that nobody had written."""
         reads = (one for one in self._operations if one.op == "get" and one.result == "ok" and one.found is None)
         return Counter(_form(one) for one in reads if not self._is_written(one))
 
@@ -113,7 +113,7 @@ class AmbiguousResponses:
         return _form(one) not in forms
 
     def questions(self, keys: Iterable[str]) -> list[str]:
-        """What to ask about the ambiguous responses on these keys, one question for each kind of answer."""
+        """What to ask about the ambiguous responses on these keys, one question for each form."""
         chosen = {*keys}
         groups: dict[tuple[str, str], list[Operation]] = defaultdict(list)
         for one in self._operations:
@@ -139,7 +139,7 @@ class AmbiguousResponses:
 
 
 def _form(one: Operation) -> str:
-    """The answer without what differs each time. Keys and values of the clients contain a number. The status stays."""
+    """The response without its variable parts, such as keys and values, which contain a digit. The status stays."""
     status = STATUS.match(one.answer)
     end = status.end() if status else 0
     return one.answer[:end] + VARIABLE.sub("#", one.answer[end:])

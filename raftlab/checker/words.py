@@ -46,7 +46,7 @@ def counted(number: int, one: str, many: str = "") -> str:
 
 
 def shortened(text: str) -> str:
-    """The begin of a long text, such as a line or an answer of a server."""
+    """The beginning of a long string, such as a log line or a response."""
     return text if len(text) <= LENGTH_MAX else f"{text[:LENGTH_MAX]}…"
 
 

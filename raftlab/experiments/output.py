@@ -30,7 +30,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
         return found.violations[0].what if found.violations else ""
     shown = [found.violations[number] for number in by_severity(found.violations)[:1]]
     for violation in shown:
-        table.show_violation(violation, found.coverage.clients_begin, console)
+        table.show_violation(violation, found.coverage.clients_begin, console, found.coverage.zero)
     if rest := len(found.violations) - len(shown):
         console.print(f"verdict.json lists {counted(rest, 'more violation')}.\n")
     events = around(run, shown)

@@ -1,4 +1,4 @@
-"""Runs the processes of a cluster's nodes, and stops them when the lab ends, also by SIGKILL.
+"""Runs the processes of a cluster's nodes, and stops them when the lab exits, even by SIGKILL.
 
     python -m raftlab.remote.processes
 
@@ -152,7 +152,7 @@ class Nodes:
         """Store the output of these nodes in this folder from now on, in files with this ending."""
         self._output, self._ending = Path(folder), ending
         for name in names:
-            self._file(name).touch()  # it shows that the node exists, also if it prints nothing
+            self._file(name).touch()  # it shows that the node exists, even if it prints nothing
         return ""
 
     def store(self, name: str, line: bytes) -> None:

@@ -14,10 +14,11 @@ import msgspec
 from raftlab.checker.facts import Run
 from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gather import REPORT_FILE
+from raftlab.checker.times import seconds
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import counted
 from raftlab.report import experiment, foreign, latency, logs
-from raftlab.report.timeline import build_timeline, seconds
+from raftlab.report.timeline import build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
 
 SOURCES = Path(__file__).parent / "page"

@@ -5,7 +5,6 @@ All times are seconds since the millisecond in which the run logged its first li
 """
 
 import math
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
@@ -19,17 +18,13 @@ from raftlab.checker.facts import Fault, NodeLog, Run
 from raftlab.checker.fault_words import describe as describe_fault
 from raftlab.checker.fault_words import faults_of
 from raftlab.checker.gather import MESSAGES_FILE
-from raftlab.checker.times import to_unix_s, unix_s, utc_offset_s
+from raftlab.checker.times import ROUNDING_MS, to_unix_s, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import choose
 from raftlab.report.states import State, states_of
-
-ROUNDING_MS = 0.0005  # more than the error of a Unix time as a float, less than the microsecond of the logs
-DAY_S = 86_400
-_CLOCK = re.compile(r"\b\d\d:\d\d:\d\d\.\d{3}\b")
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -200,23 +195,6 @@ def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, f
     shown_at = None if at is None else at - zero
     what, *why = (with_run_times(text, violation.ts, shown_at) for text in (violation.what, *violation.why))
     return Moment(at, spread, violation.node, violation.rule, violation.section, what, tuple(why))
-
-
-def with_run_times(text: str, ts: str, at: float | None) -> str:
-    """Replace times of day by times of the run; `ts` and `at` are the same moment in both."""
-    if at is None:
-        return text
-
-    def run_time(found: re.Match[str]) -> str:
-        apart = to_unix_s(f"1970-01-01T{found[0]}Z") - to_unix_s(ts)
-        return seconds(at + (apart + DAY_S / 2) % DAY_S - DAY_S / 2)  # maybe over midnight
-
-    return _CLOCK.sub(run_time, text)
-
-
-def seconds(at: float) -> str:
-    """A time of the run, rounded to milliseconds like the times of day; view.js writes it in the same way."""
-    return f"{math.floor(at * 1000 + 0.5 + ROUNDING_MS) / 1000:.3f} s"
 
 
 def _operation(

@@ -111,6 +111,14 @@ def test_history_gives_its_findings(name):
     assert ids(operations) == expected
 
 
+def test_times_count_from_the_first_step_of_the_experiment(tmp_path):
+    write_lines(tmp_path / "history.jsonl", [A, *everywhere(2, None)])
+    write_lines(tmp_path / "experiment.json", [{"zero_ts": utc(BEGIN_S + 1.5)}])
+    output = CliRunner().invoke(verify, [str(tmp_path)]).output
+    assert "0.500 s (17:46:42.000 UTC)" in output
+    assert "(-0.500 s to -0.490 s)" in output
+
+
 def test_increments_need_no_output():
     increments = [msgspec.structs.replace(incr("n1", at), output=msgspec.UNSET) for at in (1, 2)]
     assert ids([*increments, *everywhere(4, "2")]) == set()

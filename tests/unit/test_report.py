@@ -13,11 +13,11 @@ from click.testing import CliRunner
 
 from raftlab.checker.check import CHECKS, check_run
 from raftlab.checker.facts import RaftLog, Run, Simulated
+from raftlab.checker.times import seconds, with_run_times
 from raftlab.checker.verdict import Violation
 from raftlab.report.command import report
 from raftlab.report.latency import duration, percentile
 from raftlab.report.logs import side_by_side
-from raftlab.report.timeline import seconds, with_run_times
 from raftlab.rules import EXPECTATION, SIMULATOR
 from tests.unit.verify_samples import Sample
 

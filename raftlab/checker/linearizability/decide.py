@@ -11,6 +11,8 @@ from raftlab.checker.linearizability.periods import ContradictionError, Periods
 from raftlab.checker.linearizability.search import Outcome, Search, tied_predecessors
 from raftlab.history import Operation
 
+TIE_STEPS_PER_OPERATION = 100  # a typical search takes a few
+
 
 class Decision(msgspec.Struct, frozen=True):
     """The outcome, after `steps` steps of a search. `order` has found an order, if there is one.
@@ -34,8 +36,14 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
         periods = Periods(required, optional)
     except ContradictionError as error:
         return Decision(Outcome.NOT_LINEARIZABLE, until=error.until)
-    if periods.is_complete and not tied_predecessors(required):  # periods know only the times
-        return Decision(Outcome.LINEARIZABLE, order=periods)
+    if periods.is_complete:
+        # Periods know only the times. If the order within clients takes too long to check, the times decide.
+        is_broken = tied_predecessors(required) and _refutes_quickly(required, optional)
+        return Decision(Outcome.NOT_LINEARIZABLE) if is_broken else Decision(Outcome.LINEARIZABLE, order=periods)
     search = Search(required, optional, steps_max)
     outcome = search.run()
     return Decision(outcome, search.steps, search if outcome is Outcome.LINEARIZABLE else None)
+
+
+def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
+    return Search(required, optional, TIE_STEPS_PER_OPERATION * len(required)).run() is Outcome.NOT_LINEARIZABLE
