@@ -12,9 +12,10 @@ from tests.infra.named_tests import ROOT
 
 # From the NEWS file of GNU make: what 3.82 and later versions have added. 3.81 ignores some of it silently.
 NEWER_THAN_3_81 = re.compile(
-    r"""^(export|override|private)\ +define\b | ^define\ +\S+\ *[:+?]?= | ^undefine\b | ^-?load\ | :\ *private\b
-      | ^[^\t#=]*(!=|::=|&:) | ^[^#]*\.(SHELLFLAGS|ONESHELL|RECIPEPREFIX|SHELLSTATUS|WAIT|NOTINTERMEDIATE|EXTRA_PREREQS)
-      | \$\((file|let|intcmp|guile)\  | \$\(MAKE\).*\ (--eval|--output-sync|--trace|-O)""",
+    r"""^(export|override)\s+define\b | ^define\s+\S+\s*= | ^(undefine|private|-?load)\s | :\s*private\s
+      | ^(export\s+)?\w+\s*(!=|::=) | ^\w[^#=]*&:
+      | ^[^#]*\.(SHELLFLAGS|ONESHELL|RECIPEPREFIX|SHELLSTATUS|WAIT|NOTINTERMEDIATE|EXTRA_PREREQS)
+      | \$\((file|let|intcmp|guile)\s | \$\(MAKE\).*\s(--eval|--output-sync|--trace|-O)""",
     re.VERBOSE,
 )
 

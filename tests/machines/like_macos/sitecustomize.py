@@ -1,7 +1,7 @@
 """With this folder on PYTHONPATH, Python on Linux lacks what macOS lacks: some calls, netlink, /proc and /sys."""
 
 import asyncio  # noqa: F401 - these modules choose their implementation by the platform, so they load first
-import ctypes  # noqa: F401
+import ctypes.util  # noqa: F401
 import errno
 import os
 import platform
@@ -11,6 +11,7 @@ import signal
 import socket
 import sys
 import sysconfig
+import tempfile
 import time
 import urllib.request  # noqa: F401
 import uuid  # noqa: F401
@@ -50,5 +51,8 @@ platform.machine = lambda: "arm64"
 for module, names in LINUX_ONLY.items():
     for name in names.split():
         vars(module).pop(name, None)
+if hasattr(os, "process_cpu_count"):  # on Linux, it uses sched_getaffinity
+    os.process_cpu_count = os.cpu_count
+tempfile._O_TMPFILE_WORKS = False
 sys.addaudithook(audit)
 os.stat = stat
