@@ -12,6 +12,7 @@ from raftlab.checker.linearizability.search import Outcome, Search, tied_predece
 from raftlab.history import Operation
 
 TIE_STEPS_PER_OPERATION = 100  # a typical search takes a few
+TIE_STEPS_MIN = 100_000
 
 
 class Decision(msgspec.Struct, frozen=True):
@@ -46,4 +47,5 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
 
 
 def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
-    return Search(required, optional, TIE_STEPS_PER_OPERATION * len(required)).run() is Outcome.NOT_LINEARIZABLE
+    steps_max = max(TIE_STEPS_MIN, TIE_STEPS_PER_OPERATION * len(required))
+    return Search(required, optional, steps_max).run() is Outcome.NOT_LINEARIZABLE
