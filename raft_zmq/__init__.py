@@ -1,4 +1,8 @@
-"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them. docs/python.md describes these names."""
+"""Raft consensus over ZeroMQ: an engine, its nodes, and the tools to run them. docs/python.md describes these names.
+
+In comments, "§5.2" is a section of the Raft paper, "thesis 3.10" one of Ongaro's dissertation, and "rule 27" a row of
+the last table in docs/raft.md.
+"""
 
 from importlib import import_module
 from typing import TYPE_CHECKING

@@ -1,7 +1,7 @@
 """Bugs in the node, its storage and the client, injected to test that the simulator finds them.
 
 A bug replaces one function while seeds run. So that the tests stay short, it also chooses the load and the kinds of
-faults of these seeds. `python -m raftlab.node_simulator.injected_bugs` prints the first seed that finds each bug.
+faults of these seeds. `python -m raftlab.node_simulator.injected_bugs` updates their table in docs/known-bugs.md.
 """
 
 import pkgutil
@@ -17,8 +17,10 @@ from raft_zmq.errors import OutcomeUnknownError
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import SessionCommand, decode_client_command
 from raftlab.node_simulator.run import Plan, draw, run_plan
+from raftlab.simulator.known_bugs import write_table
 
 SEEDS_MAX = 20  # within which each bug must be found
+HEADER = "| package | bug | faults |\n|---|---|---|\n"  # of the table in the document
 
 
 class Bug(msgspec.Struct, frozen=True):
@@ -182,6 +184,9 @@ def unknown_write_is_repeated(sound: Any, *arguments: Any, **named: Any) -> Any:
         return sound(*arguments, **named)
 
 
+# -- locks, transactions and watches -----------------------------------------------------------------------------------
+
+
 @_bug("state_machine.locks.Locks.advance_clock", "kill", load="store")
 def lock_expires_early(sound: Any, locks: Any, cluster_time_ms: int) -> None:
     """A lock expires while its holder still relies on it."""
@@ -225,7 +230,10 @@ def watch_reorders_changes(sound: Any, feed: Any, revision: int) -> Any:
     return sound(feed, revision)[::-1]
 
 
+def row(bug: Bug) -> str:
+    """The row of the bug in the table of the document."""
+    return f"| `{bug.replaces.split('.')[1]}` | {bug.description} | {', '.join(bug.faults).replace('_', ' ')} |"
+
+
 if __name__ == "__main__":
-    for bug in BUGS:
-        seed, failure = bug.find()
-        print(f"{bug.name}: " + (f"seed {seed}: {failure.splitlines()[0]}" if seed else "NOT FOUND"), flush=True)
+    write_table(HEADER, map(row, BUGS))

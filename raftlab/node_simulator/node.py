@@ -6,8 +6,11 @@ from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
+import msgspec
+
 from raft_zmq import events
 from raft_zmq.cli.data_directory import recover, use_backup
+from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError, StorageError
@@ -50,6 +53,9 @@ class SimulatedNode:
         self.disk = SimulatedDisk(rng)
         self.memory_limit_bytes = 0
         self.clock_rate = 1.0
+        self.core_constants: dict[
+            str, Any
+        ] = {}  # fields of the core's Config that are not settings, for a smaller scale
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
@@ -163,8 +169,8 @@ class SimulatedNode:
         else:
             self._end("exits")
 
-    def _new_core(self, *arguments: Any) -> RaftCore:
-        self.core = Raft(*arguments)
+    def _new_core(self, config: Config, *arguments: Any) -> RaftCore:
+        self.core = Raft(msgspec.structs.replace(config, **self.core_constants), *arguments)
         return self.core
 
     def _end(self, how: str) -> None:

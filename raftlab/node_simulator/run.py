@@ -22,7 +22,8 @@ CATCH_UP_S = 2 * WAIT_S  # after the faults; a node waits up to 10 s after a sna
 CLOCK_DRIFT_MAX = 0.02  # two clocks then differ by less than leases allow
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
-MEMORY_LIMIT_BYTES = 16 * MIB
+MEMORY_LIMIT_BYTES = 16 * MIB  # an eighth of 128 MiB …
+INFLIGHT_BYTES_MAX = 2 * MIB  # … and of what may wait in the socket of a stalled follower
 
 
 class Plan(msgspec.Struct, frozen=True):
@@ -98,6 +99,8 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     faults = Faults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
+        if node.memory_limit_bytes:
+            node.core_constants["inflight_bytes_max"] = INFLIGHT_BYTES_MAX
     cluster.form()
     workloads = [cluster.start_workload(workload) for workload in _workloads(plan)]
     until_s = cluster.now_s + FAULTS_S

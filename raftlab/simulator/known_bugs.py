@@ -1,7 +1,6 @@
-"""Well-known bugs of Raft implementations, planted on purpose to test that the simulator finds them.
+"""Well-known bugs of Raft implementations, injected to test that the simulator finds them.
 
-`python -m raftlab.simulator.known_bugs` plants each bug, and writes the seed and the check that found it to
-docs/known-bugs.md.
+`python -m raftlab.simulator.known_bugs` updates their table in docs/known-bugs.md.
 
 A bug replaces one function of the core, or of the code that responds to clients, while a seed runs. To find a rare bug
 sooner, it may change the options of the plan or limit the kinds of faults.
@@ -9,8 +8,7 @@ sooner, it may change the options of the plan or limit the kinds of faults.
 
 import math
 import pkgutil
-import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from random import Random
@@ -34,12 +32,11 @@ from raftlab.simulator.network import NORMAL, Conditions, isolate
 from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.run import run_plan
 from raftlab.simulator.server import Server
-from raftlab.simulator.shrink import kind_of
 from raftlab.simulator.world import World, noop_command
 
 CAUGHT = "InvariantError: "  # prefix of a failure that an invariant or the check of the history found
 DOCUMENT = Path(__file__).parents[2] / "docs" / "known-bugs.md"
-RULER = "|---:|---|---:|---:|---|---|\n"  # the rows of the table in DOCUMENT follow it
+HEADER = "| rule | bug | seeds | reported for |\n|---:|---|---:|---|\n"  # of the table in DOCUMENT
 
 
 class Bug(msgspec.Struct, frozen=True):
@@ -118,7 +115,7 @@ def known_bug(replaces: str, **fields: Any) -> Callable[[Callable[..., Any]], No
 
 
 def find(bug: Bug) -> tuple[int, str]:
-    """Plant the bug and run it with one seed after the other. Returns the first seed that fails, and its failure."""
+    """Inject the bug and run it with one seed after the other. Returns the first seed that fails, and its failure."""
     with bug.planted():
         for seed in range(1, bug.seeds + 1):
             if failure := bug.run(seed):
@@ -563,13 +560,11 @@ def heartbeat_leaves_the_leader_in_office(sound: Any, raft: Raft, sender: str, m
 # -- the table ---------------------------------------------------------------------------------------------------------
 
 
-def row(bug: Bug, found: tuple[int, str] | None = None) -> str:
-    """The row of the bug in the table. `found` is the result of `find`, which takes long."""
-    seed, failure = found or find(bug)
-    check = re.sub(r"\[[^]]*\]", "[…]", kind_of(failure.removeprefix(CAUGHT))).replace("|", "/")
-    found_by = f"{seed}, scenario" if bug.scenario else seed
+def row(bug: Bug) -> str:
+    """The row of the bug in the table of the document."""
+    seeds = f"{bug.seeds}, scenario" if bug.scenario else bug.seeds
     reports = ", ".join(f"[{report}]({link(report)})" for report in bug.reports)
-    return f"| {bug.rule} | {bug.description} | {bug.seeds} | {found_by} | {check} | {reports} |"
+    return f"| {bug.rule} | {bug.description}. `{bug.name}` | {seeds} | {reports} |"
 
 
 def link(report: str) -> str:
@@ -577,6 +572,12 @@ def link(report: str) -> str:
     return f"https://github.com/{report.replace('#', '/issues/')}"
 
 
+def write_table(header: str, rows: Iterable[str]) -> None:
+    """Replace the rows of the table with this header in the document."""
+    before, _, rest = DOCUMENT.read_text(encoding="utf-8").partition(header)
+    _, *after = rest.split("\n\n", 1)
+    DOCUMENT.write_text("\n".join([before + header + "\n".join(rows), "", *after]), encoding="utf-8")
+
+
 if __name__ == "__main__":
-    introduction, ruler, _ = DOCUMENT.read_text(encoding="utf-8").partition(RULER)
-    DOCUMENT.write_text(introduction + ruler + "\n".join(map(row, BUGS)) + "\n", encoding="utf-8")
+    write_table(HEADER, map(row, BUGS))

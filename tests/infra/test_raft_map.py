@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.infra.named_tests import ROOT
+from tests.infra.named_tests import ROOT, tracked
 
 PAGE = ROOT / "docs" / "raft.md"
 HEADER = ["rule", "code", "tests"]
@@ -64,8 +64,19 @@ def test_every_source_is_covered_whole():
 
 
 def test_each_rule_has_its_row():
-    numbers = [int(row.rule.split(".")[0]) for row in ROWS if row.section == "Rules that are easy to get wrong"]
+    numbers = [
+        int(row.rule.removeprefix("Rule ").split(".")[0])
+        for row in ROWS
+        if row.section == "Rules that are easy to get wrong"
+    ]
     assert numbers == list(RULES)
+
+
+def test_numbers_in_the_code_lead_to_a_rule():
+    mention = re.compile(r"\b[Rr]ules? (\d+(?:(?:, | and )\d+)*)")
+    found = [(path, numbers) for path in tracked("*.py") for numbers in mention.findall(path.read_text())]
+    assert len(found) > 100
+    assert [place for place in found if not set(map(int, re.findall(r"\d+", place[1]))) <= set(RULES)] == []
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: f"{row.section}: {row.rule[:40]}")

@@ -23,12 +23,11 @@ expect: {lost_writes: 0}
 
 
 def assert_passes(folder, experiment):
-    """Run it without the lab's limit for its own delays, which test_lab_that_stands_still_is_named_first checks."""
-    main = "from raftlab.experiments import expectations; expectations.STILL_S = 600; import raftlab.cli as c; c.main()"
-    command = [sys.executable, "-c", main, "experiment", "run", experiment, "--server", "server.yaml"]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
-    assert done.returncode == 0, done.stdout + done.stderr
-    return " ".join(done.stdout.split())
+    """Every check of the server passes. On a busy machine, the lab rightly doubts the run because of its own stalls."""
+    code, output = run_experiment(folder, experiment)
+    not_passed = re.findall(r"\b(?:failed|inconclusive) \w+(?: too slow)?", output)
+    assert (code, not_passed) in ((0, []), (1, ["inconclusive lab too slow"])), output
+    return output
 
 
 def test_check_starts_a_server_and_reads_a_value_back(tmp_path):

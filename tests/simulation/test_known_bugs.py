@@ -1,8 +1,8 @@
-"""Random plans find every known bug that is planted on purpose. Without the bug, the same plan passes."""
+"""Random plans find every known bug that is injected. Without the bug, the same plan passes."""
 
 import pytest
 
-from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, find, row
+from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
 
 LIVENESS_RULES = {15, 30, 32, 33, 34, 37}  # breaking them loses nothing: the cluster stands still
 NO_PROGRESS = "TooSlowError: "
@@ -11,18 +11,17 @@ RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32
 
 
 @BY_NAME
-def test_a_planted_bug_is_caught(bug):
+def test_an_injected_bug_is_caught(bug):
     seed, failure = find(bug)
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT
     assert failure.startswith(expected), "the bug broke more than its rule"
     assert bug.run(seed) == "", "the same seed fails without the bug"
-    assert row(bug, (seed, failure)) in DOCUMENT.read_text().splitlines(), "run: python -m raftlab.simulator.known_bugs"
 
 
 def test_every_rule_of_the_list_is_broken_once():
     assert {bug.rule for bug in BUGS} == RULES
 
 
-def test_the_document_lists_what_is_planted():
-    rows = [line for line in DOCUMENT.read_text().splitlines() if line.startswith("| ")]
-    assert [each.split(" | ")[1] for each in rows[1:]] == [bug.description for bug in BUGS]
+def test_the_document_lists_the_bugs():
+    table = HEADER + "\n".join(map(row, BUGS)) + "\n\n"
+    assert table in DOCUMENT.read_text(), "run: python -m raftlab.simulator.known_bugs"

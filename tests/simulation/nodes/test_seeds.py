@@ -9,18 +9,20 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.node_simulator import command
-from raftlab.node_simulator.injected_bugs import BUGS
+from raftlab.node_simulator.injected_bugs import BUGS, HEADER, row
 from raftlab.node_simulator.run import draw, run_plan
+from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 
 REPLAY = """
 from raftlab.node_simulator.run import draw, run_plan
+from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 
 
-@pytest.mark.parametrize("load", ["light", "large", "store"])
+@pytest.mark.parametrize("load", ["light", "large", "heavy", "filling", "store"])
 def test_cluster_survives_random_faults(load):
     result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
     print(*as_text(trace[-80:]), sep="\n")
@@ -31,8 +33,14 @@ def test_cluster_survives_random_faults(load):
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find()
+    print(f"seed {seed}: {failure}")
     assert failure.startswith(("InvariantError", "TooSlowError")), "a check must find it, not a crash of the bug itself"
     assert run_plan(bug.plan(seed))[0].failure == "", "the seed fails without the bug too"
+
+
+def test_the_document_lists_the_bugs():
+    table = HEADER + "\n".join(map(row, BUGS)) + "\n"
+    assert DOCUMENT.read_text().endswith(table), "run: python -m raftlab.node_simulator.injected_bugs"
 
 
 def test_seed_replays_exactly_with_any_order_of_hashes():
