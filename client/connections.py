@@ -67,7 +67,7 @@ class _Clients:
         self._clients = [_client(number, load) for number in range(load.clients)]
         self._sent_s = [0.0] * load.clients
         self._heard_s = time.monotonic()
-        self._socket = sockets.new_socket(zmq.Context.instance(), zmq.ROUTER)
+        self._socket = sockets.new_socket(sockets.shared_context(os.getpid()), zmq.ROUTER)
         if config.keys:
             sockets.use_curve(self._socket, config.keys.own, config.keys.servers[0])
         self._poller = zmq.Poller()
@@ -101,9 +101,11 @@ class _Clients:
         if not self._poller.poll(max(0, round(waits_s * 1000))) and time.monotonic() >= silent_s:
             raise NotDoneError(f"No response from the leader at {self._address} within {self._timeout_s:g} s.")
         for _ in range(self._connections):
-            if not sockets.is_readable(self._socket):
+            try:
+                connection = self._socket.recv(sockets.LAST_FRAME)
+            except zmq.Again:
                 return
-            connection, _header, body = self._socket.recv_multipart(zmq.DONTWAIT)
+            _header, body = self._socket.recv(sockets.LAST_FRAME), self._socket.recv(sockets.LAST_FRAME)
             self._heard_s = time.monotonic()
             self._send(connection, [self._next_request(response) for response in codec.decode_responses(body)])
 
@@ -115,7 +117,9 @@ class _Clients:
         return self._clients[number].send(response.body)
 
     def _send(self, connection: bytes, requests: list[Request]) -> None:
-        self._socket.send_multipart((connection, self._header, codec.encode(requests)), zmq.DONTWAIT)
+        self._socket.send(connection, sockets.MORE_FRAMES)
+        self._socket.send(self._header, sockets.MORE_FRAMES)
+        self._socket.send(codec.encode(requests), sockets.LAST_FRAME)
         now_s = time.monotonic()
         for request in requests:
             self._sent_s[request.request_id] = now_s

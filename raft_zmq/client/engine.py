@@ -50,6 +50,7 @@ SILENCE_S = 25.0  # after this time, also with a new connection to the leader: a
 PAUSE_S = 0.01  # minimum pause before a retry; all pauses end at a multiple of it
 BUSY_PAUSE_S_MAX = 1.0  # maximum pause after several busy responses
 LOST_S = 1.0  # after a lost connection, for a response that has arrived
+FRESH_S = 0.001  # within this time after a turn, a new call is sent without checking the connections first
 BATCH_BYTES_MAX = 1 << 20  # of several requests in one message
 BATCH_REQUESTS_MAX = 256  # in one message, which a node processes before those of other clients
 EARLY_REQUESTS = 96  # sent before the other responses are handled, so that the node does not wait for the client
@@ -74,6 +75,7 @@ class Engine:
         self._wake_at = math.inf
         self._probing: set[str] = set()
         self._probe_at = 0.0
+        self._received_at = -math.inf
         self._search_since = math.inf  # infinity while the leader responds
         self._restart_at = math.inf
 
@@ -164,8 +166,10 @@ class Engine:
 
     def has_ended(self, call: Call, within_s: float) -> bool:
         """Run turns until the call has ended, or for this time."""
-        self._receive(0.0)  # connections may be lost since the last turn
-        until_s = self._now_s() + within_s
+        now = self._now_s()
+        if now > self._received_at + FRESH_S:
+            self._receive(0.0)  # connections may be lost since the last turn
+        until_s = now + within_s
         while call.state is not State.ENDED and (left_s := until_s - self._now_s()) > 0:
             self.turn(left_s)
         return call.state is State.ENDED
@@ -176,6 +180,7 @@ class Engine:
 
     def _receive(self, timeout_s: float) -> bool:
         received, changed = self._links.wait(timeout_s)
+        self._received_at = self._now_s()
         for link, responses in received:
             self._handle_responses(link, responses)
         for link, change in changed:
@@ -188,6 +193,8 @@ class Engine:
         if not self._waiting:
             return
         now = self._now_s()
+        if len(self._waiting) == 1 and self._send_to_leader(self._waiting[0], now):
+            return
         if not self._reaches_leader(now) and any(not call.address for call in self._waiting):
             self._search(now)
         leader = self.view.leader
@@ -214,6 +221,17 @@ class Engine:
                 leader.reached_at = link.address
             for batch in batches(calls, lambda call: call.size_bytes, BATCH_REQUESTS_MAX, BATCH_BYTES_MAX):
                 self._send(link, batch, now, forward_to)
+
+    def _send_to_leader(self, call: Call, now: float) -> bool:
+        """The shortcut for the only waiting call while the leader is connected. Returns False if it does not apply."""
+        leader = self.view.leader
+        if leader is None or call.address or call.state is not State.WAITING or leader.reached_at != leader.address:
+            return False
+        link = self._links.get(leader.address, now)
+        if link.connected:
+            call.leader, self._waiting = leader, []
+            self._send(link, (call,), now, "")
+        return link.connected
 
     def _reaches_leader(self, now: float) -> bool:
         """Whether the client knows a leader and is connected to it, or was until a moment ago."""

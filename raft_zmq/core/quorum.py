@@ -12,14 +12,14 @@ def majority(count: int) -> int:
 
 def committed_index(voters: Collection[Member], match_index: Mapping[str, int]) -> int:
     """The highest index that a majority of the voters has. A voter that is not in `match_index` has no entries."""
-    held = sorted((match_index.get(voter.node_id, 0) for voter in voters), reverse=True)
-    return held[majority(len(held)) - 1] if held else 0
+    held = sorted([match_index.get(voter.node_id, 0) for voter in voters])
+    return held[-majority(len(held))] if held else 0
 
 
 def reached_by_majority(membership: Membership, match_index: Mapping[str, int]) -> int:
     """The highest index that a majority has; in a joint configuration, a majority of both groups of voters."""
-    groups = [membership.voters, membership.outgoing] if membership.outgoing else [membership.voters]
-    return min(committed_index(group, match_index) for group in groups)
+    index = committed_index(membership.voters, match_index)
+    return min(index, committed_index(membership.outgoing, match_index)) if membership.outgoing else index
 
 
 def agreed(membership: Membership, yes: Collection[str]) -> bool:

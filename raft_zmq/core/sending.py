@@ -36,10 +36,10 @@ def send_appends(state: State) -> None:
 def can_send(state: State) -> bool:
     """Whether `send_appends` would send anything."""
     last_index = state.log.last_index
-    return any(
-        progress.next_index <= last_index and _can_send_to(state, node_id, progress)
-        for node_id, progress in state.progress.items()
-    )
+    for node_id, progress in state.progress.items():  # `any` is slower, and this runs several times in each turn
+        if progress.next_index <= last_index and _can_send_to(state, node_id, progress):
+            return True
+    return False
 
 
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:

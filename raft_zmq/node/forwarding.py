@@ -35,11 +35,14 @@ class Forwarding(msgspec.Struct, frozen=True):
 
     def send_on(self, batches: Iterable[Batch]) -> list[Batch]:
         """Forward the requests for other nodes, and return those for this node."""
-        return [
-            (connection, client, own)
-            for connection, client, requests in batches
-            if (own := [found for request in requests if (found := self._own(connection, client, request)) is not None])
-        ]
+        kept: list[Batch] = []
+        for connection, client, requests in batches:
+            own = requests
+            if Forward in map(type, requests):
+                own = [found for request in requests if (found := self._own(connection, client, request)) is not None]
+            if own:
+                kept.append((connection, client, own))
+        return kept
 
     def receive(self, deliveries: Iterable[Delivery]) -> tuple[list[OtherDelivery], list[Batch]]:
         """Pass on forwarded responses. Return the forwarded requests apart from all other messages."""

@@ -38,6 +38,8 @@ class FairQueue(Generic[T]):
 
     def run(self) -> None:
         """Process items until the time or the size limit of this turn is reached."""
+        if not self._waiting:
+            return
         begun_s = self._clock()
         while self._waiting and not self._turn_is_full(self._clock() - begun_s):
             connection, waiting = next(iter(self._waiting.items()))

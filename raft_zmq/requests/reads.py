@@ -53,6 +53,8 @@ class Reads:
 
     def applied(self, last_applied: int) -> None:
         """Respond to the reads whose read index is applied now."""
+        if not self._granted:
+            return
         while self._granted and self._granted[0][0] <= last_applied:
             for read in self._granted.popleft()[1]:
                 self._due.add(read.connection, read)

@@ -130,7 +130,7 @@ class Requests:
             ticket = next(self._tickets)
             self._asked[ticket] = self._reads.take_waiting()
             asked.append(Read(ticket))
-        for pending in self._take_administration():
+        for pending in self._take_administration() if self._administration else ():
             ticket = next(self._tickets)
             try:
                 asked.append(core_input(ticket, pending.request, self._raft.status().membership, self._random_bytes))

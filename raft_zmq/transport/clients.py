@@ -66,16 +66,15 @@ class ClientPort:
 
     def receive(self) -> list[wire.Batch]:
         """Return received requests, up to a limit."""
-        received = [batch for message in self._reader.read() if (batch := self._accept(*message))]
-        self._counters.requests_received += sum(len(requests) for _, _, requests in received)
-        return received
+        return [batch for message in self._reader.read() if (batch := self._accept(*message))]
 
     def send(self, routing_id: bytes, responses: Sequence[wire.Response]) -> None:
         """Send the responses in as few messages as possible, without blocking.
 
         If the client is disconnected or reads too slowly, its responses are dropped and counted.
         """
-        for batch in batches(responses, _size_bytes, CLIENT_BATCH_MAX, _RESPONSES_BYTES_MAX):
+        is_one = len(responses) == 1
+        for batch in [responses] if is_one else batches(responses, _size_bytes, CLIENT_BATCH_MAX, _RESPONSES_BYTES_MAX):
             body = codec.encode(batch)
             try:
                 self.socket.send(routing_id, MORE_FRAMES)
@@ -108,6 +107,7 @@ class ClientPort:
             self._reject(routing_id, user.name, "bad_request", *rejections)
         if user.role is not Role.ADMIN:
             requests = self._permitted(routing_id, user, requests)
+        self._counters.requests_received += len(requests)
         return (routing_id, user.name, requests) if requests else None
 
     def _check_frames(self, frames: list[Frame]) -> tuple[str, str] | None:

@@ -139,11 +139,16 @@ class ClientConnection(Connection):
         """Return the received responses in order, without blocking. Skip those that this version cannot decode."""
         responses: list[Response] = []
         for _ in range(_MESSAGES_PER_RECEIVE):
+            try:
+                frame = self.socket.recv(sockets.LAST_FRAME, copy=False)  # the header
+            except zmq.Again:
+                break
+            while frame.more:  # cheaper than the socket option that `recv_multipart` reads
+                frame = self.socket.recv(sockets.LAST_FRAME, copy=False)
+                try:
+                    responses += codec.decode_responses(frame.buffer)
+                except PeerError:
+                    continue
             if not sockets.is_readable(self.socket):
                 break
-            _header, *bodies = self.socket.recv_multipart(zmq.DONTWAIT)
-            try:
-                responses += [response for body in bodies for response in codec.decode_responses(body)]
-            except PeerError:
-                continue
         return responses

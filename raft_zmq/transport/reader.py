@@ -9,6 +9,7 @@ import zmq
 from raft_zmq.transport.sockets import Socket, is_readable
 
 _READ_S = 0.002  # maximum time per call, because heartbeats wait meanwhile; invalid messages take longest
+_DONTWAIT = int(zmq.DONTWAIT)
 
 Frame: TypeAlias = zmq.Frame
 Message: TypeAlias = tuple[bytes, list[Frame]]  # routing ID and frames
@@ -28,23 +29,24 @@ class MessageReader:
 
         A message with too many frames has frames_max + 1 of them. The others are dropped.
         """
-        until_s = self._clock() + _READ_S
+        until_s, is_first = self._clock() + _READ_S, True
         try:
             while self._clock() < until_s:
                 if self._more:
-                    self._more = self._socket.recv(zmq.DONTWAIT, copy=False).more
+                    self._more = self._socket.recv(_DONTWAIT, copy=False).more
                     continue
-                routing_id = self._socket.recv(zmq.DONTWAIT)
+                routing_id = self._socket.recv(_DONTWAIT)
                 frames: list[Frame] = []
                 self._more = True
                 while self._more and len(frames) <= self._frames_max:
                     # copy=False returns a Frame with `more` and the sender's properties, without copying the data.
-                    frame = self._socket.recv(zmq.DONTWAIT, copy=False)
+                    frame = self._socket.recv(_DONTWAIT, copy=False)
                     frames.append(frame)
                     self._more = frame.more
                 yield routing_id, frames
-                if not is_readable(self._socket):
+                if is_first and not is_readable(self._socket):  # a system call; in a burst, one exception is cheaper
                     return
+                is_first = False
         except zmq.Again:
             return
 

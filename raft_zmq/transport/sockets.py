@@ -59,6 +59,14 @@ _OPTIONS: Mapping[int, int] = {
 }
 
 
+class _Socket(zmq.Socket[bytes]):
+    send = zmq.backend.Socket.send  # type: ignore[assignment]  # pyzmq wraps it in Python for options that are unused
+
+
+class _Context(zmq.Context[Socket]):
+    _socket_class = _Socket
+
+
 def new_context() -> Context:
     """Create the ZeroMQ context of a node or client. Connections to host names have I/O threads of their own.
 
@@ -66,7 +74,7 @@ def new_context() -> Context:
     heartbeats to other peers must not wait for it.
     """
     _allow_open_files()
-    context = zmq.Context(io_threads=1 + LOOKUP_THREADS)
+    context = _Context(io_threads=1 + LOOKUP_THREADS)
     context.set(zmq.MAX_SOCKETS, context.get(zmq.SOCKET_LIMIT))  # a connection of a client has three sockets
     return context
 

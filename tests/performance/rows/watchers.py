@@ -6,7 +6,7 @@ watchers on average. The watchers run on the same cores as the nodes. Each ratio
 """
 
 import contextlib
-import resource
+import os
 import statistics
 import threading
 from collections import Counter
@@ -36,8 +36,6 @@ PREFIXES = {
 
 
 def measure(plan: Plan) -> Measured:
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (min(files_max, 4 * WATCHERS), files_max))  # the nodes inherit it
     ratios: dict[str, list[float]] = {kind: [] for kind in PREFIXES}
     counts = {kind: Counter[str]() for kind in PREFIXES}
     with plan.cluster() as cluster:
@@ -82,7 +80,7 @@ def _watching(cluster: Cluster, prefixes: list[bytes], counts: Counter[str]) -> 
                     counts.update(changes=len(found.changes), compacted=found.compacted)
                 request(response.request_id)
 
-    with contextlib.closing(sockets.new_socket(zmq.Context.instance(), zmq.ROUTER)) as socket:
+    with contextlib.closing(sockets.new_socket(sockets.shared_context(os.getpid()), zmq.ROUTER)) as socket:
         assert loaded.keys is not None
         sockets.use_curve(socket, loaded.keys.own, loaded.keys.servers[0])
         address = cluster.address(cluster.leader())
