@@ -135,16 +135,18 @@ def test_page_first_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Pa
         assert text in header
 
 
-def test_logs_are_shown_where_they_begin_to_differ() -> None:
+def test_logs_are_shown_around_a_conflict_or_the_commit_index() -> None:
     def log(node: str, first_index: int, commit_index: int, terms: list[int]) -> RaftLog:
         entries = tuple((index, term, "put") for index, term in enumerate(terms, first_index))
         return RaftLog(node, "follower", 2, commit_index, first_index, entries)
 
     table = side_by_side([log("n1", 1, 29, [1] * 60), log("n2", 20, 30, [1] * 10 + [2])])
     (_, first), (_, second) = table.rows
-    assert table.indexes[:5] == range(27, 32)
-    assert first[2:5] == [(1, "put", True), (1, "put", False), (1, "put", False)]
-    assert second[2:5] == [(1, "put", True), (2, "put", True), None]
+    assert table.indexes[6:11] == range(28, 33)
+    assert first[7:10] == [(1, "put", True), (1, "put", False), (1, "put", False)]
+    assert second[7:10] == [(1, "put", True), (2, "put", True), None]
+    lagging = side_by_side([log("n1", 200, 219, [1] * 40), log("n2", 1, 9, [1] * 9)])
+    assert 219 in lagging.indexes
     assert side_by_side([log("n1", 1, 0, [])]) is None
 
 
