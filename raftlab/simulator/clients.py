@@ -116,7 +116,7 @@ class Client:
                 self.idle = True
                 outcome = _decode_outcome(response.body)
                 assert outcome.error is None, f"{self.client_id} got the error {outcome.error!r}"
-                assert not isinstance(outcome.output, list), "the clients scan no keys"
+                assert isinstance(outcome.output, bytes | int | None), "the clients scan no keys"
                 return "ok", outcome.output.decode() if isinstance(outcome.output, bytes) else outcome.output
             if isinstance(response, wire.Rejected) and response.kind == "session_expired":
                 self._session_id = 0

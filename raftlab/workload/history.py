@@ -94,7 +94,7 @@ def to_history(output: Output) -> HistoryOutput:
     """Convert the output of an operation to the field `output`."""
     if isinstance(output, bytes):
         return output.decode("utf-8", "backslashreplace")
-    assert not isinstance(output, list), "histories contain no scans"
+    assert isinstance(output, int | None), "histories contain no scans"
     return output
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from client.bench import Load
+from raft_zmq.errors import RaftLabError
 from tests.performance.figures import Figure
 
 CLIENTS = (1, 16, 64, 256)
@@ -24,7 +25,12 @@ def measure_cells(ours: Run, etcd: Run | None, rounds: int, seconds: float) -> l
     for number, op, clients in itertools.product(range(rounds), OPS, CLIENTS):
         load = Load(op=op, clients=clients, size=VALUE_BYTES, seconds=seconds, warmup_s=WARMUP_S, timeout_s=10.0)
         for side in sorted(sides, reverse=number % 2 == 1):
-            runs.setdefault((op, clients, side), []).append(sides[side](load))
+            run = sides[side](load)
+            if not run["ops"]:
+                raise RaftLabError(
+                    f"{side}: no {op} of {clients} clients ended in {seconds} s; the machine is too busy"
+                )
+            runs.setdefault((op, clients, side), []).append(run)
     return [
         {"op": op, "clients": clients, **_medians({side: runs[op, clients, side] for side in sides})}
         for op, clients in itertools.product(OPS, CLIENTS)

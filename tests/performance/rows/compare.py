@@ -29,7 +29,7 @@ def measure(plan: Plan) -> Measured:
             options = msgspec.structs.asdict(load) | {"connections": load.clients}
             return run_json(bench_command(cluster.config_file, **options), load.seconds + 120)
 
-        cells = measure_cells(ours, etcd.load if etcd else None, plan.choose(3, 1), plan.choose(1.5, 0.3))
+        cells = measure_cells(ours, etcd.load if etcd else None, plan.choose(3, 1), plan.choose(1.5, 1.0))
     return Measured(
         figures=[throughput(cell, "client", AT_LEAST.get((cell["op"], cell["clients"] == 1))) for cell in cells],
         raw={"compare": {"cells": cells, "etcd": etcd.version}} if etcd else {"alone": cells},

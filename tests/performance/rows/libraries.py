@@ -38,7 +38,7 @@ def measure(plan: Plan) -> Measured:
 
             return asyncio.run(run())
 
-        cells = measure_cells(ours, theirs if etcd else None, plan.choose(3, 1), plan.choose(1.0, 0.3))
+        cells = measure_cells(ours, theirs if etcd else None, plan.choose(3, 1), seconds=1.0)
     return Measured(
         figures=[throughput(cell, "task", 1.0) for cell in cells],
         raw={"cells": cells},
