@@ -66,7 +66,7 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
         raise DataDirectoryError(f"{directory} holds no data of a node. Choose the data directory of a stopped node.")
     replica = replica or new_replica(Settings())
     with Storage(
-        directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk, replica=replica
+        directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk, replica=replica, old_bytes_max=0
     ) as storage:
         _, old = storage.stored.memberships()[-1]
         voters = (msgspec.structs.replace(member, auto_promote=True) for member in (*old.outgoing, *old.voters))

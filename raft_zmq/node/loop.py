@@ -110,7 +110,8 @@ class Node:
             segment_bytes=settings.segment_bytes,
             disk=disk,
             random_bytes=host.random_bytes,
-            replica=None if settings.implementation else self._replica,  # a student's Raft may need the whole log
+            replica=None if settings.implementation else self._replica,  # a student's Raft decides what is committed
+            old_bytes_max=self._memory.old_entries_bytes_max,
         )
         self._closers.callback(self._storage.close)
         if settings.implementation:

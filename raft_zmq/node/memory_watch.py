@@ -23,6 +23,7 @@ FULL_SHARE: Final = 0.75  # the rest is for snapshots and messages
 EXHAUSTED_SHARE: Final = 0.85  # with equal limits, the leader has rejected writes long before a follower gets here
 REUSED_SHARE: Final = 0.90  # up to this, memory is not full as long as new data reuses the memory of deleted data
 LAST_SHARE: Final = 0.95  # a follower drops entries even if a majority needs it
+OLD_ENTRIES_SHARE: Final = 0.01
 
 REUSED_BLOCKS: Final = 0.95  # of the blocks that Python had allocated when the memory became full
 ENTRY_COPIES: Final = 3  # of a received entry: in the log, in the record for the disk, and in the state
@@ -63,6 +64,11 @@ class MemoryWatch:
     @property
     def tight(self) -> bool:
         return 0 < TIGHT_SHARE * self.limit_bytes <= self.used_bytes
+
+    @property
+    def old_entries_bytes_max(self) -> float:
+        """For entries before the snapshot, when the node starts. The disk holds more of them than the memory did."""
+        return OLD_ENTRIES_SHARE * self.limit_bytes or math.inf
 
     @property
     def state(self) -> str:

@@ -1,10 +1,10 @@
 """The interface to a data directory: identity, log and snapshots."""
 
 import contextlib
+import math
 import os
 import re
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -18,7 +18,7 @@ from raft_zmq.storage.backup import BACKUP_FILE
 from raft_zmq.storage.disk import Disk, read_file, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
-from raft_zmq.storage.loading import Loadable, apply_committed
+from raft_zmq.storage.loading import Loadable, Loader
 from raft_zmq.storage.replay import Replay, read_log, segment_path
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.storage.snapshots import TEMPORARY_NAME, Receiver, SnapshotReceiver, SnapshotStore, SnapshotWriter
@@ -51,10 +51,11 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         disk: Disk | None = None,
         random_bytes: Callable[[int], bytes] = os.urandom,
         replica: Loadable | None = None,
+        old_bytes_max: float = math.inf,
     ) -> None:
         """Lock the directory, check its owner, read the data and cut a torn record. Creates missing files.
 
-        A `replica` gets the snapshot and the committed entries, and `stored` then has no entries before the snapshot.
+        A `replica` gets the snapshot and the committed entries while they are read (loading.py).
         Raises DataDirectoryError if the node cannot use the directory and CorruptionError if data is damaged; both
         leave the directory unchanged. Also raises DiskFullError and StorageError.
         """
@@ -68,7 +69,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
                     _empty(directory, disk)
                 identity = identities.load(directory, cluster_id, node_id, disk)
                 self.snapshots = SnapshotStore(directory, disk)
-                replay = self._read(replica)
+                replay = self._read(replica, old_bytes_max)
                 check_complete(directory, identity, replay, self.snapshots.newest.index)
                 self.snapshots.remove_leftovers()
                 self.wal = Wal(directory, replay, segment_bytes, disk)
@@ -154,11 +155,12 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self._sending.close()
             self._sending = None
 
-    def _read(self, replica: Loadable | None) -> Replay:
+    def _read(self, replica: Loadable | None, old_bytes_max: float) -> Replay:
         if replica is None:
             return read_log(self._directory, self._disk)
         self.snapshots.restore(replica)
-        return read_log(self._directory, self._disk, partial(apply_committed, replica, self.snapshots.newest))
+        loader = Loader(replica, self.snapshots.newest.index, old_bytes_max)
+        return read_log(self._directory, self._disk, loader.after_record)
 
     def _match_log_to_snapshot(self, replay: Replay) -> None:
         """Finish the installation of a received snapshot that a crash interrupted (rule 20).
