@@ -17,7 +17,7 @@ from raftlab.experiments.experiment import Experiment, Step
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platform import Injector
 from raftlab.foreign.cluster import Cluster, local_cluster
-from raftlab.foreign.contract import MORE_OPERATIONS, Server
+from raftlab.foreign.contract import MORE_OPERATIONS, Behavior, Server
 from raftlab.foreign.file import read_server
 from raftlab.foreign.image import find_registry, provide
 from raftlab.foreign.kubernetes import PodCluster
@@ -30,6 +30,20 @@ from raftlab.remote.release import Release
 NOT_FROM_OUTSIDE = "is not possible from outside."
 NEEDS = {"failover": "failover", "old_leader_read": "failover", "snapshot_catch_up": "snapshots"}  # by situation
 IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this."
+
+
+def lacked(behavior: Behavior, situation: str) -> str:
+    """Why the server's description rules out the situation; "" if it does not."""
+    return f"The server has no {NEEDS[situation]}." if NEEDS.get(situation) in behavior.lacks else ""
+
+
+def not_tested(behavior: Behavior) -> list[str]:
+    """The operations that the description lacks, and the anomalies that it allows."""
+    missing = [op for op in MORE_OPERATIONS if op not in behavior.more_operations]
+    twice = ", so a write that is applied twice is invisible" * (len(missing) == len(MORE_OPERATIONS))
+    found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
+    found += ["stale reads: allowed by server.yaml"] * (behavior.stale_reads or behavior.asynchronous)
+    return found + ["lost writes: allowed by server.yaml"] * behavior.asynchronous
 
 
 class DescribedServer(Deployment):
@@ -61,18 +75,12 @@ class DescribedServer(Deployment):
         return ""
 
     def cannot_reach(self, situation: str) -> str:
-        if NEEDS.get(situation) in self.behavior.lacks:
-            return f"The server has no {NEEDS[situation]}."
         if self._server.in_memory and situation == "snapshot_catch_up":  # which restarts two of three nodes
             return IN_MEMORY
-        return ""
+        return lacked(self.behavior, situation)
 
     def untested(self) -> list[str]:
-        missing = [op for op in MORE_OPERATIONS if op not in self.behavior.more_operations]
-        twice = ", so a write that is applied twice is invisible" * (len(missing) == len(MORE_OPERATIONS))
-        found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
-        found += ["stale reads: allowed by server.yaml"] * (self.behavior.stale_reads or self.behavior.asynchronous)
-        return found + ["lost writes: allowed by server.yaml"] * self.behavior.asynchronous
+        return not_tested(self.behavior)
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """The nodes are the lab's own."""

@@ -13,6 +13,7 @@ from raft_zmq.waiting import wait
 from raftlab.actions import STOPS
 from raftlab.checker.facts import Promises
 from raftlab.checker.gather import OUTPUT, PRIMARY_FILE, PROMISES_FILE, gather
+from raftlab.checker.words import counted
 from raftlab.experiments import run_folder
 from raftlab.experiments.deployment import Deployment
 from raftlab.experiments.described_server import ServerPods, ServerProcesses
@@ -135,11 +136,13 @@ class ServerPlatform(LivePlatform):
 
     def _find_leader(self) -> bool:
         stopped = {name for fault in self.active if fault.step.action in STOPS for name in fault.nodes}
+        if self.behavior.leader:
+            return self._ask_for_leader([name for name in self._names if name not in stopped])
         writes = self._writes(self._pace.write_interval_s)
         assert self._cluster
         needs_messages = len(writes) > 1 or self._forwards
         if needs_messages and (past := self._cluster.shortcuts()):  # the leader would look like any other node
-            self._led = Effect("unknown", f"leader unknown, because {past[0]}")
+            self._led = Effect("unknown", f"leader unknown, because {past[0]} Or set `leader` in server.yaml.")
             return True
         if len(writes) > 1 and self._proxy and not any(one.step.action in NetworkFaults.actions for one in self.active):
             self._proxy.change([], dict.fromkeys(self._names, FORWARD_S), {})
@@ -155,6 +158,15 @@ class ServerPlatform(LivePlatform):
         leader, self._led = find_leader(writes, sent, self._proxy is not None, self._forwards)
         self._last_leader = leader or self._last_leader
         return self._led.state == "installed"
+
+    def _ask_for_leader(self, running: Sequence[str]) -> bool:
+        """Use `leader` of server.yaml. The cluster must also acknowledge writes, as without it."""
+        found = [name for name in running if not self._clients.check("leader", name)]
+        if len(found) != 1 or not self._writes(self._pace.write_interval_s):
+            self._led = Effect("unknown", f"leader unknown: `leader` succeeds for {counted(len(found), 'node')}")
+            return False
+        self._last_leader, self._led = found[0], Effect("installed", f"{found[0]} led, according to `leader`")
+        return True
 
     def _writes(self, within_s: float) -> dict[str, list[float]]:
         """The durations of the last writes, by the node that acknowledged them."""

@@ -12,15 +12,15 @@ from raftlab.checker.facts import Primary
 from raftlab.checker.words import listed
 from raftlab.experiments import recovery
 from raftlab.experiments.deployment import DATA, Deployment, Pace
+from raftlab.experiments.described_server import lacked, not_tested
 from raftlab.experiments.experiment import SHAPES, Experiment, Step
 from raftlab.experiments.platform import Injector
 from raftlab.experiments.pod_faults import PodFaults, find_impossible, in_words
 from raftlab.foreign.cluster import Cluster
-from raftlab.foreign.contract import Behavior
 from raftlab.foreign.file import read_running
 from raftlab.foreign.guests import Guests
 from raftlab.foreign.manifest import namespace as lab_namespace
-from raftlab.foreign.running import TAKE_OVER_S, Means, RunningCluster, database_of, find_pods, volumes_of
+from raftlab.foreign.running import Means, RunningCluster, database_of, find_pods, volumes_of
 from raftlab.foreign.trial import Trial
 from raftlab.remote.release import Release
 
@@ -30,7 +30,6 @@ class RunningDatabase(Deployment):
 
     # Some databases replace a primary only after half a minute, and some have slow disks.
     pace = Pace(time_factor=20.0, all_s=900.0, write_interval_s=3.0, restart_s=60.0, rejoin_s=60.0)
-    behavior = Behavior(failover_timeout_s=TAKE_OVER_S)
     starts_nodes = False
 
     def __init__(self, file: Path, release: Release, is_agreed: bool) -> None:
@@ -48,6 +47,7 @@ class RunningDatabase(Deployment):
             self._release.kubectl("get", "service", self._file.service.partition(":")[0])
         self.nodes = len(self._pods)
         # Otherwise, one pod decides alone, and its replicas only follow.
+        self.behavior = self._file
         self.is_raft = self._database is None and not self._file.asynchronous
         self.primary = None if self.is_raft else Primary(self._file.asynchronous)
         like = next(iter(self._pods.values()))
@@ -79,11 +79,12 @@ class RunningDatabase(Deployment):
         return ""
 
     def cannot_reach(self, situation: str) -> str:
-        return "The lab writes no bulk data to a running database." if situation == "snapshot_catch_up" else ""
+        if situation == "snapshot_catch_up":
+            return "The lab writes no bulk data to a running database."
+        return lacked(self.behavior, situation)
 
     def untested(self) -> list[str]:
-        allowed = ["lost writes and stale reads: allowed by `asynchronous`"] * self._file.asynchronous
-        return ["cas, append and incr: the clients of a running database only put and get", *allowed]
+        return not_tested(self.behavior)
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """Show what will be broken, and ask, unless the namespace is the lab's own."""

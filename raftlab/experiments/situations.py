@@ -68,7 +68,7 @@ class Seen(NamedTuple):
 def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str] | None:
     """The first write that proves a failover, and the node that was elected or has acknowledged it."""
     begin_s, end_s = fault.window_s
-    if not fault.unseats or fault.stops_majority or fault.effect.state != "installed":
+    if not fault.can_cause_failover:
         return None
     # A leader whose process ends has lost its role, even if the lab cannot keep it down.
     has_ended = fault.step.action in ENDS_PROCESS
@@ -81,7 +81,7 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     windows = [(begin_s, end_s), *(_outage(seen, fault) if has_ended else ())]
     writes = (one for window in windows for one in seen.acknowledged(*window) if one.node not in fault.nodes)
     first = min((one for one in writes if not one.node.startswith(SERVICE)), key=lambda one: one.end, default=None)
-    return first and (first, first.node)
+    return (first, first.node) if first else None
 
 
 def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:

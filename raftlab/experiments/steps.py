@@ -90,7 +90,8 @@ def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Ite
         return
     awaited = "failover" if probes else until
     fault.end_s = math.inf
-    waits = cluster.can_hold(fault) and awaited not in futile and not proof(awaited, cluster.seen(), [fault])
+    is_possible = awaited not in futile and (awaited != "failover" or fault.can_cause_failover)
+    waits = is_possible and cluster.can_hold(fault) and not proof(awaited, cluster.seen(), [fault])
     if waits and not (yield from _await(awaited, fault, cluster)):
         futile.add(awaited)
     if probes:

@@ -56,6 +56,11 @@ class Fault(msgspec.Struct, eq=False):
     held_s: float = 0.0  # how long the step waited for its situation beyond its duration
 
     @property
+    def can_cause_failover(self) -> bool:
+        """Whether it certainly hit the leader, and left a majority."""
+        return self.unseats and not self.stops_majority and self.effect.state == "installed"
+
+    @property
     def window_s(self) -> tuple[float, float]:
         """When it acted, as exactly as this is known."""
         return self.acted_s if self.acted_s[1] else (self.at_s, self.end_s)

@@ -25,7 +25,7 @@ REFUSED = "connection refused"
 ERRORS = "client.err"  # the file with what the programs print as errors
 START_S_MIN, START_S_MAX = 1.0, 15.0  # for the start of a client program
 LATE_MAX = 3  # processes of one client that wait for silent nodes
-READY_S = 5.0  # timeout of one readiness check
+CHECK_S = 5.0  # timeout of `ready` and `leader`
 STARTING = threading.Lock()  # held while all programs end, so that no thread starts another one
 FIELD = re.compile(r"\w+=")  # the begin of a body that a form in HTML sends
 
@@ -235,13 +235,13 @@ def _kind(form: str, body: str) -> str:
     return "application/x-www-form-urlencoded" if FIELD.match(form) else "text/plain"
 
 
-def why_not_ready(ready: Sequence[str] | Request, node: str, headers: Mapping[str, str], folder: Path) -> str:
-    """Run the readiness check for the node at this address. Returns its output, or "" if the node is ready."""
-    if isinstance(ready, Request):
+def run_check(check: Sequence[str] | Request, node: str, headers: Mapping[str, str], folder: Path) -> str:
+    """Run `ready` or `leader` for the node at this address. Returns its output, or "" if it succeeds."""
+    if isinstance(check, Request):
         with contextlib.closing(_Connections(headers)) as connections:
-            response = connections.send(ready, {"node": node}, READY_S)
+            response = connections.send(check, {"node": node}, CHECK_S)
         if isinstance(response, Answer):
             return response.said
-        return "" if is_done(ready.done, response) else Answer("unknown", None, response.text, response.status).said
-    output, code = run([word.replace("{node}", node) for word in ready], READY_S, cwd=folder)
+        return "" if is_done(check.done, response) else Answer("unknown", None, response.text, response.status).said
+    output, code = run([word.replace("{node}", node) for word in check], CHECK_S, cwd=folder)
     return "" if code == 0 else " ".join(output.split()) or f"exit code {code}"

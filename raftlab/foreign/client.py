@@ -34,7 +34,7 @@ class Setup(msgspec.Struct):
     tidy: list[str] = []
     operations: tuple[OperationName, ...] = ()
     rate: float = Behavior().rate
-    ready: list[str] | Request | None = None
+    checks: dict[str, list[str] | Request] = {}
 
     def asker(self, folder: Path) -> Asker:
         """A new connection to the nodes. A client program runs in the folder."""

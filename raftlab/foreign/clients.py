@@ -23,9 +23,9 @@ from typing import Any
 
 import msgspec
 
-from raftlab.foreign.answers import STARTING, Http, why_not_ready
+from raftlab.foreign.answers import STARTING, Http, run_check
 from raftlab.foreign.client import AWAY_S, HOME_S, Client, History, Setup
-from raftlab.foreign.contract import HttpClient, Server
+from raftlab.foreign.contract import Behavior, HttpClient
 from raftlab.foreign.final_reads import read_everything
 from raftlab.foreign.keys import Keys
 from raftlab.remote.calls import open_input, serve
@@ -42,14 +42,14 @@ BULK_WRITERS = 6
 PROBES_PER_NODE = 2  # one may still wait for the response to its last read
 
 
-def setup_for(server: Server, nodes: dict[str, str], locate: Callable[[Sequence[str]], list[str]]) -> Setup:
+def setup_for(server: Behavior, nodes: dict[str, str], locate: Callable[[Sequence[str]], list[str]]) -> Setup:
     """The setup of the clients. `locate` adds the paths of the files to the words of a command."""
     return Setup(
         nodes,
         locate(shlex.split(server.client)) if isinstance(server.client, str) else server.client,
         operations=server.more_operations,
         rate=server.rate,
-        ready=locate(shlex.split(server.ready)) if isinstance(server.ready, str) else server.ready,
+        checks={name: locate(shlex.split(one)) if isinstance(one, str) else one for name, one in server.checks.items()},
     )
 
 
@@ -116,11 +116,11 @@ class Clients:
         self._written.add(key)
         return msgspec.structs.asdict(self._asker.ask(self._setup.nodes[node], op, key, value, timeout_s, expected))
 
-    def why_not_ready(self, node: str) -> str:
-        """What `ready` of server.yaml says about the node; "" if it is ready."""
+    def check(self, name: str, node: str) -> str:
+        """Run `ready` or `leader` of server.yaml for the node. Returns why it fails; "" if it succeeds."""
         setup = self._setup
         headers = setup.client.headers if isinstance(setup.client, HttpClient) else {}
-        return why_not_ready(setup.ready, setup.nodes[node], headers, self._history.folder) if setup.ready else ""
+        return run_check(setup.checks[name], setup.nodes[node], headers, self._history.folder)
 
     def start(self, count: int, keys: int, seed: int) -> str:
         """Start clients in the background: `count` for the nodes, and some for each service."""

@@ -92,12 +92,17 @@ class HttpClient(_Fields, frozen=True, kw_only=True):
     headers: Headers = {}
 
 
+Check = Annotated[str | Request | None, Meta(description="a command, or a mapping with url")]
+
+
 class Behavior(_Fields, frozen=True, kw_only=True):
     """What a server can do, what it promises, and how long it may take. docs/test-your-server.md has each field."""
 
+    client: str | HttpClient = ""
     operations: Annotated[tuple[MoreOperation, ...], Meta(description="a list of cas, append and incr")] = ()
     rate: Annotated[float, Meta(ge=1, le=2000, description="operations per second, from 1 to 2000")] = 200.0
-    ready: Annotated[str | Request | None, Meta(description="a command, or a mapping with url")] = None
+    ready: Check = None
+    leader: Check = None
     start_timeout_s: Seconds = 60.0
     failover_timeout_s: Seconds = 45.0  # a paused primary of MongoDB is replaced after more than 20 s
     stale_reads: Flag = False
@@ -111,7 +116,14 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     @property
     def more_operations(self) -> tuple[MoreOperation, ...]:
         """Those that the clients use besides put and get."""
-        return self.operations
+        if isinstance(self.client, str):
+            return self.operations
+        return tuple(op for op in MORE_OPERATIONS if getattr(self.client, op))
+
+    @property
+    def checks(self) -> dict[str, str | Request]:
+        """The commands or requests that tell whether a node is ready, and whether it leads."""
+        return {name: check for name, check in (("ready", self.ready), ("leader", self.leader)) if check is not None}
 
 
 class Server(Behavior, frozen=True, kw_only=True):
@@ -134,12 +146,6 @@ class Server(Behavior, frozen=True, kw_only=True):
     manifest: str = ""
 
     @property
-    def more_operations(self) -> tuple[MoreOperation, ...]:
-        if isinstance(self.client, str):
-            return self.operations
-        return tuple(op for op in MORE_OPERATIONS if getattr(self.client, op))
-
-    @property
     def placeholders(self) -> set[str]:
         """The placeholders in the command of a node, without numbers."""
         return {NUMBERED.sub(r"\1", name) for name in PLACEHOLDER.findall(self.node)}
@@ -159,14 +165,13 @@ class Server(Behavior, frozen=True, kw_only=True):
 Selector = Annotated[str, Meta(pattern="=| in ", description="labels of pods, such as app=postgres")]
 
 
-class RunningServer(_Fields, frozen=True, kw_only=True):
+class RunningServer(Behavior, frozen=True, kw_only=True):
     """A server that already runs on Kubernetes, in the pods with these labels.
 
     `client` can also be the name of a database (databases/). Its user and password come from a Secret: the keys
     `username`, if there is one, and `password`, or another one after a slash: NAME/KEY. The clients run in `image`
     (default: that of the pods), and some of them connect to `service`, as applications do. `tls` is a Secret with their
-    certificate. `asynchronous` is whether replicas get writes after their acknowledgment, so that a new primary may
-    lack the last ones.
+    certificate.
     """
 
     pods: Selector
@@ -176,4 +181,4 @@ class RunningServer(_Fields, frozen=True, kw_only=True):
     tls: str = ""
     service: Annotated[str, Meta(description="the name of a service, perhaps with a port, such as postgres:5432")] = ""
     image: str = ""
-    asynchronous: Annotated[bool, Meta(description="true or false")] = False
+    failover_timeout_s: Seconds = 60.0  # some operators replace a primary only after half a minute

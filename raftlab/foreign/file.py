@@ -13,6 +13,7 @@ from raftlab.foreign.contract import (
     DEFAULT_PEER,
     NUMBERED,
     PLACEHOLDER,
+    Behavior,
     Compare,
     HttpClient,
     Increment,
@@ -30,8 +31,9 @@ SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a program in 
 HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [\t -~]*", re.ASCII)  # RFC 9110, sections 5.1 and 5.5
 STRUCTS: dict[str, type] = {  # by field
     **{"": Server, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
-    **dict.fromkeys(("append", "delete", "ready"), Request),
+    **dict.fromkeys(("append", "delete", "ready", "leader"), Request),
 }
+BUILT_IN_CLIENTS = ("postgres", "redis", "valkey")  # they only put and get
 KNOWN = (
     *("i", "number", "name", "data", "folder"),
     *("peers", "others", "listen", "port", "client", "client_port", "clients"),
@@ -74,6 +76,7 @@ def read_running(path: Path) -> RunningServer:
         no_port = "" if server.port else "no port. Add that of the pods, such as port: 2379"
         secret = "requests over HTTP send no password. Remove it, or write a client program." if server.secret else ""
         _check(path, [("client", _request_problem(server.client)), ("client", no_port), ("secret", secret)])
+    _check(path, _behavior_mistakes(server, None))
     return server
 
 
@@ -90,17 +93,22 @@ def _mistakes(server: Server, folder: Path | None) -> Iterator[tuple[str, str]]:
     yield "peer", _unknown(server.peer, KNOWN_IN_PEER)
     if server.peer != DEFAULT_PEER and not server.placeholders & {"peers", "others", "cluster"}:
         yield "peer", "has no effect without {peers}, {others} or {cluster} in `node`. Remove it."
-    if isinstance(server.client, HttpClient):
-        yield "client", _request_problem(server.client)
-        if server.operations:
-            yield "operations", "is only for a client program. Describe each request in `client` instead."
-    if isinstance(server.ready, Request):
-        yield "ready", _placeholder_problem(server.ready, ("node",))
-    elif server.ready is not None:
-        yield "ready", _command_problem(server.ready, folder)
+    yield from _behavior_mistakes(server, folder)
     yield "node", _command_problem(server.node, folder)
     if isinstance(server.client, str):
         yield "client", _command_problem(server.client, folder)
+
+
+def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[str, str]]:
+    if isinstance(server.client, HttpClient):
+        yield "client", _request_problem(server.client)
+    if server.operations and (isinstance(server.client, HttpClient) or server.client in BUILT_IN_CLIENTS):
+        yield "operations", "is only for a client program. For HTTP, describe each request in `client`."
+    for name, check in server.checks.items():
+        yield (
+            name,
+            _placeholder_problem(check, ("node",)) if isinstance(check, Request) else _command_problem(check, folder),
+        )
 
 
 def _problem(server: Server) -> str:

@@ -4,7 +4,6 @@ Nodes are pods, which keep their names when they are deleted, as those of a Stat
 """
 
 import json
-import shlex
 import sys
 import time
 from collections.abc import Collection, Iterable, Sequence
@@ -34,8 +33,7 @@ MACHINE = "raftlab-faults-{}"
 RETURN_S = 180.0  # until a deleted pod must be back
 POLL_S = 0.3
 COUNT_S = 0.7  # in which messages show who leads
-TAKE_OVER_S = 60.0  # how long a fault of the leader can go on after its planned end, until another pod takes over
-GONE_S = TAKE_OVER_S + 30.0  # then it ends by itself
+GONE_S = 30.0  # a fault ends by itself this long after the lab would have ended it at the latest
 
 
 # Besides deleting pods: a privileged pod on each machine, or NetworkPolicies, which can only cut pods off
@@ -139,6 +137,7 @@ class RunningCluster(Cluster):
 
     def __init__(self, server: RunningServer, guests: Guests, release: Release, folder: Path, means: Means) -> None:
         self._server, self._guests, self._release = server, guests, release
+        self.behavior, self._gone_s = server, server.failover_timeout_s + GONE_S
         found = find_pods(release, server.pods)
         self._pods = {name: _identify(pod) for name, pod in found.items()}
         self._machines: dict[str, Calls] = {}
@@ -167,13 +166,11 @@ class RunningCluster(Cluster):
     def _setup(self) -> clients.Setup:
         nodes, client = {name: self._address(name) for name in self._pods}, self._server.client
         service, _, port = self._server.service.partition(":")
-        services = {f"{SERVICE}{service}": f"{service}:{port or self._port}"} if service else {}
-        if not isinstance(client, str):
-            return clients.Setup(nodes, client, services)
-        if database_of(self._server):
-            words = [*PYTHON, "-m", f"raftlab.foreign.databases.{SAME.get(client, client)}"]
-            return clients.Setup(nodes, words, services, tidy=words)
-        return clients.Setup(nodes, shlex.split(client), services)
+        setup = clients.setup_for(self._server, nodes, list)
+        setup.services = {f"{SERVICE}{service}": f"{service}:{port or self._port}"} if service else {}
+        if isinstance(client, str) and database_of(self._server):
+            setup.client = setup.tidy = [*PYTHON, "-m", f"raftlab.foreign.databases.{SAME.get(client, client)}"]
+        return setup
 
     def _environment(self) -> list[Object]:
         """The variables with user and password, which only Kubernetes knows."""
@@ -241,14 +238,14 @@ class RunningCluster(Cluster):
 
     def pause(self, names: Collection[str], planned_s: float) -> dict[str, int]:
         """Suspend all processes of these pods. Returns how many there were."""
-        return {name: self._machine_of(name).pause(self._pods[name].uid, planned_s + GONE_S) for name in names}
+        return {name: self._machine_of(name).pause(self._pods[name].uid, planned_s + self._gone_s) for name in names}
 
     def cut(self, name: str, reachable: Collection[str], planned_s: float) -> str:
         """Cut a pod off from everything but the clients and these pods. Returns what went wrong, or ""."""
         if self._policies:
-            return self._policies.cut(name, self._address(name), reachable, planned_s + GONE_S)
+            return self._policies.cut(name, self._address(name), reachable, planned_s + self._gone_s)
         allowed = [self._client.address, *(self._pods[one].address for one in reachable)]
-        problem: str = self._machine_of(name).cut(self._pods[name].uid, allowed, planned_s + GONE_S)
+        problem: str = self._machine_of(name).cut(self._pods[name].uid, allowed, planned_s + self._gone_s)
         return problem
 
     def end_fault(self, fault: str, name: str) -> bool:

@@ -46,10 +46,10 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     target.mkdir(parents=True)
     node = _copy_named(server.node, home, target)
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
-    ready = _copy_named(server.ready, home, target) if isinstance(server.ready, str) else server.ready
+    checks = {name: _copy_named(one, home, target) for name, one in server.checks.items() if isinstance(one, str)}
     if isinstance(client, HttpClient) and client.headers:
         click.echo(f"The report's {FILE} has your HTTP headers. Remove secrets before you publish it.")
-    server = msgspec.structs.replace(server, node=node, client=client, ready=ready, mit="", image="", manifest="")
+    server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="", **checks)
     (target / FILE).write_text(to_yaml(server), encoding="utf-8")
     try:
         commands = _start(target / FILE)

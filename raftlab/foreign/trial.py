@@ -25,7 +25,7 @@ from raftlab.checker.words import shortened, utc
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.client import finish
 from raftlab.foreign.cluster import Cluster
-from raftlab.foreign.first_answers import FirstAnswers, Problem
+from raftlab.foreign.first_answers import COPY_S, FirstAnswers, Problem
 from raftlab.foreign.meaning import Answer
 from raftlab.foreign.operation_trial import try_operations
 
@@ -171,7 +171,7 @@ class Trial:
             read = next(iter(self._vanished.values()))
             note = f"{read.node} had returned the value before, and no fault was injected."
             raise ServerFailedError(LostWrite(read, (self._acknowledged[read.key],)), note)
-        if problem := found.problem() or self._try_operations(writes):
+        if problem := found.problem() or self._try_operations(writes) or self._try_leader():
             return problem
         self.steps, self.notes = found.steps(), found.notes()
         self.steps += [f"{op} works" for op in self._cluster.behavior.more_operations]
@@ -180,9 +180,18 @@ class Trial:
 
     def _not_ready(self) -> Problem | None:
         for name in self._names if self._cluster.behavior.ready else ():
-            if why := self._cluster.clients.why_not_ready(name):
+            if why := self._cluster.clients.check("ready", name):
                 return Problem(f"{name} does not pass `ready`: {shortened(why)}.")
         return None
+
+    def _try_leader(self) -> Problem | None:
+        if not self._cluster.behavior.leader:
+            return None
+        failures = [self._cluster.clients.check("leader", name) for name in self._names]
+        if failures.count("") == 1:
+            return None
+        said = next((f" One of them: {shortened(why)}" for why in failures if why), "")
+        return Problem(f"`leader` must succeed for exactly one node, but does for {failures.count('')}.{said}", COPY_S)
 
     def _try_operations(self, writes: dict[str, Answer]) -> Problem | None:
         node, clients = next(name for name, one in writes.items() if one.result == "ok"), self._cluster.clients

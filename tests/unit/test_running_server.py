@@ -51,7 +51,7 @@ def write(folder: Path, text: str) -> Path:
             ":3: secret: requests over HTTP send no password.",
         ),
         ("pods: app=db", ":1: Object missing required field `client`"),
-        ("pods: app=db\nclient: redis\nnode: x", ":3: unknown field node. Allowed: pods, client, port, secret"),
+        ("pods: app=db\nclient: redis\nnode: x", ":3: unknown field node. Allowed: client, "),
         ("pods: app=db\nclient: redis\nport: 0", ":3: port: expected a port from 1 to 65535, found 0."),
         (
             "pods: app=db\nclient: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}",

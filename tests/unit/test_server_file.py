@@ -33,7 +33,7 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
     [
         ("node: [1]\nclient: cat", ":1: node: expected a command"),
         ("node: cat {peers}", ":1: Object missing required field `client`"),
-        ("node: cat {peers}\nclient: cat\nport: 1", ":3: unknown field port. Allowed: operations, "),
+        ("node: cat {peers}\nclient: cat\nport: 1", ":3: unknown field port. Allowed: client, "),
         (
             "node: cat {peers}\nclient:\n  put: {url: ftp://x}",
             ":3: url: expected an address that begins with http:// or https://",

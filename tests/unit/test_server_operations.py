@@ -9,7 +9,7 @@ from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.linearizability import Outcome, check_history
-from raftlab.foreign.answers import Http, why_not_ready
+from raftlab.foreign.answers import Http, run_check
 from raftlab.foreign.client import Client, History, Setup
 from raftlab.foreign.contract import Compare, HttpClient, Increment, Read, Request, Write
 from raftlab.foreign.file import read_server
@@ -131,10 +131,10 @@ def test_headers_are_sent_and_replace_the_default(address):
 
 def test_ready_is_a_request_or_a_command(address, tmp_path):
     request = Request(url="http://{node}/ready")
-    assert why_not_ready(request, address, {"Authorization": "token"}, tmp_path) == ""
-    assert why_not_ready(request, address, {}, tmp_path).startswith("status 401")
+    assert run_check(request, address, {"Authorization": "token"}, tmp_path) == ""
+    assert run_check(request, address, {}, tmp_path).startswith("status 401")
     command = ["sh", "-c", "test {node} = n1 || { echo learner; exit 1; }"]
-    assert [why_not_ready(command, node, {}, tmp_path) for node in ("n1", "n2")] == ["", "learner"]
+    assert [run_check(command, node, {}, tmp_path) for node in ("n1", "n2")] == ["", "learner"]
 
 
 HTTP = "client:\n  put: {url: 'http://{node}/{key}/{value}'}\n  get: {url: 'http://{node}/{key}'}\n"

@@ -35,14 +35,14 @@ def clock(monkeypatch):
     return clock
 
 
-def run_trial(folder, answer, why_not_ready=None, **parts):
+def run_trial(folder, answer, check=None, **parts):
     """Try nodes that answer in this way to each operation. Returns the problem, and the trial."""
     nodes = [Node(name=name, command=("kv",), folder="", listens="", serves=f"{name}:1") for name in ("n1", "n2", "n3")]
     cluster = SimpleNamespace(
         nodes=nodes,
         clients=SimpleNamespace(
             ask=lambda node, op, key, value, _: msgspec.structs.asdict(answer(node, op, key, value)),
-            why_not_ready=why_not_ready,
+            check=check,
         ),
         control=SimpleNamespace(ended=dict),
         behavior=Behavior(),
@@ -286,9 +286,20 @@ def test_server_that_bypasses_the_proxy_can_be_tested(tmp_path, clock):
 
 @pytest.mark.parametrize(("ready_s", "problem"), [(15, ""), (99, "n3 does not pass `ready`: learner. If the server")])
 def test_nothing_begins_before_all_nodes_are_ready(tmp_path, clock, ready_s, problem):
-    def why_not_ready(node):
+    def check(_, node):
         return "learner" if node == "n3" and clock.now_s < ready_s else ""
 
-    found, _ = run_trial(tmp_path, memory()[0], why_not_ready, behavior=Behavior(ready="is-voter"))
+    found, _ = run_trial(tmp_path, memory()[0], check, behavior=Behavior(ready="is-voter"))
     assert found.startswith(problem) if problem else not found
     assert clock.now_s >= 15
+
+
+@pytest.mark.parametrize(
+    ("leaders", "problem"), [(["n2"], ""), (["n1", "n2"], "but does for 2"), ([], "but does for 0")]
+)
+def test_leader_must_name_one_node(tmp_path, clock, leaders, problem):
+    def check(_, node):
+        return "" if node in leaders else "follower"
+
+    found, _ = run_trial(tmp_path, memory()[0], check, behavior=Behavior(leader="is-leader"))
+    assert problem in found if problem else not found

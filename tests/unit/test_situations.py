@@ -256,6 +256,10 @@ def test_step_is_held_until_its_situation_or_one_timeout(failover_s, times_s):
     assert [at_s for at_s, _ in SlowCluster(failover_s).play(step, step)] == times_s
 
 
+def test_step_that_cannot_cause_a_failover_is_not_held():
+    assert SlowCluster(8).play(Step(action="kill", target="n3", until="failover")) == [(0, "kill n3"), (2, "end")]
+
+
 def test_step_without_until_has_its_duration():
     assert SlowCluster(8).play(Step(action="kill")) == [(0, "kill n1"), (2, "end")]
 
