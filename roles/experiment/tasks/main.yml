@@ -36,7 +36,7 @@
   vars:
     experiment_folders: >-
       {{ lookup('ansible.builtin.file', experiment_source_dir ~ '/' ~ experiment_output)
-         | regex_findall('(?m)^Everything that happened: (.+)/report[.]html$') }}
+         | regex_findall('(artifacts/experiments/[^ ]+)/report[.]html') }}
 
 - name: Check that the experiment passed
   ansible.builtin.assert:
