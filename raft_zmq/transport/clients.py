@@ -53,7 +53,7 @@ class ClientPort:
         self._rejections = rejections
         self._cluster_id = settings.cluster_id
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, settings.cluster_id))
-        self.socket: Socket = sockets.new_socket(context, zmq.ROUTER)
+        self.socket: Socket = sockets.new_socket(context, zmq.ROUTER, sockets.io_thread_for_clients(context))
         self.socket.set(zmq.ROUTER_MANDATORY, 1)  # report responses that cannot be sent, to count them
         # If the queue of requests is full, libzmq stops reading from that connection. If the queue of responses is
         # full, further responses are dropped.

@@ -74,7 +74,7 @@ def new_context() -> Context:
     heartbeats to other peers must not wait for it.
     """
     _allow_open_files()
-    context = _Context(io_threads=1 + LOOKUP_THREADS)
+    context = _Context(io_threads=2 + LOOKUP_THREADS)
     context.set(zmq.MAX_SOCKETS, context.get(zmq.SOCKET_LIMIT))  # a connection of a client has three sockets
     return context
 
@@ -111,12 +111,17 @@ def io_thread_for(context: Context, address: str) -> int:
 
     Otherwise, new attempts to connect to one name that does not exist would soon block all of them.
     """
-    lookup_threads = context.get(zmq.IO_THREADS) - 1
+    lookup_threads = min(LOOKUP_THREADS, context.get(zmq.IO_THREADS) - 1)
     if address.startswith("localhost:") or not lookup_threads:  # a forwarded port must not wait for lookups that fail
         return 0
     if not families.is_name(address):
         return 0
     return 1 + _lookup_threads.setdefault(address, len(_lookup_threads)) % lookup_threads
+
+
+def io_thread_for_clients(context: Context) -> int:
+    """The client port has an I/O thread of its own, so that the handshakes of many clients do not delay heartbeats."""
+    return int(context.get(zmq.IO_THREADS)) - 1
 
 
 def new_socket(context: Context, kind: int, io_thread: int = 0) -> Socket:

@@ -105,6 +105,7 @@ def test_name_lookups_do_not_block_other_connections() -> None:
     names = [f"raft-{number}.lookups:6001" for number in range(sockets.LOOKUP_THREADS)]
     threads = [sockets.io_thread_for(context, name) for name in names]
     assert sorted(threads) == list(range(1, 1 + sockets.LOOKUP_THREADS))
+    assert sockets.io_thread_for_clients(context) not in (0, *threads)
     assert [sockets.io_thread_for(context, name) for name in names] == threads, "a name blocks only its own thread"
     context.term()
 
