@@ -1,4 +1,4 @@
-"""A bug report about a foreign server: a text for an issue, and a folder that repeats the failure elsewhere."""
+"""A bug report about a server under test: the text of an issue, and a folder that repeats the failure elsewhere."""
 
 import os
 import platform
@@ -80,7 +80,7 @@ def write_bug_report(
         _hide_paths(folder)
         (folder / ISSUE).write_text(_describe(folder, often, copied), encoding="utf-8")
         shutil.make_archive(str(folder), "zip", run, FOLDER)
-    except BaseException:  # also after Ctrl-C
+    except BaseException:  # even after Ctrl-C
         shutil.rmtree(folder, ignore_errors=True)
         raise
     say(f"The report has these files of yours: {', '.join(copied.files)}")

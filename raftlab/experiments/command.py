@@ -194,7 +194,7 @@ def bug_report(folder: Path, time_limit: float) -> None:
         random_experiment([*chosen.values()], duration, seed, nodes.nodes) if duration else next(iter(chosen.values()))
     )
     written = write_bug_report(folder, given["server"], one, seed, time_limit, click.echo)
-    click.echo(f"Wrote {written}.zip, and {written}/{ISSUE} with a text for an issue.")
+    click.echo(f"Wrote {written}.zip, and {written}/{ISSUE} with the text of an issue.")
 
 
 def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], dict[str, str]]:

@@ -206,7 +206,7 @@ class ServerPlatform(LivePlatform):
         if fault.step.until == "backlog":
             self._clients.stop_bulk()
         if self._deployment.wipes(fault.step.action):  # a correct server needs a majority with all entries first
-            for _ in range(round(RECOVERY_S)):  # a machine that stands still uses up only one of these seconds
+            for _ in range(round(RECOVERY_S)):  # a stalled machine uses up only one of these seconds
                 if wait(partial(self._others_wrote_s, fault, fault.end_s), 1.0):
                     break
         super().end(fault)
@@ -293,11 +293,11 @@ class ServerPlatform(LivePlatform):
         return {**proxy, "clients": self._clients.late_s(), CONTROL: control_s}
 
     def remarks(self) -> list[str]:
-        """What the nodes printed that ended by themselves or do not answer."""
+        """What the nodes printed that crashed or do not respond."""
         remarks = []
         for name in self._recovery.broken:
             lines = "".join(f"\n    {line}" for line in some_lines(self.folder / f"{name}{OUTPUT}"))
-            what = "ended by itself" if name in self._processes.ended() else "did not answer"
+            what = "crashed" if name in self._processes.ended() else "did not respond"
             remarks.append(f"{name} {what}. It printed:{lines}")
         return remarks
 

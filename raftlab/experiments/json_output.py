@@ -16,7 +16,7 @@ INTERRUPTED = "The run was interrupted."
 
 @contextlib.contextmanager
 def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Coverage([], [])) -> Iterator[None]:
-    """Print the rows as one JSON object at the end, also after an error. All other output goes to standard error."""
+    """Print the rows as one JSON object at the end, even after an error. All other output goes to standard error."""
     output, problem = sys.stdout, INTERRUPTED
     try:
         with contextlib.redirect_stdout(sys.stderr):

@@ -1,6 +1,6 @@
 """The platform `local`: the nodes are processes on this machine, with a new cluster for each experiment.
 
-The process that runs the nodes stops them when this one ends, also by SIGKILL, and deletes their data. Only logs and
+The process that runs the nodes stops them when this one ends, even by SIGKILL, and deletes their data. Only logs and
 results stay in the folder of the run.
 """
 

@@ -54,7 +54,7 @@ class Platform(Cluster):
     actions: frozenset[str]
     injectors: Sequence[Injector] = ()  # the first one that can do an action does it
     nodes = 0  # the only possible number of nodes; 0 if any is
-    all_s = math.inf  # time limit for all experiments
+    all_s = math.inf  # timeout for all experiments
     clock_error_s = 0.0  # how much later than `now_s` it can be for the clients
     utc_offset_s: float = 0.0  # from `now_s` to Unix time
     is_raft = True  # the nodes should follow its rules

@@ -1,7 +1,7 @@
 """The nodes of this project, with the built-in Raft or a learner's: what the platforms share that run them.
 
 The nodes apply faults of the network and the disk themselves, and end them at the time that each fault carries. So a
-fault ends also if this process is killed.
+fault ends even if this process is killed.
 """
 
 from abc import abstractmethod

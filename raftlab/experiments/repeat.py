@@ -1,4 +1,4 @@
-"""Repeats a failure of a foreign server with fewer faults. Real runs vary, so one run proves only that it can fail."""
+"""Repeats a failure of a server under test with fewer faults. Runs vary, so one proves only that it can fail."""
 
 import re
 import time

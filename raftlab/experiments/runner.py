@@ -132,7 +132,7 @@ class Runner:
                 console.print(Text(remark))
         console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
         console.print(f"Everything that happened: {folder}/report.html")
-        if status == "failed" and files.outputs and platform.starts_nodes:  # of a foreign server
+        if status == "failed" and files.outputs and platform.starts_nodes:  # of a server under test
             console.print(f"For a bug report: raftlab experiment bug-report {folder}")
         console.print()
         text = evidence(files, found.violations) if is_of_server else ""

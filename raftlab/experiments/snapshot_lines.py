@@ -1,4 +1,4 @@
-"""Finds the lines in which a node of a foreign server reports that it installed a snapshot. Clients cannot see it."""
+"""Finds the lines in which a node under test reports that it installed a snapshot. Clients cannot see it."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence

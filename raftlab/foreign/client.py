@@ -1,4 +1,4 @@
-"""One client of a foreign server, and the history in which all clients record their operations."""
+"""One client of a server under test, and the history in which all clients record their operations."""
 
 import threading
 import time

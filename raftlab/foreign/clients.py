@@ -1,4 +1,4 @@
-"""The clients of a foreign server. They record what they see in a history that `raftlab verify` can check.
+"""The clients of a server under test. They record what they see in a history that `raftlab verify` can check.
 
     python -m raftlab.foreign.clients
 

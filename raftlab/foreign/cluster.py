@@ -1,4 +1,4 @@
-"""The running nodes of a foreign server, and the processes that break and use it. All of them end with this one."""
+"""The running nodes of a server under test, and the processes that break and use it. All of them end with this one."""
 
 from collections.abc import Sequence
 from pathlib import Path

@@ -11,7 +11,7 @@ Text = Annotated[str, Meta(min_length=1)]
 Answers = Annotated[
     tuple[Code | Text, ...], Meta(description="a list of status codes and texts, such as [421, not leader]")
 ]
-Done = Annotated[Code | Text, Meta(description="a status code, or a place in JSON, such as ok or status=success")]
+Done = Annotated[Code | Text, Meta(description="a status code, or a JSON path, such as ok or status=success")]
 Url = Annotated[str, Meta(pattern="^https?://", description="an address that begins with http:// or https://")]
 Command = Annotated[str, Meta(min_length=1, description="a command with its arguments")]
 Flag = Annotated[bool, Meta(description="true or false")]
@@ -44,12 +44,12 @@ class Request(_Fields, frozen=True, kw_only=True):
 
 
 class Read(Request, frozen=True, kw_only=True):
-    """`read` is the place of the value in a JSON response (default: the whole response). It can contain `{key}`.
+    """`read` is the JSON path of the value (default: the whole response). It can contain `{key}`.
 
     `missing` are the answers for a key that does not exist.
     """
 
-    read: Annotated[str, Meta(description="the place of the value in a JSON response, such as kvs.0.value")] = ""
+    read: Annotated[str, Meta(description="the JSON path of the value, such as kvs.0.value")] = ""
     missing: Answers = (404,)
 
 
@@ -137,8 +137,8 @@ class Server(Behavior, frozen=True, kw_only=True):
 
     node: Command
     client: Annotated[str | HttpClient, Meta(description="a command, or a mapping with put and get")]
-    peer: Annotated[str, Meta(pattern=r"\{peer(_port)?\}", description="a text with {peer}")] = DEFAULT_PEER
-    between: Annotated[str, Meta(min_length=1, description="the text between two entries")] = " "
+    peer: Annotated[str, Meta(pattern=r"\{peer(_port)?\}", description="a string with {peer}")] = DEFAULT_PEER
+    between: Annotated[str, Meta(min_length=1, description="the separator of the entries")] = " "
     in_memory: Annotated[bool, Meta(description="true or false")] = False
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] | None = None
     mit: Annotated[str, Meta(description="the folder with raft.go")] = ""

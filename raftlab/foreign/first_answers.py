@@ -76,10 +76,10 @@ class FirstAnswers(msgspec.Struct, dict=True):
         ]
 
     def notes(self) -> list[str]:
-        """Answers to writes without a meaning. The experiments count these writes as perhaps done."""
+        """Answers to writes without a meaning. The experiments count their outcome as unknown."""
         unknown = {node: answer for node, answer in self.writes.items() if answer.result == "unknown"}
         return [
-            f"{listed(nodes)} answered a write: {said}. This counts as perhaps done.{self._meaning(nodes[0])}"
+            f"{listed(nodes)} responded to a write: {said}. This counts as an unknown outcome.{self._meaning(nodes[0])}"
             for said, nodes in _by_answer(unknown)
         ]
 
@@ -116,8 +116,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
         if done := [node for node in self._shown if self.writes[node].result == "unknown"]:
             answer = self.writes[done[0]]
             return Problem(
-                f"{listed(done)} executed a write and answered `{_said(answer)}`, which has no meaning in server.yaml. "
-                f"If it always means done, {advice.done([answer], [], 'put')}.",
+                f"{listed(done)} executed a write and responded `{_said(answer)}`, which has no meaning in "
+                f"server.yaml. If it always means done, {advice.done([answer], [], 'put')}.",
                 WRONG_S,
             )
         return self._not_executed("No node executed a write.", self.writes)
@@ -135,7 +135,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
             return Problem(
                 f"Reads do not return the value that was written: expected {expected!r}, found {wrong.value!r}. "
                 "Correct `get` in server.yaml, or the client program, so that it returns only this text. "
-                "For a response in JSON, add the place of the value to `get`, such as read: data.value",
+                "For a response in JSON, add the path of the value to `get`, such as read: data.value",
                 WRONG_S,
             )
         return Problem(
@@ -151,12 +151,13 @@ class FirstAnswers(msgspec.Struct, dict=True):
             answer = self._read(node)
             if answer.text == REFUSED or (answer.result == "unknown" and not answer.is_of_node):
                 return Problem(
-                    f"{node} does not answer clients: {_said(answer)}. It must accept them at {self.addresses[node]}."
+                    f"{node} does not respond to clients: {_said(answer)}. It must accept them at {self.addresses[node]}."
                 )
             if answer.result == "unknown":
                 return Problem(
-                    f"{node} answered a read with `{_said(answer)}`, which has no meaning in server.yaml. "
-                    f"If it means that another node must do it, {advice.not_done(answer, [*self._shown.values()])}.",
+                    f"{node} responded to a read with `{_said(answer)}`, which has no meaning in "
+                    "server.yaml. If it means that another node must do it, "
+                    f"{advice.not_done(answer, [*self._shown.values()])}.",
                     COPY_S,
                 )
         return None
@@ -165,7 +166,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         """What was acknowledged is there, and what was certainly not done is not."""
         there = [self.writes[node] for node in self._done if node in self._shown]
         for node, answer in self.writes.items():
-            said = f"{node} answered a write with `{_said(answer)}`. By server.yaml, this means"
+            said = f"{node} responded to a write with `{_said(answer)}`. By server.yaml, this means"
             if answer.result == "ok" and node not in self._shown:
                 return Problem(
                     f"{said} done, but no node returns the value. "
@@ -188,7 +189,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
             if node in complete:
                 continue
             answer = next(self.reads[node][one] for one in self._shown if not self.reads[node][one].value)
-            problem = f"{node} does not return a value that other nodes return. It answered `{_said(answer)}`"
+            problem = f"{node} does not return a value that other nodes return. It responded `{_said(answer)}`"
             if not answer.status or not (place := advice.place([one for one in known if one.text], [answer])):
                 return Problem(
                     f"{problem}, as for a key that does not exist. Does it get the data of the others?", COPY_S
@@ -207,7 +208,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
             if answer.result == "unknown" or answer.value:
                 fix = advice.missing(answer, [*self._shown.values()])
                 return Problem(
-                    f"{node} answered the read of a key that does not exist with `{_said(answer)}`. "
+                    f"{node} responded to the read of a key that does not exist with `{_said(answer)}`. "
                     f"Without the meaning of this answer, no lost write can be found: {fix}.",
                     WRONG_S,
                 )

@@ -1,4 +1,4 @@
-"""A foreign server on Kubernetes: the same processes as on this machine, each in a pod with the user's image."""
+"""A server under test on Kubernetes: the same processes as on this machine, each in a pod with the user's image."""
 
 import json
 from collections.abc import Iterable, Iterator, Sequence

@@ -125,7 +125,7 @@ def has(place: str, text: str) -> bool:
 def value_at(place: str, text: str) -> str | None:
     """The value in a response: all of it, or the place in JSON such as "kvs.0.value|base64". None if it is not there.
 
-    A response that is a text in JSON, with quotes, has this text as its value.
+    A response that is a JSON string has this string as its value.
     Raises ValueError if the response is not JSON.
     """
     if not place:
@@ -154,7 +154,7 @@ def _find(path: str, found: Any) -> Any:
 
 
 def as_text(value: object) -> str:
-    """A value in JSON, without the quotes of a text."""
+    """A value in JSON, without the quotes of a string."""
     return value if isinstance(value, str) else msgspec.json.encode(value).decode()
 
 

@@ -104,7 +104,7 @@ def _copy_all(home: Path, target: Path) -> None:
 
 
 def _copy(path: Path, place: Path) -> None:
-    """Copy a file with its right to run, unless it has a private key."""
+    """Copy a file with its execute permission, unless it has a private key."""
     if SECRET not in path.read_bytes():
         place.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(path, place)

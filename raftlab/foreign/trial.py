@@ -1,4 +1,4 @@
-"""The first operations of a foreign server.
+"""The first operations of a server under test.
 
 If they do not work, the description may be wrong: then say what to change. A server that crashes or loses a value after
 it has worked gets a verdict instead.
@@ -32,7 +32,7 @@ from raftlab.foreign.operation_trial import try_operations
 POLL_S = 0.1
 ANSWER_S = 3.0
 SHOW_S = 5.0  # then say what does not work yet
-READ_S = 5.0  # until a node that answers with old data has a new value
+READ_S = 5.0  # until a node that serves stale reads has a new value
 LINES = 8  # of the begin and of the end of a program's output; some print the reason first
 ABSENT = "-none"  # ends a key that nobody writes
 NO_PROXY = (
@@ -140,7 +140,7 @@ class Trial:
             command = shlex.join(next(node.command for node in self._nodes if node.name == name))
             must = "The command of a node must run until it is stopped"
             said = f"It printed:{lines}" if lines else "It printed nothing."
-            return f"{name} ended with exit code {code}. {must}: {command}\n{said}"
+            return f"{name} exited with code {code}. {must}: {command}\n{said}"
         return ""
 
     def _output(self, name: str) -> str:

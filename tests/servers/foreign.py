@@ -25,7 +25,7 @@ MISTAKES = {
     "nothing-after-time-limit": ("leader-isolated", "stale-read"),
     "votes-twice": ("split-votes", "lost-write"),
     "loses-newest": ("leader-killed", "lost-write"),
-    "hangs-after-pause": ("leader-paused", "did not answer. It printed: "),
+    "hangs-after-pause": ("leader-paused", "did not respond. It printed: "),
 }
 
 

@@ -133,7 +133,7 @@ def test_pods_use_several_ports_between_them(tmp_path, run_in_cluster):
 @pytest.mark.parametrize(
     ("description", "reasons"),
     [
-        (f"node: python3 -c 'print(5); raise SystemExit(3)' {PEERS}", ["server-0 ended with exit code 3", "5"]),
+        (f"node: python3 -c 'print(5); raise SystemExit(3)' {PEERS}", ["server-0 exited with code 3", "5"]),
         (f"node: ./kv {PEERS}", ["In the image: /server/kv does not exist"]),
         (f"node: ./kv {PEERS}\nimage: localhost:5001/no-such-image:1", ["server-", "cannot start: ErrImagePull"]),
     ],

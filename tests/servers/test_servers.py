@@ -31,7 +31,7 @@ def test_output_of_a_node_that_does_not_start_again_is_shown(tmp_path):
     )
     code, output = run_experiment(tmp_path, "follower-down")
     assert code == 1, output
-    assert re.search("ended by itself. It printed: .*corrupt log", output)
+    assert re.search("crashed. It printed: .*corrupt log", output)
 
 
 @pytest.mark.timeout(LIMIT_S)

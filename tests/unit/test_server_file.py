@@ -221,7 +221,7 @@ def test_check_says_why_a_node_ended(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     code = "import sys; print('expected --port' + 40 * '\\nusage'); sys.exit(3)"
     write(tmp_path, f'node: {shlex.quote(sys.executable)} -c "{code}" {{peers}}\n{CLIENT}')
-    with pytest.raises(Exception, match=r"n\d ended with exit code 3[^$]*expected --port"):
+    with pytest.raises(Exception, match=r"n\d exited with code 3[^$]*expected --port"):
         raftlab.main(["server", "check"], standalone_mode=False)
 
 

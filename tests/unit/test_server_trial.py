@@ -115,7 +115,7 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(),
             {"done": (200, ""), "found": "%s", "rejects": (421, "")},
-            ["n2 answered a read with `status 421`, which has no meaning", "`client`: not_done: [421]"],
+            ["n2 responded to a read with `status 421`, which has no meaning", "`client`: not_done: [421]"],
         ),
         (
             rules(),
@@ -125,7 +125,7 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(not_done=(421,)),
             {"done": (303, "", "/k"), "found": "%s", "rejects": (421, "")},
-            ["n1 executed a write and answered `status 303: redirect to /k`", "`put`: done: 303"],
+            ["n1 executed a write and responded `status 303: redirect to /k`", "`put`: done: 303"],
         ),
         (
             rules(not_done=(421, 500)),
@@ -135,7 +135,7 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(not_done=(421,)),
             {"done": (200, ""), "found": "%s", "rejects": (421, ""), "absent": (400, "no such key")},
-            ["n1 answered the read of a key that does not exist with `status 400: no such key`", "missing: [400]"],
+            ["n1 responded to the read of a key that does not exist with `status 400: no such key`", "missing: [400]"],
         ),
         (
             rules(read="value", not_done=(421,)),
@@ -177,7 +177,7 @@ def test_answers_that_cannot_be_done_before_are_notes(tmp_path, clock):
     problem, tried = run_trial(tmp_path, answer)
     assert problem == ""
     assert tried.notes == [
-        "n2 and n3 answered a write: status 500. This counts as perhaps done. "
+        "n2 and n3 responded to a write: status 500. This counts as an unknown outcome. "
         "If it means that certainly nothing was done, add to `client`: not_done: [500]."
     ]
 
