@@ -42,7 +42,12 @@ KINDS: dict[type[f.Finding], Kind] = {
     ),
     f.WriteWithoutQuorum: Kind(
         "A write is acknowledged without a quorum",
-        ("Replication is asynchronous.", "The server returns success on timeout.", "The quorum is miscounted."),
+        (
+            "Replication is asynchronous.",
+            "The server returns success on timeout.",
+            "The quorum is miscounted.",
+            "The other nodes were not voters yet: set `ready` in server.yaml.",
+        ),
     ),
     f.SplitBrain: Kind(
         "More than one node is the primary (split brain)",

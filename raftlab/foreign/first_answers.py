@@ -151,7 +151,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
             answer = self._read(node)
             if answer.text == REFUSED or (answer.result == "unknown" and not answer.is_of_node):
                 return Problem(
-                    f"{node} does not respond to clients: {_said(answer)}. It must accept them at {self.addresses[node]}."
+                    f"{node} does not respond to clients: {_said(answer)}. "
+                    f"It must accept them at {self.addresses[node]}."
                 )
             if answer.result == "unknown":
                 return Problem(
