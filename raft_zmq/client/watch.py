@@ -7,7 +7,7 @@ from raft_zmq.client.store import Store, Values
 from raft_zmq.errors import RaftLabError, RejectedError
 from raft_zmq.wire.commands import KEY_BYTES_MAX, Change
 
-WAIT_S = 2.0  # of one long poll, and so the time in which a watcher notices a leader that hangs
+WAIT_S = 5.0  # of one long poll, and so the time in which a watcher notices a leader that hangs
 
 
 class CompactedError(RaftLabError):

@@ -139,7 +139,7 @@ class Requests:
             else:
                 self._asked[ticket] = [pending]
         self._reads.begin_turn()
-        self._watches.run()
+        self._watches.run(writes_waited=bool(self._in_log))
         return asked
 
     def _take_administration(self) -> list[Pending]:
@@ -183,7 +183,7 @@ class Requests:
             self._measures.commit_s.observe(committed_s - oldest_s)
         self._reads.applied(last_applied)
         self._lock_waits.applied()
-        self._watches.run()
+        self._watches.run(writes_waited=True)
 
     def _membership_changed(self, entry: Entry) -> None:
         """Report success once the configuration that a change leads to is committed.

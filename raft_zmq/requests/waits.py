@@ -18,6 +18,9 @@ from raft_zmq.wire.commands import Change
 
 RESPONSES_PER_S: Final = 1000  # to all watchers together, and the size of a burst
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
+# While writes wait, they also earn the responses. That limits the watchers' share on a machine of any speed.
+ENTRIES_PER_RESPONSE: Final = 16
+COPIES_PER_BYTE: Final = 4
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
 FEED_IDLE_S: Final = 10.0  # the index of a prefix is kept for this time after its last request
@@ -72,6 +75,7 @@ class Watches:
         self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
         self._tokens = float(RESPONSES_PER_S)
         self._refilled_s = clock()
+        self._refilled_revision = self._refilled_bytes = 0
         self._progress_at_bytes = replica.history.bytes_max // 2
 
     def __bool__(self) -> bool:
@@ -94,8 +98,11 @@ class Watches:
         else:
             self._held.setdefault(request.prefix, []).append((pending, request))
 
-    def run(self) -> None:
-        """Respond to the watchers of changed prefixes, as far as the rate limit allows."""
+    def run(self, *, writes_waited: bool = False) -> None:
+        """Respond to the watchers of changed prefixes, as far as the rate limit allows.
+
+        `writes_waited`: there were uncommitted writes since the last call.
+        """
         history = self._history
         if history.recorded_bytes >= self._progress_at_bytes:
             # An idle watcher learns the current revision in time to resume from the history of another node.
@@ -105,11 +112,9 @@ class Watches:
             for prefix in sorted(history.changed):
                 self._ready += self._held.pop(prefix, ())
             history.changed.clear()
-        if not self._ready:
+        if not self._ready and self._tokens == RESPONSES_PER_S:
             return
-        now_s = self._clock()
-        self._tokens = min(RESPONSES_PER_S, self._tokens + (now_s - self._refilled_s) * RESPONSES_PER_S)
-        self._refilled_s = now_s
+        self._refill(writes_waited)
         floor = max(0.0, self._tokens - RESPONSES_IN_TURN)
         while self._ready and self._tokens > floor:
             self._tokens -= 1 + self._send_changes(*self._ready.popleft()) / RESPONSE_UNIT_BYTES
@@ -129,6 +134,22 @@ class Watches:
             for prefix in idle:
                 del self._requested_s[prefix]
             self._history.keep_feeds({*self._requested_s, *self._held})
+
+    def _refill(self, writes_waited: bool) -> None:
+        now_s, history = self._clock(), self._history
+        earned = (now_s - self._refilled_s) * RESPONSES_PER_S
+        if writes_waited:
+            entries = history.revision - self._refilled_revision
+            if not entries:
+                return  # the time counts when the writes are applied
+            units = (history.recorded_bytes - self._refilled_bytes) / RESPONSE_UNIT_BYTES
+            earned = min(earned, entries / ENTRIES_PER_RESPONSE + COPIES_PER_BYTE * units)
+        self._tokens = min(RESPONSES_PER_S, self._tokens + earned)
+        self._refilled_s, self._refilled_revision, self._refilled_bytes = (
+            now_s,
+            history.revision,
+            history.recorded_bytes,
+        )
 
     def _send_changes(self, pending: Pending, request: Watch) -> int:
         """Respond with whole revisions. Returns their size in bytes."""

@@ -75,7 +75,7 @@ class LockHolders(Workload):
 class Transfers(Workload):
     """Clients move money between accounts and count the transfers. Every read must show the same total."""
 
-    pause_s = 0.05
+    pause_s = 0.1
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         values = client.get_prefix(BANK) if rng.random() < 0.2 else client.get_many([*ACCOUNTS, SEQUENCE])

@@ -92,6 +92,28 @@ def test_responses_are_rate_limited_and_then_carry_more_changes(server):
     assert [len(found.changes) for found in server.sent()] == [2] * (waits.RESPONSES_PER_S + 100 - first)
 
 
+def test_busy_writers_get_most_of_a_slow_machine(server):
+    for _ in range(2 * waits.RESPONSES_PER_S):
+        server.watch(b"", 2)
+    server.write(Put(b"a", b"1"))
+    server.sent()
+    for _ in range(10 * waits.ENTRIES_PER_RESPONSE):
+        server.now_s += 0.01
+        server.write(Put(b"b", b"1"))
+        server.watches.run(writes_waited=True)
+    assert 5 <= len(server.responses.take()[b""]) <= 13
+
+
+def test_lone_watcher_keeps_up_with_large_values(server):
+    value, revision = bytes(1 << 20), 2
+    for _ in range(100):
+        server.watch(b"", revision)
+        server.now_s += 0.05
+        revision = server.write(Put(b"a", value))
+        server.watches.run(writes_waited=True)
+        assert len(server.responses.take()[b""]) == 1
+
+
 KEYS = st.sampled_from([b"a", b"ab", b"abc", b"b"])
 WRITES = st.dictionaries(KEYS, st.none() | st.binary(max_size=2), min_size=1)
 POLLS = st.sampled_from([b"", b"a", b"ab"])

@@ -39,7 +39,7 @@ def measure(plan: Plan) -> Measured:
     ratios: dict[str, list[float]] = {kind: [] for kind in PREFIXES}
     counts = {kind: Counter[str]() for kind in PREFIXES}
     with plan.cluster() as cluster:
-        options = {"clients": WRITERS, "connections": WRITERS, "seconds": plan.choose(2.5, 0.5), "warmup_s": 0.3}
+        options = {"clients": WRITERS, "connections": WRITERS, "seconds": plan.choose(5.0, 3.0), "warmup_s": 1.0}
         command = bench_command(cluster.config_file, **options)
         for _ in range(plan.choose(3, 1)):
             alone = run_json(command, 120)["ops_per_s"]
