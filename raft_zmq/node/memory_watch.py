@@ -29,6 +29,7 @@ REUSED_BLOCKS: Final = 0.95  # of the blocks that Python had allocated when the 
 ENTRY_COPIES: Final = 3  # of a received entry: in the log, in the record for the disk, and in the state
 CHECK_SHARE: Final = 0.005  # of the limit in new entries, after which the use is read again
 LIMIT_S: Final = 1.0  # between two reads of the limit, which need more time than the use
+RETURN_S: Final = 10.0  # between two returns of freed memory to the kernel, while memory is not full
 COUNT_S: Final = 1.0  # between two counts of the blocks, which take some milliseconds
 LEVELS_VERSION: Final = 3  # of the protocol; an older leader ignores the level in AppendReply, and needs MemoryFull
 PEER_FULL_S: Final = 2.0  # how long MemoryFull of an older follower counts; it repeats the message while it is full
@@ -54,6 +55,7 @@ class MemoryWatch:
         self._logged_bytes = 0  # of entries that were written since then
         self._blocks_max = 0  # blocks that Python had allocated when the memory became full; 0 if it is not
         self._count_at_s = 0.0
+        self._return_at_s = 0.0
         self._too_large_until_s = -math.inf  # the leader's snapshot does not fit
         self._full_peers: dict[str, float] = {}  # when each one sent MemoryFull last
 
@@ -91,6 +93,9 @@ class MemoryWatch:
         if now_s >= self._limit_at_s:
             self._limit_at_s = now_s + LIMIT_S
             self.limit_bytes = self._gauge.limit_bytes()
+        if self.tight and now_s >= self._return_at_s:  # or deleted data would go on causing snapshots and alerts
+            self._return_at_s = now_s + RETURN_S
+            self._gauge.return_freed()
         self.used_bytes = self._gauge.used_bytes() if self.limit_bytes else 0
         self._admitted_bytes = self._logged_bytes = 0
         self.level = self._level(now_s) if self.limit_bytes else MemoryLevel.GOOD

@@ -1,6 +1,7 @@
 """A node whose state reaches its memory limit: the kernel would end it, and again after each restart."""
 
 import json
+import shutil
 import subprocess
 import sys
 import urllib.request
@@ -10,6 +11,8 @@ from typing import Any
 
 import pytest
 
+from raft_zmq.cli.backup import restore_file
+from raft_zmq.cli.backup_files import save
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
@@ -35,11 +38,14 @@ class LimitedNode:
         self.config = ClientConfig(cluster_id="raft", endpoints=(endpoint,), keys=None)
 
     def start(self) -> None:
-        command = [sys.executable, "-m", "raft_zmq.cli.node", "--config", str(self._file)]
-        self.process = subprocess.Popen(self._limit.command(*command), stdout=subprocess.DEVNULL)
+        self.spawn()
         with RaftClient(self.config) as client:
             bootstrap(client, TIMEOUT_S)
         wait_until(lambda: self.status().get("ready"), "the node to be ready")
+
+    def spawn(self) -> None:
+        command = [sys.executable, "-m", "raft_zmq.cli.node", "--config", str(self._file)]
+        self.process = subprocess.Popen(self._limit.command(*command), stdout=subprocess.DEVNULL)
 
     def kill(self) -> None:
         self.process.kill()
@@ -105,6 +111,29 @@ def test_full_memory_rejects_writes_until_raised(node, memory_limits):  # noqa: 
         memory_limits[0].set(512 << 20)
         wait_until(lambda: node.status().get("memory") == "good", "the raised limit to count")
         client.put(b"after", b"value")
+
+
+def test_backup_is_restored_within_the_same_limit(node, tmp_path):
+    """60 MB of data: the limit is too small for two copies of it."""
+    with RaftClient(node.config, timeout_s=TIMEOUT_S) as client:
+        for number in range(60):
+            wait_until(lambda key=b"%d" % number: is_accepted(client, key), "a snapshot to free the log")
+        save(client, tmp_path / "full.backup")
+    node.kill()
+    shutil.rmtree(node.settings["data_dir"])
+    node.spawn()
+    wait_until(node.status, "the empty node")
+    with RaftClient(node.config, timeout_s=TIMEOUT_S) as client:
+        restore_file(tmp_path / "full.backup", client, TIMEOUT_S)
+    assert node.status()["keys"] == 60
+
+
+def is_accepted(client: RaftClient, key: bytes) -> bool:
+    try:
+        client.put(key, key.ljust(1_000_000))
+    except RejectedError:
+        return False
+    return True
 
 
 def test_leader_spares_followers_with_less_memory(memory_limits, start_cluster):  # noqa: F811

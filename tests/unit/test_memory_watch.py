@@ -75,6 +75,14 @@ def test_full_memory_clears_when_freed_memory_is_returned():
     assert memory.check(COUNT_S).memory == "good"
 
 
+def test_freed_memory_is_returned_before_it_counts_as_full():
+    memory = MemoryWatch(gauge=(gauge := Gauge(30)))
+    gauge.freed_mib = 40
+    for now_s in (0.0, 0.1):
+        memory.check(now_s)
+    assert (memory.used_bytes, memory.tight) == (30 * MIB, False)
+
+
 def test_memory_of_deleted_small_values_counts_as_free():
     memory = MemoryWatch(gauge=(gauge := Gauge(80)))
     levels = []
