@@ -104,7 +104,7 @@ class Writes(Workload):
 
     def check(self, client: RaftClient) -> None:
         for key, number in self._acknowledged.items():
-            if client.get(key) not in map(self._value, [number, *self._unknown[key]]):
+            if client.get(key) not in [self._value(possible) for possible in (number, *self._unknown[key])]:
                 raise InvariantError(f"an acknowledged write is lost: number {number} of {key.decode()}")
 
     def _value(self, number: int) -> bytes:
