@@ -31,8 +31,8 @@ def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
     repository = mit.write(Path("my labs"), mit.before_2025())
     run("server", "new", "--like", "mit", repository, "lab/server.yaml")
     assert "still there after all nodes" in run("server", "check", "lab/server.yaml")
-    mit.write(repository, mit.edited(mit.before_2025(), "\trf.restore()\n", ""))
-    with pytest.raises(RaftLabError, match="lost"):
+    mit.write(repository, mit.edited(mit.before_2025(), "\trf.restore()\n", "\trf.load()\n"))
+    with pytest.raises(SettingsError, match=r"raft.go:\d+: rf.load undefined"):
         run("server", "check", "lab/server.yaml")
 
 

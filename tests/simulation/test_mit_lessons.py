@@ -11,7 +11,8 @@ from click.testing import CliRunner
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
 from raftlab.learning.lessons.grade import LESSONS, run_all
-from raftlab.learning.lessons.mit import simulation, wording
+from raftlab.learning.lessons.mit import examine as examine_module
+from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
 from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES
@@ -29,7 +30,7 @@ HABITS = [
     Bug("seeds", *adding("rf.committed = sync", "rand.Seed(time.Now().UnixNano())"), "InitialElection", ""),
     Bug("prints", *adding("isCurrent := ", 'println("request of term", args.Term)'), "OlderTerm", ""),
 ]
-SPINS = Bug("spins", *adding("go rf.apply(applyCh)", "go func() { for {} }()"), "InitialElection", "clock stopped")
+SPINS = Bug("spins", *adding("go rf.apply(applyCh)", "go func() { for {} }()"), "InitialElection", "busy loop")
 STICKY = Bug(
     "sticky",
     *adding("rf.observeTerm(args.Term)\n\treply.Term", "if rf.lastIndex() > 0 { return }"),
@@ -97,9 +98,16 @@ def test_extension_of_the_paper_is_not_a_failure(program, monkeypatch):
     assert STICKY.problem in examine(program, monkeypatch, STICKY).not_applicable
 
 
-def test_busy_loop_ends_the_scenario(program, monkeypatch):
-    monkeypatch.setattr(simulation, "RESPONSE_S_MAX", 0.5)
-    assert SPINS.problem in examine(program, monkeypatch, SPINS).failure.problem
+def test_busy_loop_is_named_and_not_run_again(program, monkeypatch):
+    """The course's skeleton of 2021 and 2022 has one."""
+    monkeypatch.setenv(BUG_VARIABLE, SPINS.name)
+    monkeypatch.setattr(examine_module, "FAILURES_MAX", 1)
+    results = run_all(Examiner(program).examine, LESSONS[:1])
+    first = next(results).failure
+    assert SPINS.problem in first.problem
+    assert "for {}" in first.code
+    monkeypatch.delenv(BUG_VARIABLE)
+    assert all(each.failure for each in results)
 
 
 def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
@@ -110,7 +118,7 @@ def test_failure_names_the_line_in_the_original_file(program, monkeypatch):
 
 
 def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
-    files = mit.edited(mit.sources(), "LastLogIndex", "Height")
+    files = mit.edited(mit.edited(mit.sources(), "LastLogIndex", "Height"), ") Snapshot(", ") Compact(")
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
     examiner = Examiner(tmp_path / "lessons")
     (scripted,) = run_all(examiner.examine, LESSONS, only="UpToDateLog")
@@ -119,6 +127,7 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     assert candidate.not_applicable == scripted.not_applicable
     (cluster,) = run_all(examiner.examine, LESSONS, only="Persist3")
     assert (cluster.failure, cluster.not_applicable) == (None, "")
+    assert not next(each.failure for each in run_all(examiner.examine, [LESSONS[5]]) if each.failure).attempted
 
 
 def test_repository_of_an_earlier_year_without_snapshots(tmp_path):

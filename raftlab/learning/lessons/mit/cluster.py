@@ -278,7 +278,9 @@ class MitCluster:
     def sent_bytes(self) -> int:
         return self.simulation.sent_bytes
 
+    def disks(self) -> list[Disk]:
+        return [self.simulation.disk(each.instance) if each.instance else each.disk for each in self._servers.values()]
+
     def longest_log(self) -> int:
         """The most commands in any Persister, where gob and JSON both store them verbatim."""
-        disks = (self.simulation.disk(each.instance) if each.instance else each.disk for each in self._servers.values())
-        return max(len(set(COMMAND.findall(disk.state))) for disk in disks)
+        return max(len(set(COMMAND.findall(disk.state))) for disk in self.disks())

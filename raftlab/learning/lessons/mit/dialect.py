@@ -110,30 +110,26 @@ class Dialect:
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
-        # The term of the entry before the first one is 0 in the paper, and -1 in some solutions.
-        self._start_term = self.vote.number(votes[0].call.args, "lastLogTerm")
-        self.has_no_op = False  # whether a new leader appends an entry of its own
-        self._check_numbering(votes[0], carrying, appends[-1])
+        # An empty log ends with entry 0 of term 0 in the paper. Some solutions use -1 for either.
+        self._start = Entry(*(self.vote.number(votes[0].call.args, name) for name in ("lastLogIndex", "lastLogTerm")))
+        if self._start.index not in (0, -1):
+            raise _unknown_numbering()
+        self._entry_index = self._check_numbering(appends, carrying) if self._entry else 0
+        self.has_no_op = self._entry_index == 2  # whether a new leader appends an entry of its own
 
-    def _check_numbering(self, vote: Exchange, carrying: Exchange, last: Exchange) -> None:
-        numbers = [(self.vote.number(vote.call.args, "lastLogIndex"), 0)]
-        if self._entry:
-            args = carrying.call.args
-            if "entries" not in self.append.fields or not _term_field(self._entry):
-                raise _missing(self.append.method, "entries")
-            index = self.append.number(args, "prevLogIndex") + self._entries(args).index(self._entry) + 1
-            self.has_no_op = index == 2 and self.append.number(args, "term") in self._terms_before(args)
-            numbers.append((index, 1 + self.has_no_op))
-            if committed := self.append.number(last.call.args, "leaderCommit"):
-                numbers.append((committed, index))
-        if any(found != expected for found, expected in numbers):
-            raise NotApplicableError(Text("The RPCs do not number the first log entry 1, as Figure 2 does."))
-
-    def _terms_before(self, args: Body) -> list[int]:
-        """The term of the entry before the observed command."""
-        entries = self._entries(args)
-        terms = [self.append.number(args, "prevLogTerm"), *(entry[_term_field(entry)] for entry in entries)]
-        return [terms[entries.index(self._entry)]]
+    def _check_numbering(self, appends: Sequence[Exchange], carrying: Exchange) -> int:
+        """The index of the observed command. All fields must count entries in the same way."""
+        if "entries" not in self.append.fields or not _term_field(self._entry):
+            raise _missing(self.append.method, "entries")
+        request = self._decode_append(carrying.call.args)
+        position = self._entries(carrying.call.args).index(self._entry)
+        index = request.entries[position].index
+        terms = [request.prev_log_term, *(entry.term for entry in request.entries)]
+        follows_no_op = index == 2 and terms[position] == request.term
+        commits = {self._decode_append(each.call.args).leader_commit for each in appends}
+        if not (index == 1 or follows_no_op) or min(commits) != 0 or max(commits) not in (0, index):
+            raise _unknown_numbering()
+        return index
 
     def _entries(self, args: Body) -> list[Body]:
         return list(args.get(self.append.fields.get("entries", "")) or [])
@@ -141,45 +137,52 @@ class Dialect:
     def encode(self, message: RequestVote | AppendEntries, sender: int, receiver: int) -> tuple[str, Body]:
         """The method and the arguments of a request."""
         if isinstance(message, RequestVote):
-            index, term = message.last_log_index, message.last_log_term
-            return self.vote.method, self.vote.args(
-                sender, receiver, term=message.term, lastLogIndex=index, lastLogTerm=term if index else self._start_term
-            )
+            index, term = self._encode_place(message.last_log_index, message.last_log_term)
+            args = self.vote.args(sender, receiver, term=message.term, lastLogIndex=index, lastLogTerm=term)
+            return self.vote.method, args
+        index, term = self._encode_place(message.prev_log_index, message.prev_log_term)
         return self.append.method, self.append.args(
             sender,
             receiver,
             term=message.term,
-            prevLogIndex=message.prev_log_index,
-            prevLogTerm=message.prev_log_term if message.prev_log_index else self._start_term,
+            prevLogIndex=index,
+            prevLogTerm=term,
             entries=[self._encode_entry(entry) for entry in message.entries],
-            leaderCommit=message.leader_commit,
+            leaderCommit=message.leader_commit + self._start.index,
         )
+
+    def _encode_place(self, index: int, term: int) -> tuple[int, int]:
+        return index + self._start.index, term if index else self._start.term
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
             raise NotApplicableError(Text("The solution replicates no command yet, so its log entries are unknown."))
-        indexes = {field: entry.index for field in self._entry if re.search("index|idx", _plain(field))}
-        commands = {field: command_of(entry) for field, value in self._entry.items() if value == COMMAND}
-        return self._entry | indexes | commands | {_term_field(self._entry): entry.term}
+        encoded = self._entry | {_term_field(self._entry): entry.term}
+        for field, observed in self._entry.items():
+            if observed == COMMAND:
+                encoded[field] = command_of(entry)
+            elif re.search("index|idx", _plain(field)):  # as in the RPCs, or as on the apply channel
+                is_as_in_rpcs = observed == self._entry_index + self._start.index
+                encoded[field] = entry.index + (self._start.index if is_as_in_rpcs else 0)
+        return encoded
 
     def decode(self, call: Called) -> RequestVote | AppendEntries | None:
         """None for any other RPC, which is taken for InstallSnapshot."""
-        args = call.args
-        if call.method == self.vote.method:
-            term, index, last_term = (self.vote.number(args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
-            return RequestVote(term, index, self._known_term(index, last_term))
-        if call.method != self.append.method:
-            return None
-        names = ("term", "prevLogIndex", "prevLogTerm", "leaderCommit")
-        term, previous, previous_term, commit = (self.append.number(args, name) for name in names)
-        entries = (
-            Entry(index, entry[_term_field(entry)], b"x")
-            for index, entry in enumerate(self._entries(args), previous + 1)
-        )
-        return AppendEntries(term, previous, self._known_term(previous, previous_term), tuple(entries), commit)
+        if call.method != self.vote.method:
+            return self._decode_append(call.args) if call.method == self.append.method else None
+        term, *last = (self.vote.number(call.args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
+        return RequestVote(term, *self._decode_place(*last))
 
-    def _known_term(self, index: int, term: int) -> int:
-        return term if index else 0
+    def _decode_append(self, args: Body) -> AppendEntries:
+        names = ("term", "leaderCommit", "prevLogIndex", "prevLogTerm")
+        term, commit, *place = (self.append.number(args, name) for name in names)
+        previous, previous_term = self._decode_place(*place)
+        numbered = enumerate(self._entries(args), previous + 1)
+        entries = tuple(Entry(index, entry[_term_field(entry)], b"x") for index, entry in numbered)
+        return AppendEntries(term, previous, previous_term, entries, commit - self._start.index)
+
+    def _decode_place(self, index: int, term: int) -> tuple[int, int]:
+        return index - self._start.index, 0 if index == self._start.index else term
 
     def outcome(self, method: str, reply: Body) -> tuple[int, bool]:
         return (self.vote if method == self.vote.method else self.append).outcome(reply)
@@ -240,3 +243,7 @@ def _entry_with_command(args: Body) -> Body:
 
 def _missing(method: str, name: str) -> NotApplicableError:
     return NotApplicableError(Text("{0} has no field that is named like {1} in Figure 2.", method, name))
+
+
+def _unknown_numbering() -> NotApplicableError:
+    return NotApplicableError(Text("The lessons do not understand how the RPCs number log entries."))

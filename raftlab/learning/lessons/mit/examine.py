@@ -9,22 +9,23 @@ from pathlib import Path
 from typing import Any, cast
 
 from raftlab.learning.lessons.explain import CALLERS_MAX, EVENTS_MAX, HIDDEN, Failure, Result
-from raftlab.learning.lessons.grade import Examine, Lesson
+from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
 from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
 from raftlab.learning.lessons.mit.cluster import MitCluster
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
-from raftlab.learning.lessons.mit.simulation import CrashError, Lines, Simulation
+from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.solo import SAVES
-from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError
-from raftlab.learning.runtime.limits import environment
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError, expect
+from raftlab.learning.runtime.limits import FAILURES_MAX, environment
 from raftlab.mit.build import build
 from raftlab.mit.solution import Solution
 from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.texts import Text, said
 
+SNAPSHOT_LESSON = 6
 OTHER_LESSONS = {
     5: Text("In the MIT lab, reads go through the log, so Raft has no code for them."),
     7: Text("The MIT lab has no membership changes."),
@@ -48,6 +49,7 @@ class Examiner:
         self.program = program
         self._dialect: Dialect | str = ""  # or why it is unknown; "" until a scenario needs it
         self._results: dict[tuple[int, str], Result] = {}
+        self._stops: list[ClockStoppedError] = []
 
     def dialect(self) -> Dialect:
         """Raises NotApplicableError, or CrashError if the solution cannot even run three servers."""
@@ -75,10 +77,14 @@ class Examiner:
             return result
         with contextlib.closing(MitLab(self, lesson.number, scenario)) as lab:
             try:
-                scenario.run(cast("Lab", lab))
+                if len(self._stops) == FAILURES_MAX:  # each takes seconds
+                    raise self._stops[0]
+                _play(scenario, lesson.number, lab)
             except NotApplicableError as error:
                 result.not_applicable = said(error)
             except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
+                if isinstance(error, ClockStoppedError) and error not in self._stops:
+                    self._stops.append(error)
                 result.failure = _explain(error, scenario, lab.made)
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed()
@@ -118,6 +124,18 @@ class MitLab:
         seed, snapshot_entries = self._seeds.getrandbits(32), options.get("snapshot_entries", 0)
         self.made = MitCluster(self._simulation(), servers, seed, snapshot_entries)
         return self.made
+
+
+def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
+    """If no single server can show whether a lesson was attempted, the disks of a cluster can."""
+    try:
+        scenario.run(cast("Lab", lab))
+    except NotApplicableError:
+        if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
+            raise
+        cluster = lab.cluster(3, snapshot_entries=2)
+        cluster.some(4, servers=3)
+        expect(any(disk.state if lesson == SAVE_LESSON else disk.snapshot for disk in cluster.disks()), NOT_ATTEMPTED)
 
 
 def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:

@@ -26,9 +26,11 @@ from raftlab.texts import Text
 
 # One thread and a seed make runs as repeatable as Go allows. synctest needs the timers of Go 1.23.
 GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0", "GOTRACEBACK": "single"}
-RESPONSE_S_MAX = PROCESS_S_MAX  # one request can simulate many seconds
+RESPONSE_S_MAX = 2 * PROCESS_S_MAX  # for a wait that uses no CPU time; the process itself detects a busy loop
 TAIL_BYTES = 16 << 10  # of the solution's output
 FRAME = re.compile(r"^\t(/.+\.go):(\d+)", re.MULTILINE)  # only the solution's files have absolute paths
+WATCHDOG = "panic: the simulated clock stopped"
+RUNNABLE = re.compile(r"goroutine .*\[runn")
 
 Body = dict[str, Any]  # the arguments or the reply of an RPC, by the solution's field names
 Lines = list[tuple[str, int]]  # file and line in the solution, then its callers
@@ -111,11 +113,19 @@ class _Response(msgspec.Struct):
 
 
 class CrashError(RaftLabError):
-    """The solution panicked, exited, or never let the clock advance."""
+    """The solution panicked or exited."""
 
     def __init__(self, sentence: str, lines: Lines) -> None:
         super().__init__(sentence)
         self.lines = lines
+
+
+class ClockStoppedError(CrashError):
+    """A goroutine of the solution never blocks, or waits for something that is not simulated."""
+
+    def __init__(self, lines: Lines) -> None:
+        problem = Text("The simulated clock cannot advance while a goroutine runs. Add time.Sleep to each busy loop.")
+        super().__init__(problem, lines)
 
 
 class Simulation:
@@ -226,7 +236,7 @@ class Simulation:
         with contextlib.suppress(BrokenPipeError):  # the missing response tells
             self._requests.write(request)
         if not select.select([self._responses], [], [], RESPONSE_S_MAX)[0]:
-            raise CrashError(_never_blocks(), [])
+            raise ClockStoppedError([])
         line = self._responses.readline()
         if not line.endswith(b"\n"):
             raise self._crash()
@@ -239,23 +249,30 @@ class Simulation:
     def _crash(self) -> CrashError:
         code = self._process.wait()
         report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
+        if report.startswith(WATCHDOG):
+            spinning = (stack for stack in report.split("\n\n") if RUNNABLE.match(stack))
+            return ClockStoppedError(next(filter(None, map(_solution_lines, spinning)), []))
         if report:
             # Go writes the first line of a fatal error only to stderr.
-            output = (self._folder / "output").read_text(encoding="utf-8", errors="replace")
-            cause = re.findall(r"^(?:panic|fatal error): .*", report + output[-TAIL_BYTES:], re.MULTILINE)
-            lines = [(file, int(line)) for file, line in FRAME.findall(report)]
+            cause = re.findall(r"^(?:panic|fatal error): .*", report + self._end_of_output(), re.MULTILINE)
+            lines = _solution_lines(report)
             return CrashError(Text("The solution crashed: {0}", (cause or report.split("\n", 1))[0]), lines)
-        return CrashError(_never_blocks() if code < 0 else Text("The solution exited with code {0}.", code), [])
+        problem = Text("The solution exited with code {0}.", code)
+        return CrashError(Text("{0} {1}", problem, PROCESS_LIMITS) if code < 0 else problem, [])
+
+    def _end_of_output(self) -> str:
+        """Includes the crash report, if there is one."""
+        length = TAIL_BYTES + (self._folder / "crash").stat().st_size
+        with (self._folder / "output").open("rb") as output:
+            output.seek(max(0, output.seek(0, os.SEEK_END) - length))
+            return output.read().decode(errors="replace")
 
     def printed(self) -> list[str]:
         """The last lines, without a crash report. The first one is … if there were more."""
-        with (self._folder / "output").open("rb") as output:
-            output.seek(max(0, output.seek(0, os.SEEK_END) - TAIL_BYTES))
-            text = output.read().decode(errors="replace")
-        text = re.split(r"^(?:panic|fatal error): ", text, maxsplit=1, flags=re.MULTILINE)[0]
+        text = re.split(r"^(?:panic|fatal error): ", self._end_of_output(), maxsplit=1, flags=re.MULTILINE)[0]
         lines = [line[:PRINTED_CHARACTERS_MAX] for line in text.splitlines()]
         return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]
 
 
-def _never_blocks() -> Text:
-    return Text("The simulated clock stopped. Look for a loop that neither sleeps nor waits. {0}", PROCESS_LIMITS)
+def _solution_lines(stack: str) -> Lines:
+    return [(file, int(line)) for file, line in FRAME.findall(stack)]

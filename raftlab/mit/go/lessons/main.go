@@ -22,13 +22,17 @@ func main() {
 	seed, err := strconv.ParseInt(os.Args[4], 10, 64)
 	check(err)
 	rand.Seed(seed) // for the solution
+	var dog watchdog
+	go dog.watch()
 	serve := func(*testing.T) {
+		go dog.pulseForever()
 		w := newWorld(seed)
 		for {
 			var r request
 			if requests.Decode(&r) != nil {
 				os.Exit(0) // synctest would wait for the solution's goroutines
 			}
+			dog.pulse()
 			check(responses.Encode(w.execute(r)))
 		}
 	}
