@@ -134,7 +134,7 @@ def test_course_with_a_raft_and_a_service():
     write(NAME, "lessons: [1, 8]\nweights: {1: 7, 8: 3}")
     run(grade, "class", "--table", "marks.csv")
     (row,) = csv.DictReader(read("marks.csv").splitlines())
-    assert (row["points"], row["possible"], row["similar to"]) == ("3", "10", "examples/my_service.py (100%)")
+    assert (row["points"], row["possible"], row["similar to"]) == ("3", "10", "the public example (100%)")
     assert "SyntaxError" in row["automated feedback"]
 
 
@@ -171,7 +171,7 @@ def test_copies_are_pointed_out():
         "Finn": EMPTY,
     }
     found = similar([(name, runs_of(write("my_raft.py", text))) for name, text in sources.items()])
-    assert found == ["Ben (100%)", "Ana (100%)", "examples/my_raft.py (100%)", "examples/my_raft.py (100%)", "", ""]
+    assert found == ["Ben (100%)", "Ana (100%)", "the public example (100%)", "the public example (100%)", "", ""]
     assert similar([("Gil", runs_of(write("my_raft.py", ELECTIONS)))]) == [""]
 
 

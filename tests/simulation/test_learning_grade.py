@@ -59,6 +59,16 @@ def test_mistake_is_found(mistake, tmp_path):
     assert mistake.rule in failure.rule
 
 
+def test_no_mistake_makes_a_lesson_count_as_not_attempted(tmp_path):
+    unattempted = []
+    for number, mistake in enumerate(MISTAKES):
+        file = tmp_path / f"mistake_{number}.py"
+        file.write_text(mistake.source())
+        lesson = LESSONS[mistake.lesson - 1]
+        unattempted += [mistake.name] * fails(load(file), lesson.number, lesson.probe())
+    assert unattempted == []
+
+
 def test_repeated_rejections_are_explained(tmp_path):
     mistake = next(each for each in MISTAKES if "match_index in a rejection" in each.name)
     assert "less than prev_log_index" in find(mistake, tmp_path).failure.hint

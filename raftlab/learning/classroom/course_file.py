@@ -21,7 +21,7 @@ class CourseFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     maximum: Annotated[
         float | None, msgspec.Meta(description=f"a number such as 10 or 7.5, above 0 and up to {MARK_MAX}")
     ] = None
-    language: Annotated[str, msgspec.Meta(description=" or ".join(LANGUAGES))] = ""
+    language: Annotated[str | None, msgspec.Meta(description=" or ".join(LANGUAGES))] = None
 
     def __post_init__(self) -> None:
         self.course()
@@ -34,10 +34,11 @@ class CourseFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             raise ValueError(f"lessons: {error}") from None
         if self.maximum is not None and not 0 < self.maximum <= MARK_MAX:
             raise ValueError(f"maximum: expected a number above 0 and up to {MARK_MAX}, found {self.maximum:g}.")
-        if self.language not in ("", *LANGUAGES):
+        language = (self.language or language_of_terminal()).lower()
+        if language not in LANGUAGES:
             raise ValueError(f"language: expected {' or '.join(LANGUAGES)}, found {self.language}.")
         weights = _weights(self.weights, [lesson.number for lesson in lessons])
-        return Course(lessons, weights, self.maximum, self.language or language_of_terminal())
+        return Course(lessons, weights, self.maximum, language)
 
 
 def _weights(given: Any, numbers: list[int]) -> dict[int, float]:
@@ -56,7 +57,7 @@ def _weights(given: Any, numbers: list[int]) -> dict[int, float]:
 
 def read_course(file: Path | None) -> Course:
     """Read a course file. Without one, the course has lessons 1 to 7. Raises SettingsError."""
-    found: CourseFile = read_file(file, CourseFile, {"": CourseFile}, "raftlab course new .") if file else CourseFile()
+    found: CourseFile = read_file(file, CourseFile, {"": CourseFile}, "raftlab course new example/") if file else CourseFile()
     return found.course()
 
 

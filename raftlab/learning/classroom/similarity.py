@@ -53,7 +53,7 @@ def _template_runs() -> Runs:
 
 def similar(submissions: list[tuple[str, Runs]]) -> list[str]:
     """For each submission, the sources that have most of it, such as "Ana (93%)", or ""."""
-    examples = [(f"examples/{name}", runs_of(EXAMPLES / name)) for name in PUBLIC if (EXAMPLES / name).exists()]
+    examples = [("the public example", runs_of(EXAMPLES / name)) for name in PUBLIC if (EXAMPLES / name).exists()]
     sources = [*examples, *submissions]
     owners = defaultdict(list)
     for number, (_, runs) in enumerate(sources):

@@ -84,6 +84,14 @@ class Lesson(msgspec.Struct, frozen=True):
             f"Random{seed}", self.faults.rule, self.faults.hint, run, seed, secret, ignored=_ids(self.premature)
         )
 
+    def probe(self) -> Scenario:
+        """A scenario that fails with NOT_ATTEMPTED if the program has no code for this lesson."""
+
+        def run(lab: Lab) -> None:
+            expect(self.is_attempted(lab), NOT_ATTEMPTED)
+
+        return Scenario("Attempted", "", "", run, helped=frozenset(range(1, self.number)), brief=True)
+
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
     """The public functions of the file, in their order."""
@@ -217,11 +225,7 @@ class _Grading:
 
     def _is_attempted(self, lesson: Lesson) -> bool:
         """A program that raises an exception instead has attempted the lesson."""
-        helped = frozenset(range(1, lesson.number))
-        probe = Scenario(
-            "Attempted", "", "", lambda lab: expect(lesson.is_attempted(lab), NOT_ATTEMPTED), helped=helped, brief=True
-        )
-        failure = self._examine(lesson, probe).failure
+        failure = self._examine(lesson, lesson.probe()).failure
         return failure is None or failure.problem != NOT_ATTEMPTED
 
     def _examine_fairly(self, lesson: Lesson, scenario: Scenario) -> Result:
