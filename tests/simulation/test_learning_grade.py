@@ -9,6 +9,7 @@ from itertools import islice
 from pathlib import Path
 from textwrap import indent
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 
@@ -115,9 +116,9 @@ def test_names_of_released_scenarios_still_work():
 def failure_of(source, tmp_path):
     file = tmp_path / "broken.py"
     file.write_text(source)
-    result = CliRunner().invoke(grade, [str(file), "--lesson", "1", "--json"])
-    assert result.exit_code == 1
-    return json.loads(result.stdout)["results"][-1]["failure"]
+    with in_child(file) as examine_in_child:
+        *_, result = run_lesson(examine_in_child, LESSONS[0])
+    return msgspec.structs.asdict(result.failure)
 
 
 @pytest.mark.parametrize(

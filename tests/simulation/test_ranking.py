@@ -28,7 +28,9 @@ def mistake(name):
 
 
 UNSAVED = changed(FIGURE_2, "self.node.save()", "pass")
-ELECTIONS = changed(UNSAVED, "in message.entries:", "in ():", 'if self.role != "leader":', "if True:")
+ELECTIONS = changed(
+    UNSAVED, "in message.entries:", "in ():", " + len(message.entries)", "", 'if self.role != "leader":', "if True:"
+)
 STUBS = "\n    def on_read(self, read):\n        pass\n\n    def on_snapshot(self, last):\n        pass\n"
 VOTES_TWICE = ("self.voted_for in (None, sender) and ", "")
 COMMITS_ALONE = ("copies >= self.majority()", "copies >= 1")
@@ -62,8 +64,8 @@ RANKS = (
         "elections in milliseconds": changed(ELECTIONS, *MILLISECONDS),
         "elections, but a candidate never gives up": changed(ELECTIONS, 'self.role = "follower"  #', "pass  #"),
     },
-    {"only votes": changed(ELECTIONS, "    def on_timer(self):\n", "    def on_timer(self):\n        return\n")},
     {
+        "only votes": changed(ELECTIONS, "    def on_timer(self):\n", "    def on_timer(self):\n        return\n"),
         "elections, but votes twice": changed(ELECTIONS, *VOTES_TWICE),
         "elections, but one vote wins": changed(ELECTIONS, "len(self.votes) >= self.majority()", "True"),
     },
@@ -114,6 +116,7 @@ def test_only_attempted_lessons_get_points(name, points):
         ("complete, but serves stale reads", [5]),
         ("complete, but votes twice", [1]),
         ("votes for any log", [2]),
+        ("elections, but one vote wins", [1]),
         ("commits entries of earlier terms", [4]),
         ("commits without a follower", [2, 4]),
     ],
@@ -126,3 +129,7 @@ def test_safety_violation_costs_most_of_the_lesson_that_teaches_it(name, unsafe)
 
 def test_milliseconds_cost_one_point():
     assert [each.failed for each in marks("Figure 2 in milliseconds")[:4]] == [("StartElection",), (), (), ()]
+
+
+def test_unfinished_work_is_not_called_unsafe():
+    assert [(each.points, each.unsafe) for each in marks("only votes") if each.attempted] == [(5, False)]

@@ -57,7 +57,9 @@ def _weights(given: Any, numbers: list[int]) -> dict[int, float]:
 
 def read_course(file: Path | None) -> Course:
     """Read a course file. Without one, the course has lessons 1 to 7. Raises SettingsError."""
-    found: CourseFile = read_file(file, CourseFile, {"": CourseFile}, "raftlab course new example/") if file else CourseFile()
+    found: CourseFile = (
+        read_file(file, CourseFile, {"": CourseFile}, "raftlab course new example/") if file else CourseFile()
+    )
     return found.course()
 
 

@@ -69,9 +69,10 @@ def compacts(lab: Lab) -> bool:
 
 
 def reconfigures(lab: Lab) -> bool:
-    """It changes its peers, at the latest when the configuration is committed."""
+    """It changes its peers, even if only after the commit or with the next configuration."""
     follower = lab.server(1, term=1)
     follower.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, MEMBERS),), 2))
+    follower.receive("n2", AppendEntries(1, 2, 1, (Entry(3, 1, MEMBERS),), 3))
     follower.wait(REACTION_S)
     leader = _leader(lab)
     leader.command(MEMBERS)

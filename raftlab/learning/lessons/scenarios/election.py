@@ -127,8 +127,8 @@ def start_election(lab: Lab) -> None:
             other_term = "n1 asks {0} for a vote in term {1}; expected term {2}."
             expect(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
-    problem = "n1 sets its timer to {0} s. The unit of node.set_timer is seconds."
-    expect(not lab.milliseconds, problem, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
+    wrong_unit = "n1 sets its timer to {0} s. The unit of node.set_timer is seconds."
+    expect(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
 
 
 def count_votes(lab: Lab) -> None:
@@ -173,6 +173,7 @@ def step_down(lab: Lab) -> None:
     """
     server = lab.server(servers=5)
     server.time_out()
+    server.is_now("the election timeout has expired", role="candidate")
     server.receive("n2", append(1, (0, 0)))
     server.is_now("n2 is the leader of term 1", role="follower", current_term=1)
     server.receive("n3", RequestVote(1, 0, 0))
