@@ -19,7 +19,7 @@ SUFFIXES = (".py", *LANGUAGES)
 def new(file: Path, service: bool) -> None:
     """Write a template for a Raft of your own to FILE.
 
-    It has the state of Figure 2 and the three methods that you write. The end of the name selects the language: .py,
+    It has the state of Figure 2 and the three methods that you write. The file extension selects the language: .py,
     .go, .java, .rs (Rust) or .ts (TypeScript).
     """
     if file.exists():
@@ -30,4 +30,4 @@ def new(file: Path, service: bool) -> None:
     template = TEMPLATE if file.suffix == ".py" else TEMPLATES / f"my_raft{file.suffix}"
     shutil.copyfile(SERVICE_TEMPLATE if service else template, file)
     source = "§8 of the paper" if service else "the paper's Figure 2"
-    click.echo(f"Wrote {file}. Read {source}, write its rules, and run: raftlab grade {file}")
+    click.echo(f"Wrote {file}. Read {source}, implement its rules, and run:\n  raftlab grade {file}")

@@ -46,7 +46,7 @@ GENERATED = re.compile(rf"^[^\n]*begin: from {re.escape(NAME)}.*?end: from {re.e
 
 @click.group()
 def course() -> None:
-    """Prepare a course in which students write their own Raft, and return their marks."""
+    """Prepare a Raft course, and return the students' marks."""
 
 
 @course.command()
