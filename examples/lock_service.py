@@ -1,4 +1,7 @@
-"""A replicated service of one's own: locks with leases, as a `StateMachine` behind raft_zmq.state_machine.replica.
+"""A custom state machine with all four methods and its own encoding: locks with leases.
+
+Run it with `raftctl local up --dir DIR --state-machine lock_service.py:LockService`, and pass encoded operations to
+`RaftClient.execute`. For real work, use the built-in locks (docs/python.md).
 
 A lock belongs to its owner until the owner releases it, or until another client takes it after the lease has ended.
 Replicas must agree on when that is, so they read no clock: each command carries the time `now_ms` of its client.

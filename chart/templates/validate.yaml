@@ -5,6 +5,9 @@
 {{- if eq (include "raft.clientName" .) (include "raft.fullname" .) -}}
 {{- fail (printf "client.name: the StatefulSet of the nodes is also named %s. Choose another name." .Values.client.name) -}}
 {{- end -}}
+{{- if and .Values.raft.state_machine .Values.client.enabled -}}
+{{- fail "raft.state_machine: the client pod would send operations of the key-value store to your state machine. Set client.enabled=false." -}}
+{{- end -}}
 {{- /* Values that cannot change while the cluster has data. */ -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- $name := include "raft.fullname" $ -}}

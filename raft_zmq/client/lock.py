@@ -10,7 +10,7 @@ from math import inf
 import msgspec
 
 from raft_zmq.client.checks import check_key, expect, output_of
-from raft_zmq.client.outages import sit_out
+from raft_zmq.client.outages import pause_or_raise
 from raft_zmq.client.session import NONCE_BYTES
 from raft_zmq.client.steps import Steps, body_of
 from raft_zmq.client.store import Store, needs_upgrade
@@ -76,7 +76,7 @@ def acquire(lock: Lock, store: Store, wait_s: float, timeout_s: float) -> Steps[
         except RaftLabError as error:
             if store.now_s() >= deadline_s:
                 raise
-            yield from sit_out(error, f"The claim of the lock {lock.name!r}")
+            yield from pause_or_raise(error, f"The claim of the lock {lock.name!r}")
 
 
 def renew(lock: Lock, store: Store) -> Steps[None]:

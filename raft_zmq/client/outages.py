@@ -7,7 +7,7 @@ RETRY_S = 0.2
 _TEMPORARY_KINDS = ("disk_full", "memory_full", "not_ready")
 
 
-def sit_out(error: RaftLabError, what: str) -> Steps[None]:
+def pause_or_raise(error: RaftLabError, what: str) -> Steps[None]:
     """Pause before the next attempt. Raises the error if a retry cannot help."""
     is_temporary = isinstance(error, RejectedError) and error.kind in _TEMPORARY_KINDS
     if not (is_temporary or isinstance(error, NotDoneError | OutcomeUnknownError)):

@@ -1,7 +1,7 @@
 """The position of a watch, which requests the changes after it from whichever node is the leader."""
 
 from raft_zmq.client.checks import size_of
-from raft_zmq.client.outages import sit_out
+from raft_zmq.client.outages import pause_or_raise
 from raft_zmq.client.steps import Steps
 from raft_zmq.client.store import Store, Values
 from raft_zmq.errors import RaftLabError, RejectedError
@@ -45,7 +45,7 @@ class WatchCursor:
             if found.compacted or self._bootstrap_id not in (None, found.bootstrap_id):
                 raise CompactedError(self.revision or 0, (yield from store.get_prefix(self._prefix, timeout_s)))
         except RaftLabError as error:
-            yield from sit_out(error, f"The watch of {self._prefix!r}")
+            yield from pause_or_raise(error, f"The watch of {self._prefix!r}")
             return []
         self.revision, self._bootstrap_id = found.revision, found.bootstrap_id
         return found.changes

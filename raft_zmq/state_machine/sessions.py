@@ -54,7 +54,7 @@ class Sessions:
         return len(self._by_id)
 
     def open(self, nonce: bytes, index: int) -> int | str:
-        """Return the id of the session with this nonce, after opening it if necessary. Returns a text on an error."""
+        """Return the id of the session with this nonce, after opening it if necessary. A string is an error."""
         if not 1 <= len(nonce) <= NONCE_BYTES_MAX:
             return f"open session: expected a nonce of 1 to {NONCE_BYTES_MAX} bytes, found {len(nonce)}"
         session = self._by_nonce.get(nonce)

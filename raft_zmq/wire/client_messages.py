@@ -131,7 +131,7 @@ class RestoreCluster(_Request, frozen=True, gc=False):
 
 
 class RecoverCluster(_Request, frozen=True, gc=False):
-    """Continue a cluster that has lost its majority for good with the data of the connected node.
+    """Continue a cluster that has permanently lost its majority with the data of the connected node.
 
     The node starts again, as the only voter of a new cluster. The other members join it with empty disks.
     Response: Done with nil. Rejected with `not_ready` if the node knows a leader, and with `invalid` if it has no data.
@@ -266,7 +266,7 @@ class SnapshotPart(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class LogEntry(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """One entry of a node's log. `checksum` is an 8-byte BLAKE2b hash, `command` a text without session IDs."""
+    """One entry of a node's log. `checksum` is an 8-byte BLAKE2b hash, `command` a description without session IDs."""
 
     index: int
     term: int

@@ -241,7 +241,7 @@ def frees_memory(command: ClientCommand) -> bool:
 
 
 def describe(command: bytes) -> str:
-    """Describe a command for people, without the ID of its session, which is secret. "" if it is not of this store."""
+    """Describe a command for `raftctl log`, without the secret ID of its session. "" if it is not of this store."""
     try:
         found: Command | Operation = _decode_command(command)
         if isinstance(found, SessionCommand):

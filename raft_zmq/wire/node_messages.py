@@ -26,7 +26,7 @@ class MemoryFull(msgspec.Struct, frozen=True, array_like=True, tag=True):
 
 
 class ReportRequest(msgspec.Struct, frozen=True, array_like=True, tag=True):
-    """Ask a node for a Report, because somebody views the cluster page of the sender."""
+    """Ask a node for a Report, for the cluster page of the sender."""
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, array_like=True):

@@ -45,6 +45,13 @@ def test_own_raft_reaches_the_node(render, tmp_path):
     assert load(render({"raft": {"implementation": "/opt/my_raft.py"}}), tmp_path).implementation == "/opt/my_raft.py"
 
 
+def test_custom_state_machine_gets_no_operations_of_the_store(render, tmp_path):
+    """Its `apply` may raise an exception for them, which stops every node."""
+    manifests = render({"raft": {"state_machine": "/app/counter.py:Counter"}, "client": {"enabled": False}})
+    assert load(manifests, tmp_path).state_machine == "/app/counter.py:Counter"
+    assert [name for kind, name in manifests if kind == "Pod"] == []
+
+
 def test_members_and_ports_match_the_resources(render, tmp_path):
     manifests = render()
     loaded = load(manifests, tmp_path)

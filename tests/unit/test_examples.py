@@ -14,6 +14,7 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.state_machine.sessions import id_of
 from raft_zmq.wire.commands import OpenSession, SessionCommand
 from raftlab.service_lesson import Request
+from tests.unit.client_fakes import Leader
 
 encode, decode = msgspec.msgpack.encode, msgspec.msgpack.decode
 
@@ -101,3 +102,10 @@ def test_repeated_command_acquires_the_lock_once():
     entries = [Entry(index, 1, EntryKind.COMMAND, encode(command)) for index, command in enumerate(commands, start=1)]
     assert [decode(outcome) for outcome in replica.apply(entries)[1:]] == ["ann", None, "ann"]
     assert decode(machine.query(b"door")) is None, "the repeated command got the old response and changed nothing"
+
+
+def test_client_calls_a_state_machine_in_its_own_encoding(node, connect):
+    Leader(node, replica=Replica(LockService()))
+    client = connect(node)
+    assert decode(client.execute(encode(Acquire("door", "ann", now_ms=0, lease_ms=100)))) == "ann"
+    assert decode(client.read(b"door")) == "ann"
