@@ -70,6 +70,13 @@ def test_maelstrom_node_that_logs_to_stdout_is_told_so():
         run("server", "check")
 
 
+def test_error_of_a_maelstrom_node_is_its_last_line():
+    Path("node.py").write_text("raise SystemExit('no module named raft')", encoding="utf-8")
+    run("server", "new", "--like", "maelstrom", "node.py")
+    with pytest.raises(RaftLabError, match=r"It printed:\s+no module named raft\s*$"):
+        run("server", "check")
+
+
 def test_maelstrom_node_is_not_graded():
     service_like = f"{NODE.read_text()}\n\nclass Map:\n    def apply(self, op): ...\n"
     Path("node.py").write_text(service_like, encoding="utf-8")

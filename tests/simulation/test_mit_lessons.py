@@ -130,6 +130,13 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     assert not next(each.failure for each in run_all(examiner.examine, [LESSONS[5]]) if each.failure).attempted
 
 
+def test_struct_that_json_cannot_represent_is_no_crash(tmp_path):
+    files = mit.edited(mit.sources(), "VoteGranted bool", "VoteGranted bool; Done chan bool")
+    build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
+    (result,) = run_all(Examiner(tmp_path / "lessons").examine, LESSONS, only="OneVote")
+    assert "as JSON" in result.not_applicable
+
+
 def test_repository_of_an_earlier_year_without_snapshots(tmp_path):
     repository = mit.write(tmp_path, mit.before_2025())
     before = {path: path.read_bytes() for path in repository.rglob("*") if path.is_file()}

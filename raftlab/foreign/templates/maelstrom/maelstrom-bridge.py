@@ -8,9 +8,10 @@ import asyncio
 import contextlib
 import itertools
 import json
+import os
 import random
 import sys
-from typing import Any
+from typing import Any, NoReturn
 
 LINE_BYTES_MAX = 64 << 20
 QUEUED_MAX = 1000  # messages to one peer; further ones are lost
@@ -18,6 +19,13 @@ RESPONSE_S = 10.0
 NODE_NOT_FOUND = 1  # an error code of Maelstrom
 
 Body = dict[str, Any]
+
+
+def stop(code: int, problem: str = "") -> NoReturn:
+    """Exit without asyncio's traceback, which would hide the node's own last lines."""
+    if problem:
+        print(problem, file=sys.stderr, flush=True)
+    os._exit(code)
 
 
 def split(address: str) -> tuple[str, int]:
@@ -42,7 +50,7 @@ class Bridge:
         """Initialize the node, then accept peers and clients."""
         response = await self._request({"type": "init", "node_id": self._me, "node_ids": self._names})
         if response.get("type") != "init_ok":
-            sys.exit(f"The node did not respond to init with init_ok: {json.dumps(response)}")
+            stop(1, f"The node did not respond to init with init_ok: {json.dumps(response)}")
         await asyncio.start_server(self._serve_peer, *self._addresses[self._me], limit=LINE_BYTES_MAX)
         server = await asyncio.start_server(self._serve_client, *split(client_address))
         await asyncio.gather(server.serve_forever(), *map(self._send_to, self._queues))
@@ -53,7 +61,7 @@ class Bridge:
             message = json.loads(line)
             receiver, body = str(message["dest"]), dict(message["body"])
         except (ValueError, LookupError, TypeError):
-            sys.exit(f"The node printed a line that is not a message. Log to stderr instead: {line[:200]!r}")
+            stop(1, f"The node printed a line that is not a message. Log to stderr instead: {line[:200]!r}")
         is_client = receiver[:1] == "c" and receiver[1:].isdecimal()
         home = self._names[int(receiver[1:]) % len(self._names)] if is_client else receiver
         if home in self._queues:
@@ -112,7 +120,7 @@ async def main(index: str, client_address: str, peers: str, *command: str) -> No
     try:
         node = await asyncio.create_subprocess_exec(*command, stdin=pipe, stdout=pipe, limit=LINE_BYTES_MAX)
     except OSError as error:
-        sys.exit(f"Cannot run {command[0]}: {error.strerror}. Correct the end of `node` in server.yaml.")
+        stop(1, f"Cannot run {command[0]}: {error.strerror}. Correct the end of `node` in server.yaml.")
     assert node.stdin is not None
     bridge = Bridge(int(index), peers.split(","), node.stdin)
 
@@ -121,7 +129,8 @@ async def main(index: str, client_address: str, peers: str, *command: str) -> No
         async for line in node.stdout:
             if line.strip():
                 bridge.route(line)
-        sys.exit(await node.wait())
+        code = await node.wait()
+        stop(code if code >= 0 else 128 - code)
 
     await asyncio.gather(bridge.serve(client_address), read_node())
 

@@ -86,6 +86,8 @@ class Examiner:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
                 result.failure = _explain(error, scenario, lab.made)
+            except (ValueError, TypeError, LookupError) as error:  # RPC structs of an unforeseen shape prove nothing
+                result.not_applicable = Text("The lab raised {0}: {1}", type(error).__name__, error)
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed()
         return result

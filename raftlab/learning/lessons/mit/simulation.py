@@ -13,6 +13,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.limits import (
     PRINTED_CHARACTERS_MAX,
     PRINTED_LINES_MAX,
@@ -29,6 +30,7 @@ GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0"
 RESPONSE_S_MAX = 2 * PROCESS_S_MAX  # for a wait that uses no CPU time; the process itself detects a busy loop
 TAIL_BYTES = 16 << 10  # of the solution's output
 FRAME = re.compile(r"^\t(/.+\.go):(\d+)", re.MULTILINE)  # only the solution's files have absolute paths
+EXIT_NO_JSON = 97
 WATCHDOG = "panic: the simulated clock stopped"
 RUNNABLE = re.compile(r"goroutine .*\[runn")
 
@@ -246,8 +248,10 @@ class Simulation:
 
     # -- what the solution has printed ---------------------------------------------------------------------------------
 
-    def _crash(self) -> CrashError:
+    def _crash(self) -> RaftLabError:
         code = self._process.wait()
+        if code == EXIT_NO_JSON:
+            return NotApplicableError(Text("The lessons cannot represent a field of the solution's RPCs as JSON."))
         report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
         if report.startswith(WATCHDOG):
             spinning = (stack for stack in report.split("\n\n") if RUNNABLE.match(stack))

@@ -171,7 +171,7 @@ func (i *instance) call(to int, method string, args []byte) ([]byte, bool) {
 // handle runs an RPC handler with arguments from the lessons.
 func (i *instance) handle(method string, body json.RawMessage) {
 	args, reply := i.peer().NewMessages(method)
-	check(json.Unmarshal(body, args))
+	checkJSON(json.Unmarshal(body, args))
 	labrpc.Decode(i.node.Handle(method, labrpc.Encode(args)), reply)
 	file, line := i.node.Definition(method)
 	i.emit("replied", event{"reply": reply, "lines": [][]any{{file, line}}})
@@ -190,7 +190,7 @@ func (i *instance) callScript(to int, method string, encoded []byte) ([]byte, bo
 	if string(body) == "null" {
 		return nil, false
 	}
-	check(json.Unmarshal(body, reply))
+	checkJSON(json.Unmarshal(body, reply))
 	return labrpc.Encode(reply), true
 }
 

@@ -16,6 +16,8 @@ import (
 	"testing/synctest"
 )
 
+const exitNoJSON = 97
+
 func main() {
 	requests, responses := json.NewDecoder(inherited(os.Args[1])), json.NewEncoder(inherited(os.Args[2]))
 	check(debug.SetCrashOutput(inherited(os.Args[3]), debug.CrashOptions{}))
@@ -33,7 +35,7 @@ func main() {
 				os.Exit(0) // synctest would wait for the solution's goroutines
 			}
 			dog.pulse()
-			check(responses.Encode(w.execute(r)))
+			checkJSON(responses.Encode(w.execute(r)))
 		}
 	}
 	// Only a test can use the simulated clock.
@@ -45,6 +47,13 @@ func inherited(descriptor string) *os.File {
 	number, err := strconv.Atoi(descriptor)
 	check(err)
 	return os.NewFile(uintptr(number), descriptor)
+}
+
+// checkJSON keeps an RPC struct that JSON cannot represent from counting as a crash of the solution.
+func checkJSON(err error) {
+	if err != nil {
+		os.Exit(exitNoJSON)
+	}
 }
 
 func check(err error) {
