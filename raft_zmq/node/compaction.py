@@ -117,7 +117,8 @@ class Compaction(msgspec.Struct, eq=False):
                     writer.write(chunk)
                 total_bytes = writer.finish()
         except Exception as error:  # noqa: BLE001  # the loop handles it
-            ended = partial(self._failed, error)
+            # A variable with the error would form a cycle with its traceback, and keep the frozen state in memory.
+            self.mailbox.post(partial(self._failed, error))
         else:
             taken = events.SnapshotTaken(
                 index=applied.index,
@@ -126,8 +127,7 @@ class Compaction(msgspec.Struct, eq=False):
                 total_bytes=total_bytes,
                 seconds=self.host.now_s() - begun_s,
             )
-            ended = partial(self._written, taken)
-        self.mailbox.post(ended)
+            self.mailbox.post(partial(self._written, taken))
 
     def _written(self, taken: events.SnapshotTaken) -> None:
         """The snapshot is on disk: only now may the log before it be removed (rule 28)."""

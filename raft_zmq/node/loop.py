@@ -338,7 +338,7 @@ class Node:
         self._network.check_connections(now_s)
         self._addresses.save()
         self._requests.expire(now_s)
-        self._measures.counters.log_lines_dropped = self._log.dropped_lines
+        self._measures.counters.log_lines_dropped += self._log.take_dropped_lines()
         self._check_successor()
         self._backups.check(now_s)
         self._disk.check(now_s)

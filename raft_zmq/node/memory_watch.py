@@ -20,12 +20,15 @@ from raft_zmq.node.memory_gauge import MemoryGauge
 TIGHT_SHARE: Final = 0.60  # the log is compacted early, so that a snapshot frees it before memory is full
 FREE_SHARE: Final = 0.70  # memory is no longer full
 FULL_SHARE: Final = 0.75  # the rest is for snapshots and messages
+REUSED_SHARE: Final = 0.78  # up to this, memory is not full as long as new data reuses the memory of deleted data
 EXHAUSTED_SHARE: Final = 0.85  # with equal limits, the leader has rejected writes long before a follower gets here
-REUSED_SHARE: Final = 0.90  # up to this, memory is not full as long as new data reuses the memory of deleted data
+FRAGMENTED_SHARE: Final = 0.90  # up to this, it is not full after many deletes, until it grows by GROWTH_SHARE
+GROWTH_SHARE: Final = 0.01
 LAST_SHARE: Final = 0.95  # a follower drops entries even if a majority needs it
 OLD_ENTRIES_SHARE: Final = 0.01
 
 REUSED_BLOCKS: Final = 0.95  # of the blocks that Python had allocated when the memory became full
+FRAGMENTED_BLOCKS: Final = 0.80  # the same above REUSED_SHARE; more than compacting the log frees
 ENTRY_COPIES: Final = 3  # of a received entry: in the log, in the record for the disk, and in the state
 CHECK_SHARE: Final = 0.005  # of the limit in new entries, after which the use is read again
 LIMIT_S: Final = 1.0  # between two reads of the limit, which need more time than the use
@@ -54,6 +57,7 @@ class MemoryWatch:
         self._admitted_bytes = 0  # of entries from the leader since the last check
         self._logged_bytes = 0  # of entries that were written since then
         self._blocks_max = 0  # blocks that Python had allocated when the memory became full; 0 if it is not
+        self._cleared_bytes = 0  # the use when it last stopped being full
         self._count_at_s = 0.0
         self._return_at_s = 0.0
         self._too_large_until_s = -math.inf  # the leader's snapshot does not fit
@@ -155,13 +159,18 @@ class MemoryWatch:
             self._gauge.return_freed()
             self.used_bytes = self._gauge.used_bytes()
         if self.used_bytes < threshold_bytes:
-            self._blocks_max = 0
+            self._blocks_max = self._cleared_bytes = 0
             return False
-        if not self._blocks_max:
-            self._blocks_max = self._gauge.allocated_blocks()
-            return True
-        if self.used_bytes >= REUSED_SHARE * self.limit_bytes:
-            return True
-        if not is_due:
-            return self.full
-        return self._gauge.allocated_blocks() > self._blocks_max * (REUSED_BLOCKS if self.full else 1.0)
+        if self.full and self._blocks_max:
+            return not (is_due and self._has_cleared())
+        reused_bytes = max(REUSED_SHARE * self.limit_bytes, self._cleared_bytes + GROWTH_SHARE * self.limit_bytes)
+        if self._blocks_max and self.used_bytes < reused_bytes:
+            return is_due and self._gauge.allocated_blocks() > self._blocks_max
+        self._blocks_max = self._gauge.allocated_blocks()
+        return True
+
+    def _has_cleared(self) -> bool:
+        share = self.used_bytes / self.limit_bytes
+        blocks_max = self._blocks_max * (REUSED_BLOCKS if share < REUSED_SHARE else FRAGMENTED_BLOCKS)
+        self._cleared_bytes = self.used_bytes
+        return share < FRAGMENTED_SHARE and self._gauge.allocated_blocks() <= blocks_max

@@ -83,13 +83,20 @@ def test_freed_memory_is_returned_before_it_counts_as_full():
     assert (memory.used_bytes, memory.tight) == (30 * MIB, False)
 
 
-def test_memory_of_deleted_small_values_counts_as_free():
-    memory = MemoryWatch(gauge=(gauge := Gauge(80)))
-    levels = []
-    for now_s, (gauge.used_mib, gauge.blocks) in enumerate([(80, 1000), (87, 990), (87, 500), (87, 1001), (90, 500)]):
-        memory.check(now_s * COUNT_S)
-        levels.append(memory.level.name)
-    assert levels == ["FULL", "EXHAUSTED", "GOOD", "EXHAUSTED", "EXHAUSTED"]
+@pytest.mark.parametrize(
+    "steps",
+    [
+        [(75, 1000, "FULL"), (75, 960, "FULL"), (75, 900, "GOOD"), (77, 990, "GOOD"), (77, 1001, "FULL")],
+        [(75, 1000, "FULL"), (75, 900, "GOOD"), (78, 950, "FULL"), (79, 850, "FULL")],
+        [(87, 1000, "EXHAUSTED"), (87, 500, "GOOD"), (87, 900, "GOOD"), (88, 900, "EXHAUSTED"), (90, 9, "EXHAUSTED")],
+    ],
+    ids=["is reused", "does not creep up", "after many deletes"],
+)
+def test_memory_of_deleted_small_values(steps):
+    memory = MemoryWatch(gauge=(gauge := Gauge(0)))
+    for number, (gauge.used_mib, gauge.blocks, level) in enumerate(steps):
+        memory.check(number * COUNT_S)
+        assert memory.level.name == level, steps[number]
 
 
 def test_follower_drops_entries_that_do_not_fit():
