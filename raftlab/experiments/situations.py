@@ -128,12 +128,14 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     """A write that began just before the fault counts if the fault has blocked it."""
     begin_s, end_s = fault.window_s
-    if not fault.stops_majority or fault.step.action not in (*STOPS, "partition"):
+    isolates_leader = fault.step.action == "partition" and fault.can_cause_failover
+    if not isolates_leader and not (fault.stops_majority and fault.step.action in (*STOPS, "partition")):
         return ""
-    count = sum(
-        one.is_write and begin_s - PENDING_S < one.call / 1e9 < end_s and one.end / 1e9 > begin_s
-        for one in seen.operations
+    # Clients that record no node send their writes to the leader.
+    writes = (
+        one for one in seen.operations if one.is_write and (not isolates_leader or one.node in ("", *fault.nodes))
     )
+    count = sum(begin_s - PENDING_S < one.call / 1e9 < end_s and one.end / 1e9 > begin_s for one in writes)
     return f"{counted(count, 'write')} attempted" if count else ""
 
 

@@ -76,6 +76,7 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("write_during_fault", FOLLOWER, [put("n2", 15)], [put("n2", 9), put("n2", 19, took_s=2)]),
         ("write_after_fault", fault(), [put("n1", 21)], [put("n1", 19, took_s=2)]),
         ("write_without_quorum", MAJORITY, [put("n1", 11, result="unknown")], [get("n1", 11), put("n1", 9.5)]),
+        ("write_without_quorum", fault("partition"), [put("n1", 11, result="unknown")], [put("n2", 11)]),
         ("backlog", FOLLOWER, [put("n2", 15)] * 60, [put("n2", 15)] * 59),
         ("concurrent_writes", None, [put("n1", 1), put("n1", 1.005)], [put("n1", 1), put("n1", 1, key="other")]),
         ("read_after_write", None, [put("n1", 1), get("n1", 2)], [get("n1", 1), put("n1", 2)]),
