@@ -1,7 +1,9 @@
 """MIT solutions and Maelstrom nodes run as servers, from `raftlab server new` on."""
 
+import io
 import runpy
 import shutil
+import tarfile
 from pathlib import Path
 
 import click
@@ -10,6 +12,7 @@ from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.cli import raftlab
+from raftlab.foreign import image, sources
 from raftlab.foreign.command import TEMPLATES
 from raftlab.foreign.file import read_server
 from tests.simulation import mit
@@ -34,6 +37,23 @@ def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
     mit.write(repository, mit.edited(mit.before_2025(), "\trf.restore()\n", "\trf.load()\n"))
     with pytest.raises(SettingsError, match=r"raft.go:\d+: rf.load undefined"):
         run("server", "check", "lab/server.yaml")
+
+
+def test_image_gets_a_node_for_its_own_platform(monkeypatch):
+    built = []
+
+    def build(solution, program, output, environment):
+        built.append((solution.folder, program, environment["GOOS"], environment["GOARCH"]))
+        output.write_bytes(b"for the image")
+
+    monkeypatch.setattr(sources, "build", build)
+    run("server", "new", "--like", "mit", mit.SOLUTION)
+    Path("mit-node").write_bytes(b"for this machine")
+    context = io.BytesIO()
+    image._write_context(read_server(Path("server.yaml"), runs_here=False), Path(), context, "linux/arm64")
+    with tarfile.open(fileobj=context) as archive:
+        assert archive.extractfile("mit-node").read() == b"for the image"
+    assert built == [(mit.SOLUTION.resolve(), "server", "linux", "arm64")]
 
 
 @pytest.mark.parametrize(("files", "lacks"), [(mit.sources(), ()), (mit.before_2025(), ("snapshots",))])

@@ -111,7 +111,8 @@ class Dialect:
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
         # An empty log ends with entry 0 of term 0 in the paper. Some solutions use -1 for either.
-        self._start = Entry(*(self.vote.number(votes[0].call.args, name) for name in ("lastLogIndex", "lastLogTerm")))
+        empty = votes[0].call.args
+        self._start = Entry(self.vote.number(empty, "lastLogIndex"), self.vote.number(empty, "lastLogTerm"))
         if self._start.index not in (0, -1):
             raise _unknown_numbering()
         self._entry_index = self._check_numbering(appends, carrying) if self._entry else 0
