@@ -9,6 +9,7 @@ from raftlab.learning import AppendEntries, Configuration, Entry, RequestVote
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import COPY_S, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import RuleBrokenError
+from raftlab.service_lesson import Request
 
 MEMBERS = Configuration(("n1", "n2", "n3", "n4"), b"new")
 
@@ -77,6 +78,11 @@ def reconfigures(lab: Lab) -> bool:
     leader = _leader(lab)
     leader.command(MEMBERS)
     return "n4" in (*follower.raft.peers, *leader.raft.peers)
+
+
+def applies(lab: Lab) -> bool:
+    """The service responds to a put."""
+    return bool(lab.program(None, "").apply(1, Request("c1", 1, "put", "x", "a")))
 
 
 def _leader(lab: Lab) -> Solo:

@@ -58,7 +58,7 @@ class Lesson(msgspec.Struct, frozen=True):
     title: str
     functions: tuple[Callable[[Lab], None], ...]
     faults: Random | RandomLog
-    is_attempted: Callable[[Lab], bool] = lambda _: True
+    is_attempted: Callable[[Lab], bool]
     teaches: tuple[rules.Rule, ...] = ()  # the safety rules among those that the simulator checks
     premature: tuple[rules.Rule, ...] = ()  # rules that it does not check yet
     kind: Kind = RAFT  # of the class that it tests
@@ -168,7 +168,7 @@ LESSONS = (
         teaches=(rules.ONE_CHANGE_AT_A_TIME, rules.MAJORITIES_OVERLAP),
     ),
 )
-SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), RandomLog(), kind=SERVICE)
+SERVICE_LESSON = Lesson(8, "The service above Raft", _scenarios(services), RandomLog(), attempts.applies, kind=SERVICE)
 ALL_LESSONS = (*LESSONS, SERVICE_LESSON)
 
 
