@@ -29,6 +29,7 @@ while True:
 def elections_only(mistake: Any) -> str:
     """The page runs every lesson that the class attempts, which takes long."""
     source: str = mistake.source().replace("self.log.append(entry)", "pass").replace("self.node.save()", "pass")
+    source = source.replace(" + len(request.entries)", "")
     return source.replace("def on_snapshot", "def no_snapshot").replace("def on_read", "def no_read")
 
 

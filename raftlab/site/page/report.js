@@ -40,7 +40,7 @@ export function showReport(element, report, openRun) {
 
 function lesson({ lesson: number, title, points, possible, remark }) {
   const line = make("p", "lesson", say("lesson", { number, title: say(title) }));
-  if (remark) line.append(make("small", "", ` (${translated(remark)})`));
+  if (remark) line.append(` (${translated(remark)})`);
   line.append(Object.assign(make("progress", ""), { max: possible, value: points }), make("span", "count", `${points}/${possible}`));
   return line;
 }
