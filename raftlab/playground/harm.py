@@ -48,8 +48,10 @@ class Harm:
     def check_read(self, server: Server, needed_index: int) -> None:
         """Raise HarmError if a server that has answered a read has still not applied that index."""
         if server.replica.last_applied < needed_index:
-            problem = "Stale read: {0} answered without {1}, although that write was already committed."
-            raise HarmError(Text(problem, server.node_id, self._acknowledged[needed_index][0]))
+            parts = server.node_id, self._acknowledged[needed_index][0]
+            raise HarmError(
+                Text("Stale read: {0} answered without {1}, although that write was already committed.", *parts)
+            )
 
     def check(self, _changed: Server) -> None:
         """Raise HarmError if the servers show any harm now."""
@@ -63,8 +65,12 @@ class Harm:
             log, term = leader.core.log, leader.core.status().term
             for index, (command, entry_term, committed_in) in self._acknowledged.items():
                 if term > committed_in and index >= log.first_index and log.term_at(index) != entry_term:
-                    problem = "Lost write: {0} was committed as entry {1}, but the new leader {2} does not have it."
-                    yield Text(problem, command, index, leader.node_id)
+                    yield Text(
+                        "Lost write: {0} was committed as entry {1}, but the new leader {2} does not have it.",
+                        command,
+                        index,
+                        leader.node_id,
+                    )
 
 
 def _split_brain(leaders: list[Server]) -> Iterator[Text]:
@@ -78,5 +84,5 @@ def _diverged(servers: list[Server]) -> Iterator[Text]:
         index = min(server.core.status().commit_index for server in (first, second))
         terms = {server.core.log.term_at(index) for server in (first, second)}
         if len(terms - {None}) > 1:
-            problem = "The replicas diverge: {0} and {1} have committed different entries at index {2}."
-            yield Text(problem, first.node_id, second.node_id, index)
+            parts = first.node_id, second.node_id, index
+            yield Text("The replicas diverge: {0} and {1} have committed different entries at index {2}.", *parts)
