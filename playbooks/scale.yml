@@ -15,7 +15,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined and kube_context is not defined
 
-    - name: Change the number of nodes
+    - name: Change the number of nodes  # noqa: var-naming[no-role-prefix]
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/operations"
         tasks_from: scale
