@@ -189,7 +189,7 @@ $(VENV): requirements.txt pyproject.toml chart/Chart.yaml $(UNUSABLE)
 	echo "Installing the lab into .venv."; \
 	$(if $(UNUSABLE),"$$python" -m venv --clear .venv)
 	@$(call INSTALL,requirements.txt)
-	@for program in raftctl raft-node; do .venv/bin/$$program --help >/dev/null; done  # writes byte code
+	@.venv/bin/raft-node --help >/dev/null & .venv/bin/raftctl --help >/dev/null; wait $$!  # writes byte code
 	@echo "$(CURDIR)" > $@
 
 $(DEV): requirements-dev.txt $(VENV)
