@@ -3,12 +3,14 @@
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
 import click
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.facts import Primary
+from raftlab.checker.table import new_console, print_wrapped
 from raftlab.checker.words import listed
 from raftlab.experiments import recovery
 from raftlab.experiments.deployment import DATA, Deployment, Pace
@@ -88,21 +90,22 @@ class RunningDatabase(Deployment):
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """Show what will be broken, and ask, unless the namespace is the lab's own."""
+        say = partial(print_wrapped, new_console())
         actions = frozenset(step.action for one in experiments for step in one.steps)
-        click.echo(f"Namespace {self._release.namespace}: {', '.join(self._pods)}")
-        click.echo(f"The lab will write to them, and inject faults into {in_words(actions, self.nodes)}.")
+        say(f"Namespace {self._release.namespace}: {', '.join(self._pods)}")
+        say(f"The lab will write to them, and inject faults into {in_words(actions, self.nodes)}.")
         if "lose_disk" in actions:
             claims = [claim for pod in self._pods.values() for claim in volumes_of(pod)]
-            click.echo(f"Volumes that can be deleted: {', '.join(claims) or 'none'}")
+            say(f"Volumes that can be deleted: {', '.join(claims) or 'none'}")
         if self._means == "machines":
-            click.echo("It starts a privileged pod on each of their machines.")
+            say("It starts a privileged pod on each of their machines.")
         if self._guests.own_namespace:
-            click.echo(
+            say(
                 f"{self._release.namespace} forbids such pods. For these, the lab creates the namespace "
                 f"{self._guests.own_namespace}, and deletes it at the end."
             )
         for line in self._limits(actions):
-            click.echo(line)
+            say(line)
         if self._is_agreed or self._is_own_namespace():
             return
         try:

@@ -208,6 +208,13 @@ def test_no_fault_follows_one_that_did_not_end(platform):
     assert "may still act" in platform.forbids(Step(action="restart"))
 
 
+def test_faults_are_announced_within_80_columns(platform, capsys):
+    platform.agree([*_choose_experiments("all", "kubernetes", platform)[0].values()])
+    shown = capsys.readouterr().out
+    assert "DELETE THEM WITH THEIR VOLUMES" in " ".join(shown.split())
+    assert max(map(len, shown.splitlines())) <= 80
+
+
 def test_volumes_are_deleted_last(platform):
     chosen, impossible = _choose_experiments("all", "kubernetes", platform)
     assert "minority-partition" in impossible
