@@ -36,7 +36,7 @@ def drill() -> None:
 def list_drills() -> None:
     """Show all drills, and where they run."""
     for each in DRILLS:
-        click.echo(f"{each.name:<16} {each.title:<50} {', '.join(each.ways)}")
+        click.echo(f"{each.name:<16} {each.title:<44} {', '.join(each.ways)}")
 
 
 @drill.command()

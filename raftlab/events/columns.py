@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 import sys
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -15,7 +16,7 @@ from raftlab.checker.words import clock
 
 Event = Mapping[str, Any]  # a log line; its `node` is "" if it is about the whole cluster
 
-PLAIN_WIDTH = 160  # without a terminal
+PLAIN_WIDTH = 160  # without a terminal and COLUMNS
 TIME_WIDTH = 12
 GAP = 2
 COLUMN_WIDTH_MIN = 20  # with narrower columns, the name of the node is in the text instead
@@ -89,12 +90,12 @@ def show(nodes: Sequence[str], events: Iterable[Event]) -> None:
 
 
 def _terminal_size() -> os.terminal_size:
-    """The size of the terminal, also if a pager is in between."""
+    """The size of the terminal, even if a pager is in between."""
     for stream in (sys.stdout, sys.stderr):
         with contextlib.suppress(OSError):
             if (size := os.get_terminal_size(stream.fileno())).columns:  # some terminals do not know theirs
                 return size
-    return os.terminal_size((PLAIN_WIDTH, 0))
+    return os.terminal_size((shutil.get_terminal_size((PLAIN_WIDTH, 0)).columns, 0))
 
 
 def sentence(event: Event) -> str:

@@ -131,7 +131,7 @@ class Runner:
             for remark in platform.remarks():
                 console.print(Text(remark))
         console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
-        console.print(f"Everything that happened: {folder}/report.html")
+        console.print(f"Report: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # of a server under test
             console.print(f"For a bug report: raftlab experiment bug-report {folder}")
         console.print()

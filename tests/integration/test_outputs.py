@@ -5,7 +5,7 @@ import re
 import pytest
 
 from tests.infra.test_documents import documents
-from tests.outputs.transcript import FILES, commands, replay
+from tests.outputs.transcript import COLUMNS, FILES, commands, replay
 
 EXAMPLE = re.compile(r"```console\n((?:(?!```).)*?)\$ ([^\n#]+?)\s*(?:#[^\n]*)?\n```\n+```text\n(.*?)```", re.DOTALL)
 
@@ -13,6 +13,12 @@ EXAMPLE = re.compile(r"```console\n((?:(?!```).)*?)\$ ([^\n#]+?)\s*(?:#[^\n]*)?\
 @pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_commands_print_the_same_as_before(path):
     assert replay(path) == path.read_text(encoding="utf-8"), "Read the difference, and accept it with `make golden`."
+
+
+@pytest.mark.parametrize("path", [path for path in FILES if path.stem != "public_names"], ids=lambda path: path.stem)
+def test_output_fits_a_terminal(path):
+    lines = [line for _, output in commands(path.read_text(encoding="utf-8")) for line in output.splitlines()]
+    assert [line for line in lines if len(line) > COLUMNS] == []
 
 
 def test_examples_in_documents_are_outputs():

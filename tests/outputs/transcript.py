@@ -21,6 +21,7 @@ PROMPT = "$ "
 RUN = re.compile(r"\d{8}T\d{6}Z")  # the time in the name of a run's folder
 NUMBER = re.compile(r"\b[0-9a-f]{16}\b|\d+(?:[.,:]\d+)*")
 LIMIT_S = 120
+COLUMNS = 80
 
 
 def replay(path: Path) -> str:
@@ -30,7 +31,7 @@ def replay(path: Path) -> str:
         **os.environ,
         "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
         "PROJECT": str(ROOT),
-        "COLUMNS": "120",
+        "COLUMNS": str(COLUMNS),
         "LC_ALL": "C.UTF-8",
     }
     parts = []
