@@ -142,7 +142,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         sees=f'{NO_LEADER}\nThe data center writes: "A fire destroyed the disks of {{machines}}."',
         ways={
             "local": f"raftctl --config {{dir}}/client.yaml recover. Then start the others: {START}",
-            "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, with the pod that is left. Then, "
+            "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, in the surviving pod. Then, "
             f"for the others: {NEW_DISK}",
         },
         prepare=Situation.lose_a_majority,

@@ -45,7 +45,7 @@ def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed
         at_s += seconds(step.duration) + rng.uniform(*REST_S)
     return Experiment(
         name=RANDOM_FAULTS,
-        lesson=f"No order of faults loses a write (seed {seed}).",
+        lesson=f"No sequence of faults causes a lost write (seed {seed}).",
         nodes=nodes or (NODES if len(experiments) > 1 else experiments[0].nodes),
         workload=Workload(clients=4, keys=20),
         steps=tuple(steps),

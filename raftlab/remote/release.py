@@ -91,7 +91,7 @@ def kill(pods: Sequence[str], context: str, namespace: str) -> None:
     Kubernetes then restarts the container. `kubectl delete pod` does not test this, even with --force: the node
     receives SIGTERM, and a leader transfers its leadership before it exits.
 
-    The chart's value raft.fault_injection must be true, as in the lab.
+    The Helm value raft.fault_injection must be true, as in the lab.
     """
     release = Release(context, namespace)
     for pod in pods:

@@ -17,8 +17,8 @@ from raftlab.report.page import write_report
 def report(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> None:
     """Write DIR/report.html: the verdict and a timeline of the run.
 
-    The verdict is that of `raftlab verify`. Exit codes: 0 the page was written, even if a check failed, 2 DIR cannot
-    be read or written.
+    The verdict is the same as in `raftlab verify`. Exit codes: 0 the page was written, even if a check failed, 2 DIR
+    cannot be read or written.
     """
     run = gather(folder, initial_value, allow_stale_reads)
     folder = folder if folder.is_dir() else folder.parent

@@ -30,7 +30,7 @@ class _Server(ThreadingHTTPServer):
 @click.command("site")
 @click.argument("folder", type=click.Path(path_type=Path, file_okay=False), default=Path("build/site"))
 @click.option("--build-only", is_flag=True, help="Write the files, and do not serve them.")
-@click.option("--port", type=click.IntRange(0, 65535), default=8000, help="Port of the page (0: any free port).")
+@click.option("--port", type=click.IntRange(0, 65535), default=8000, help="Port to listen on (0: any free port).")
 @click.option(
     "--course",
     type=click.Path(path_type=Path, dir_okay=False),
