@@ -129,6 +129,7 @@ class Node:
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
         self._lag = status.Lag()
         self._clock = ClusterClock(settings.session_ttl_s)
+        self._clock_term = 0  # the last term in which this node started the clock
 
     def _open_ports(self) -> None:
         settings, host = self.settings, self._host
@@ -353,10 +354,17 @@ class Node:
         self._compaction.check(now_s)
         if core.role is Role.LEADER:
             self._raise_protocol_version(core.membership)
+            self._start_clock(core.term)  # the round that reports the election may not have run yet
             replica = self._replica
             advance = self._clock.due(now_s, replica.cluster_time_ms, replica.sessions, replica.locks.shortest_ttl_ms())
             if advance is not None:
                 self._step(inputs.Propose(0, [msgspec.msgpack.encode(advance)]))
+
+    def _start_clock(self, term: int) -> None:
+        """Count cluster time only from the election on. Earlier leaders have counted the time before it."""
+        if term != self._clock_term:
+            self._clock_term = term
+            self._clock.restart(self._now_s())
 
     def _check_memory(self, now_s: float) -> None:
         before = self._memory.level
@@ -482,7 +490,7 @@ class Node:
         elif isinstance(event, events.BecameCandidate):
             self._measures.counters.elections += 1
         elif isinstance(event, events.BecameLeader):
-            self._clock.restart(self._now_s())
+            self._start_clock(self._raft.status().term)
         elif isinstance(event, events.SyncedEntriesLost):
             self._storage.discard()
             raise RestartError(

@@ -6,7 +6,7 @@ import pytest
 from raft_zmq import events
 from raft_zmq.errors import NotLeaderError
 from raft_zmq.wire.client_messages import Read, Write
-from raft_zmq.wire.commands import Get, Outcome, Put
+from raft_zmq.wire.commands import ClaimLock, Get, Outcome, Put
 from raftlab.node_simulator.workloads import RandomOperations
 
 
@@ -42,6 +42,28 @@ def test_paused_leader_serves_no_stale_read(simulate, lease_reads):
     cluster.scheduler.at(0.05, old.resume)
     with pytest.raises(NotLeaderError):
         client.ask(lambda request_id: Read(request_id, msgspec.msgpack.encode(Get(b"key"))), Outcome, old.address)
+
+
+def test_new_leader_does_not_expire_a_lock_early(simulate, monkeypatch):
+    """Maintenance is due in every turn, so also in the one that receives the winning vote."""
+    monkeypatch.setattr("raft_zmq.node.loop.MAINTENANCE_S", 0.0)
+    cluster, ttl_s = simulate(), 10
+    client, leader = cluster.client(), cluster[cluster.leader()]
+
+    def claim(owner):
+        command = msgspec.msgpack.encode(ClaimLock(b"job", owner, ttl_s * 1000))
+        return client.ask(lambda request_id: Write(request_id, command), Outcome, leader.address).output
+
+    cluster.run_for(3.0)
+    claimed_s = cluster.now_s
+    assert claim(b"first")
+    cluster.run_for(0.3)  # the next step of the clock starts the time-to-live
+    leader = cluster[cluster.followers()[0]]
+    cluster.transfer(leader.name)
+    cluster.run_for(claimed_s + ttl_s - 0.1 - cluster.now_s)
+    assert not claim(b"second")
+    cluster.run_for(2.0)
+    assert claim(b"second")
 
 
 def test_minority_leader_steps_down(simulate):
