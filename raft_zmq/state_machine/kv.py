@@ -10,9 +10,11 @@ from sortedcontainers import SortedList
 
 from raft_zmq import old_names
 from raft_zmq.errors import StorageError
+from raft_zmq.state_machine.context import CALLING_REPLICA
 from raft_zmq.state_machine.copy_on_write_dict import CopyOnWriteDict
 from raft_zmq.state_machine.history import History
 from raft_zmq.wire import commands
+from raft_zmq.wire.client_messages import not_upgraded
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 CHUNK_BYTES = 64 << 10
@@ -77,8 +79,11 @@ class KeyValueStore:
         return self.execute(decoded)
 
     def execute(self, operation: commands.Operation) -> bytes:
-        """Execute a decoded operation, and return an encoded `Outcome`."""
-        return self._handlers[type(operation)](operation)
+        """Execute a decoded operation, and return an encoded `Outcome`. It fails if older members would skip it."""
+        kind, replica = type(operation), CALLING_REPLICA.get()
+        if replica is not None and commands.SINCE_VERSION[kind] > replica.protocol_version:
+            return failed(not_upgraded(kind.__name__))
+        return self._handlers[kind](operation)
 
     def query(self, query: bytes) -> bytes:
         """Execute an encoded `Query`, and return an encoded `Outcome`."""

@@ -17,6 +17,7 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.errors import StorageError
 from raft_zmq.events import Applied
 from raft_zmq.state_machine import version_1
+from raft_zmq.state_machine.context import CALLING_REPLICA
 from raft_zmq.state_machine.errors import UnknownEntryError, apply_error, exception_outcome
 from raft_zmq.state_machine.history import History
 from raft_zmq.state_machine.interface import StateMachine
@@ -109,6 +110,13 @@ class Replica:
         The result of a COMMAND is an encoded Outcome or SESSION_EXPIRED. For other kinds it is None. Raises
         UnknownEntryError and ApplyError, after which the replica must not be used.
         """
+        token = CALLING_REPLICA.set(self)
+        try:
+            return self._apply(entries)
+        finally:
+            CALLING_REPLICA.reset(token)
+
+    def _apply(self, entries: Sequence[Entry]) -> list[bytes | None]:
         results: list[bytes | None] = []
         for entry in entries:
             assert entry.index == self.last_applied + 1, f"entry {entry.index} applied after {self.last_applied}"
