@@ -6,9 +6,16 @@ A context variable also reaches a store that a custom state machine wraps, which
 from contextvars import ContextVar
 from typing import Final, Protocol
 
+from raft_zmq.state_machine.history import History
+from raft_zmq.state_machine.locks import Locks
+
 
 class ReplicaState(Protocol):
+    """The parts of a `Replica` that the store uses."""
+
     protocol_version: int
+    history: History
+    locks: Locks
 
 
 CALLING_REPLICA: Final[ContextVar[ReplicaState | None]] = ContextVar("calling_replica", default=None)

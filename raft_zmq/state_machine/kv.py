@@ -12,7 +12,6 @@ from raft_zmq import old_names
 from raft_zmq.errors import StorageError
 from raft_zmq.state_machine.context import CALLING_REPLICA
 from raft_zmq.state_machine.copy_on_write_dict import CopyOnWriteDict
-from raft_zmq.state_machine.history import History
 from raft_zmq.wire import commands
 from raft_zmq.wire.client_messages import not_upgraded
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
@@ -43,12 +42,10 @@ def failed(error: str) -> bytes:
 class KeyValueStore:
     """A `StateMachine` that maps keys to values. Its length is the number of keys.
 
-    Its `Replica` sets `is_lock_held` and the revision of `history`.
+    Locks, revisions and the history of changes belong to the `Replica` that calls it. Without one, there are none.
     """
 
     def __init__(self) -> None:
-        self.history = History()
-        self.is_lock_held: Callable[[bytes, int], bool] = lambda _name, _token: False
         self._values = CopyOnWriteDict()
         self._keys = SortedList()  # used by scans
         self._handlers: dict[type, Callable[[Any], bytes]] = {
@@ -118,13 +115,13 @@ class KeyValueStore:
     def _store(self, key: bytes, value: bytes) -> None:
         if self._values.put(key, value):
             self._keys.add(key)
-        self.history.record(key, value)
+        _record(key, value)
 
     def _remove(self, key: bytes) -> bool:
         existed = self._values.remove(key)
         if existed:
             self._keys.remove(key)
-            self.history.record(key, None)
+            _record(key, None)
         return existed
 
     def _put(self, operation: commands.Put) -> bytes:
@@ -159,8 +156,9 @@ class KeyValueStore:
         return _encode(commands.Outcome(total))
 
     def _transact(self, operation: commands.Transact) -> bytes:
+        replica = CALLING_REPLICA.get()
         for name, token in operation.locks:
-            if not self.is_lock_held(name, token):
+            if replica is None or not replica.locks.is_held(name, token):
                 return _encode(commands.Outcome(name))
         if any(self._values.get(key) != value for key, value in operation.expected):
             return _FALSE
@@ -179,12 +177,12 @@ class KeyValueStore:
         size_bytes = sum(len(key) + len(value) for key, value in pairs)
         if size_bytes > COMMAND_BYTES_MAX:
             return failed(f"get_many: expected at most {COMMAND_BYTES_MAX} bytes, found {size_bytes}; read fewer keys")
-        return _encode(commands.Outcome(commands.Page(self.history.revision, pairs)))
+        return _encode(commands.Outcome(commands.Page(_revision(), pairs)))
 
     def _get_prefix(self, query: commands.GetPrefix) -> bytes:
         pairs, is_cut = self._pairs(query.prefix, query.after, PAGE_PAIRS_MAX)
         more = is_cut or len(pairs) == PAGE_PAIRS_MAX
-        return _encode(commands.Outcome(commands.Page(self.history.revision, pairs, more)))
+        return _encode(commands.Outcome(commands.Page(_revision(), pairs, more)))
 
     def _scan(self, query: commands.Scan) -> bytes:
         pairs, is_cut = self._pairs(query.prefix, query.after, query.limit)
@@ -208,6 +206,16 @@ class KeyValueStore:
                 return pairs, True
             pairs.append((key, value))
         return pairs, False
+
+
+def _record(key: bytes, value: bytes | None) -> None:
+    if (replica := CALLING_REPLICA.get()) is not None:
+        replica.history.record(key, value)
+
+
+def _revision() -> int:
+    replica = CALLING_REPLICA.get()
+    return 0 if replica is None else replica.history.revision
 
 
 def _integer(value: bytes) -> int | None:

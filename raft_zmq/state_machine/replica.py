@@ -75,7 +75,7 @@ class Replica:
     def __init__(self, machine: StateMachine, *, survives_errors: bool = False) -> None:
         self.machine = machine
         self.store = machine if isinstance(machine, KeyValueStore) and not _has_own_apply(machine) else None
-        self.history = History() if self.store is None else self.store.history
+        self.history = History()
         self._survives_errors = survives_errors
         self._apply_operation = old_names.apply_function(machine)
         self.last_applied = 0
@@ -83,7 +83,7 @@ class Replica:
         self.checkpoints: list[Applied] = []
         self._digest = 0
         self._sessions = Sessions()
-        self._use_locks(Locks())
+        self.locks = Locks()
         self._configure(NO_MEMBERS, 0)
 
     @property
@@ -132,10 +132,13 @@ class Replica:
 
     def query(self, query: bytes) -> bytes:
         """Read the state. A query changes nothing, so an exception only concerns its client."""
+        token = CALLING_REPLICA.set(self)
         try:
             return _as_bytes(self.machine.query(query))
         except Exception as error:  # noqa: BLE001  # of a custom state machine
             return exception_outcome(error)
+        finally:
+            CALLING_REPLICA.reset(token)
 
     def snapshot(self, later: Sequence[Entry] = ()) -> Iterator[bytes]:
         """The applied state at this call, as chunks. Any thread may iterate over them.
@@ -188,7 +191,7 @@ class Replica:
                 "Use the version of raft-zmq that wrote it."
             ) from error
         self._sessions = Sessions(header.cluster_time_ms, sessions)
-        self._use_locks(Locks(claims))
+        self.locks = Locks(claims)
         version = max(header.protocol_version, membership.protocol_version)
         self._configure(msgspec.structs.replace(membership, protocol_version=version), header.last_applied)
         self.history.restart(header.last_applied)
@@ -198,11 +201,6 @@ class Replica:
         self._digest = header.digest
         self.apply(later)
         self.checkpoints.clear()
-
-    def _use_locks(self, locks: Locks) -> None:
-        self.locks = locks
-        if self.store is not None:
-            self.store.is_lock_held = locks.is_held
 
     def _configure(self, membership: Membership, index: int) -> None:
         """The meaning of an entry depends on the configuration before it, never on the version of the node."""

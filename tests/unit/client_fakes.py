@@ -140,7 +140,7 @@ class Leader:
         if isinstance(request, Write):
             return self._apply(request)
         if isinstance(request, Read):
-            return Done(request.request_id, self.replica.machine.query(request.query))
+            return Done(request.request_id, self.replica.query(request.query))
         if isinstance(request, Status):
             return Done(request.request_id, msgspec.msgpack.encode(self.status()))
         if isinstance(request, LogRange):
