@@ -418,6 +418,7 @@ class Node:
         for event in ready.events:
             self._react_to(event)
         for chunk in ready.snapshot_chunks:
+            self._requests.retry_granted_reads()
             self._installation.receive(chunk)
         if self._memory.is_due_after(ready.entries):
             self._check_memory(self._now_s())

@@ -52,6 +52,11 @@ class FairQueue(Generic[T]):
                 self._waiting[connection] = waiting
         self._worked_s += self._clock() - begun_s
 
+    def take(self) -> list[T]:
+        """Remove all items without processing them."""
+        taken, self._waiting = self._waiting, {}
+        return [item for waiting in taken.values() for item in waiting]
+
     def begin_turn(self) -> None:
         """Reset the limits: a new turn has begun."""
         self._worked_s = 0.0

@@ -69,6 +69,11 @@ class Reads:
         taken, self.waiting = self.waiting, []
         return taken
 
+    def take_granted(self) -> list[Pending]:
+        """Remove the reads that have a read index, but no response yet."""
+        granted, self._granted = self._granted, deque()
+        return [*self._due.take(), *(read for _, reads in granted for read in reads)]
+
     def _respond(self, read: Pending) -> int:
         request = read.request
         if type(request) is not Read:

@@ -15,7 +15,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.measures import Measures
 from raft_zmq.requests.administration import core_input
 from raft_zmq.requests.reads import Reads
-from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.requests.responses import RETRY_AFTER_S, Pending, Responses
 from raft_zmq.requests.waits import LockWaits, Watches
 from raft_zmq.requests.writes import Writes, command_of
 from raft_zmq.state_machine import version_1
@@ -200,6 +200,11 @@ class Requests:
         for pending in lost.values():
             self._responses.unknown(pending)
         self.expire(math.inf)  # the next long polls are redirected
+
+    def retry_granted_reads(self) -> None:
+        """Ask for a retry of the reads left from this node's leadership, before a snapshot replaces the state."""
+        for pending in self._reads.take_granted():
+            self._responses.retry_later(pending, RETRY_AFTER_S)
 
     def reject_waiting(self, kind: str, message: str) -> None:
         """Reject the requests that have not reached the core."""

@@ -3,6 +3,7 @@
 import json
 
 from raft_zmq import events
+from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import Writes
 
 SEGMENT_BYTES, SNAPSHOT_LOG_BYTES = 64 << 10, 128 << 10
@@ -59,6 +60,42 @@ def test_killed_follower_still_gets_its_snapshot(simulate):
     away.start()
     cluster.check()
     assert len(away.logged(events.SnapshotInstalled)) == 1
+
+
+def test_old_leader_serves_no_read_from_a_half_restored_store(simulate):
+    """It has granted many slow reads when it is paused, and gets a snapshot before it has served them all."""
+
+    class SlowStore(KeyValueStore):
+        def query(self, query):
+            if self is old.state_machine:
+                keys_seen.append(len(self))
+                old.host.sleep(0.05)
+            return super().query(query)
+
+        def restore(self, chunks):
+            super().restore(())
+            old.host.sleep(1.0)
+            super().restore(chunks)
+
+    keys_seen, values = [], []
+    cluster = simulate(machine=SlowStore, trailing_entries=0)
+    old, others = cluster[cluster.leader()], cluster.followers()
+    cluster.put(b"key", b"value")
+    for _ in range(30):
+        client = cluster.client(old.name, timeout_s=30.0)
+        cluster.client_hosts[-1].start_thread("client", lambda client=client: values.append(client.get(b"key")))
+    cluster.run_until(lambda: len(keys_seen) >= 4, "the first reads")
+    old.pause()
+    cluster.partition([old.name], others)
+    with cluster.client(*others) as client:
+        client.put(b"other", b"value")
+    for name in others:
+        cluster.succeed("snapshot", name, knows=tuple(others))
+    cluster.heal()
+    old.resume()
+    cluster.run_until(lambda: old.logged(events.SnapshotInstalled) and len(values) == 30, "all reads")
+    assert 0 not in keys_seen
+    assert set(values) == {b"value"}
 
 
 def test_a_snapshot_on_demand(simulate):
