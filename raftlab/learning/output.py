@@ -64,10 +64,11 @@ class TextOutput:
     def _show_left_out(self, result: Result) -> None:
         """A reason that holds for several scenarios is printed once."""
         before, self._left_out = self._left_out, (result.lesson, result.not_applicable)
+        title = Text("not run") if result.unreadable else Text("N/A")
         if before != self._left_out:
-            _paragraph(Text("N/A"), f"{result.scenario}: {say(result.not_applicable)}", width=7)
+            _paragraph(title, f"{result.scenario}: {say(result.not_applicable)}", width=7)
         elif not result.scenario.startswith("Random"):
-            _paragraph(Text("N/A"), result.scenario, width=7)
+            _paragraph(title, result.scenario, width=7)
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:  # noqa: ARG002 - for JSON
         """The total, after one line for each lesson with the names of its first failed scenarios."""
@@ -83,6 +84,8 @@ class TextOutput:
             for remark in (explained, Text("failed: {0}", names) if names and each.attempted else ""):
                 for line in _wrap(say(remark), WIDTH - 7):
                     click.echo(f"       {line}")
+        for warning in filter(None, (each.warning for each in marks)):
+            click.echo("\n".join(["", *_wrap(say(warning), WIDTH)]))
         points, possible = total(marks)
         click.echo("\n" + say(Text("{points} of {possible} points", points=points, possible=possible)))
         if self._course.mark(marks) != (points, possible):

@@ -1,5 +1,6 @@
 """The lessons pass a correct MIT solution, and find each bug that is injected into it."""
 
+import csv
 import inspect
 import json
 import re
@@ -61,6 +62,7 @@ def test_correct_solution_passes_each_scenario_that_it_can_experience(program):
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
     assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
+    assert not any(each.unreadable for each in results)
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 
 
@@ -130,11 +132,30 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     assert not next(each.failure for each in run_all(examiner.examine, [LESSONS[5]]) if each.failure).attempted
 
 
+def test_scenarios_with_unreadable_rpcs_stay_in_the_maximum(tmp_path, monkeypatch):
+    """Only those scenarios would find the bug of this solution."""
+    monkeypatch.chdir(tmp_path)
+    unsafe = mit.edited(mit.sources(), "LeaderCommit, verified)", "LeaderCommit, max(verified, rf.lastIndex()))")
+    mit.write(Path("class/ana"), mit.edited(unsafe, "LeaderCommit", "Lc"))
+    Path("raft-course.yaml").write_text("lessons: 2\nmaximum: 10\n", encoding="utf-8")
+    single, whole_class = grade("class/ana"), grade("class", "--table", "marks.csv", "--jobs", "1")
+    (row,) = csv.DictReader(Path("marks.csv").read_text(encoding="utf-8-sig").splitlines())
+    assert (row["points"], row["possible"]) == ("5", "10")
+    assert "9 of 18 points" in single.stdout
+    assert re.search(r"Review\s.*\sana", whole_class.output, re.DOTALL)
+    for text in (" ".join(single.stdout.split()), row["first problem"], row["automated feedback"]):
+        assert "Scenarios that could not run earn no points (9 in lesson 2)." in text
+        assert "named like leaderCommit" in text
+        assert "ask the teacher" in text
+        assert "failed" not in text.lower()
+
+
 def test_struct_that_json_cannot_represent_is_no_crash(tmp_path):
     files = mit.edited(mit.sources(), "VoteGranted bool", "VoteGranted bool; Done chan bool")
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
     (result,) = run_all(Examiner(tmp_path / "lessons").examine, LESSONS, only="OneVote")
     assert "as JSON" in result.not_applicable
+    assert result.unreadable
 
 
 def test_repository_of_an_earlier_year_without_snapshots(tmp_path):

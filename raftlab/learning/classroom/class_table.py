@@ -47,6 +47,7 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES, PROGRAMS
 
 PROBLEM_CHARACTERS_MAX = 1000
+REVIEW = "Review:"  # begins the problem of a submission with scenarios that could not run
 # The code that decides the points. It can differ between two commits with the same version number.
 GRADERS = (Path(raftlab.__file__).parent, Path(raft_zmq.__file__).parent)
 
@@ -75,6 +76,11 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
         report(
             f"Submissions that are nearly identical to another one or to the public example: {count}. "
             f'The column "{SIMILAR}" names the sources. No points were taken for it.'
+        )
+    if doubtful := [row[NAME] for row in rows.by_digest.values() if row[PROBLEM].startswith(REVIEW)]:
+        report(
+            f"Review these marks: {', '.join(doubtful)}. The lessons cannot read their RPCs, so some scenarios could "
+            f'not run and earned no points. The column "{PROBLEM}" has the reason and the fix.'
         )
     for reason, names in found.left_out.items():
         report(f"Not graded, because {reason}: {', '.join(map(printable, names))}")
@@ -122,6 +128,8 @@ def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, flo
     marks = marks_of(graded.results, course.lessons)
     mark, maximum = course.mark(marks)
     problem = graded.problem or _first_problem(graded.results, marks, secret)
+    if warning := next((each.warning for each in marks if each.warning), ""):
+        problem = f"{REVIEW} {warning} {problem}".rstrip()
     row = {
         NAME: text_cell(printable(submission.name)),
         POINTS: str(mark),

@@ -23,6 +23,7 @@ def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], problem: s
 
 def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
     """The sentences about the first failure of an attempted lesson, or about the one that cost most."""
+    yield marks.warning
     failed = [(each.scenario, each.failure) for each in results if each.lesson == marks.lesson and each.failure]
     if not failed or not marks.attempted:
         return

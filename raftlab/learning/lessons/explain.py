@@ -52,7 +52,8 @@ class Result(msgspec.Struct, kw_only=True):
     scenario: str
     seconds: float = 0.0
     failure: Failure | None = None
-    not_applicable: str = ""  # why the scenario is left out of the maximum
+    not_applicable: str = ""  # why the scenario has neither passed nor failed
+    unreadable: bool = False  # whether the program's RPCs are that reason; only then it stays in the maximum
     printed: list[str] = []  # the last lines that the class has printed; the first one is … if there were more
 
 

@@ -22,6 +22,21 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
     failed: tuple[str, ...]  # names of the scenarios
     attempted: bool = True
     unsafe: bool = False
+    not_run: tuple[str, ...] = ()  # names of the scenarios for which the program's RPCs were unreadable
+    why_not_run: str = ""  # for the first of them
+
+    @property
+    def warning(self) -> str:
+        """Why scenarios that have not failed earn no points, and what to do about it; or ""."""
+        if not self.not_run:
+            return ""
+        return Text(
+            "Scenarios that could not run earn no points ({0} in lesson {1}). {2} "
+            "Make the RPCs work as in Figure 2, with its field names, or ask the teacher to review the mark.",
+            len(self.not_run),
+            self.lesson,
+            self.why_not_run,
+        )
 
     @property
     def remark(self) -> str:
@@ -40,20 +55,23 @@ def marks_of(results: Iterable[Result], lessons: Sequence[Lesson], only: str = "
 
 
 def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
-    left_out = {each.scenario for each in results if each.not_applicable}
+    left_out = {each.scenario for each in results if each.not_applicable and not each.unreadable}
     names = [scenario.name for scenario in lesson.scenarios(only=only) if scenario.name not in left_out]
     failures = [each.failure for each in results if each.failure]
     attempted, unsafe = all(each.attempted for each in failures), any(each.unsafe for each in failures)
-    passed = {each.scenario for each in results if attempted and not each.failure}
-    failed = tuple(name for name in names if name not in passed)
+    not_failed = {each.scenario for each in results if attempted and not each.failure}
+    failed = tuple(name for name in names if name not in not_failed)
+    not_run = {each.scenario: each.not_applicable for each in results if attempted and each.unreadable}
     return LessonMarks(
         lesson=lesson.number,
         title=lesson.title,
-        points=math.ceil((len(names) - len(failed)) / (UNSAFE_DIVISOR if unsafe else 1)),
+        points=math.ceil((len(names) - len(failed) - len(not_run)) / (UNSAFE_DIVISOR if unsafe else 1)),
         possible=len(names),
         failed=failed,
         attempted=attempted,
         unsafe=unsafe and attempted,
+        not_run=tuple(not_run),
+        why_not_run=next(iter(not_run.values()), ""),
     )
 
 

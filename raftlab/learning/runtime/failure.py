@@ -25,6 +25,10 @@ class NotApplicableError(RaftLabError):
     """This kind of program cannot experience the scenario, which then counts neither for nor against it."""
 
 
+class UnreadableError(NotApplicableError):
+    """The lessons cannot read the program's RPCs. The scenario has not failed, but it stays in the maximum."""
+
+
 class TooManyMessagesError(RaftLabError):
     """The class sends messages forever."""
 

@@ -1,7 +1,7 @@
 """Translate between the messages of Figure 2 and the RPC structs of one solution.
 
 A short run of three servers shows which RPCs the solution has and how it fills them. Whatever this run leaves in doubt
-makes the scenarios that need it not applicable: a request that the solution misreads would prove nothing.
+keeps the scenarios that need it from running: a request that the solution misreads would prove nothing.
 """
 
 import re
@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from raftlab.learning import AppendEntries, Entry, RequestVote
 from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, State
-from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.learning.runtime.failure import UnreadableError
 from raftlab.texts import Text
 
 OBSERVE_S = 10.0  # for an election and one command
@@ -72,7 +72,7 @@ class Rpc:
         """Arguments with these values. A field may be missing if its value is zero, as in a solution of part A."""
         if self._doubts:
             problem = Text("The lessons cannot fill the field {0} of {1}.", self._doubts[0], self.method)
-            raise NotApplicableError(problem)
+            raise UnreadableError(problem)
         for name, value in values.items():
             if value and name not in self.fields:
                 raise _missing(self.method, name)
@@ -96,15 +96,15 @@ class Rpc:
 
 
 class Dialect:
-    """Raises NotApplicableError unless the solution's first election and first command look like Figure 2."""
+    """Raises UnreadableError unless the solution's first election and first command look like Figure 2."""
 
     def __init__(self, exchanges: Sequence[Exchange], leader: int) -> None:
         methods = list(dict.fromkeys(each.call.method for each in exchanges))
         if leader < 0:
-            raise NotApplicableError(Text("The solution elects no leader yet, so its RPCs are unknown."))
+            raise UnreadableError(Text("The solution elects no leader yet, so its RPCs are unknown."))
         if len(methods) != 2:
             problem = Text("Expected the two RPCs of Figure 2, but the servers call: {0}.", ", ".join(methods))
-            raise NotApplicableError(problem)
+            raise UnreadableError(problem)
         votes, appends = ([each for each in exchanges if each.call.method == method] for method in methods)
         carrying = next((each for each in appends if _entry_with_command(each.call.args)), appends[-1])
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
@@ -157,7 +157,7 @@ class Dialect:
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
-            raise NotApplicableError(Text("The solution replicates no command yet, so its log entries are unknown."))
+            raise UnreadableError(Text("The solution replicates no command yet, so its log entries are unknown."))
         encoded = self._entry | {_term_field(self._entry): entry.term}
         for field, observed in self._entry.items():
             if observed == COMMAND:
@@ -207,7 +207,7 @@ def index_of(command: str) -> int:
 
 
 def observe(simulation: Simulation) -> Dialect:
-    """Deliver the RPCs of three servers until they have applied one command. Raises NotApplicableError."""
+    """Deliver the RPCs of three servers until they have applied one command. Raises UnreadableError."""
     instances = [simulation.make(me, 3) for me in range(3)]
     handling: dict[int, list[tuple[int, Called]]] = {instance: [] for instance in instances}
     exchanges, leader, end_s = [], -1, OBSERVE_S
@@ -242,9 +242,9 @@ def _entry_with_command(args: Body) -> Body:
     return next((entry for entry in entries if isinstance(entry, dict) and COMMAND in entry.values()), {})
 
 
-def _missing(method: str, name: str) -> NotApplicableError:
-    return NotApplicableError(Text("{0} has no field that is named like {1} in Figure 2.", method, name))
+def _missing(method: str, name: str) -> UnreadableError:
+    return UnreadableError(Text("{0} has no field that is named like {1} in Figure 2.", method, name))
 
 
-def _unknown_numbering() -> NotApplicableError:
-    return NotApplicableError(Text("The lessons do not understand how the RPCs number log entries."))
+def _unknown_numbering() -> UnreadableError:
+    return UnreadableError(Text("The lessons do not understand how the RPCs number log entries."))

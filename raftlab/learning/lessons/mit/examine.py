@@ -18,7 +18,13 @@ from raftlab.learning.lessons.mit.dialect import Dialect, observe
 from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.solo import SAVES
-from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError, expect
+from raftlab.learning.runtime.failure import (
+    NotApplicableError,
+    RuleBrokenError,
+    TooManyMessagesError,
+    UnreadableError,
+    expect,
+)
 from raftlab.learning.runtime.limits import FAILURES_MAX, environment
 from raftlab.mit.build import build
 from raftlab.mit.solution import Solution
@@ -52,15 +58,15 @@ class Examiner:
         self._stops: list[ClockStoppedError] = []
 
     def dialect(self) -> Dialect:
-        """Raises NotApplicableError, or CrashError if the solution cannot even run three servers."""
+        """Raises UnreadableError, or CrashError if the solution cannot even run three servers."""
         if not self._dialect:
             with contextlib.closing(Simulation(self.program, 0)) as simulation:
                 try:
                     self._dialect = observe(simulation)
-                except NotApplicableError as error:
+                except UnreadableError as error:
                     self._dialect = said(error)
         if isinstance(self._dialect, str):
-            raise NotApplicableError(self._dialect)
+            raise UnreadableError(self._dialect)
         return self._dialect
 
     def examine(self, lesson: Lesson, scenario: Scenario) -> Result:
@@ -81,13 +87,14 @@ class Examiner:
                     raise self._stops[0]
                 _play(scenario, lesson.number, lab)
             except NotApplicableError as error:
-                result.not_applicable = said(error)
+                result.not_applicable, result.unreadable = said(error), isinstance(error, UnreadableError)
             except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
                 result.failure = _explain(error, scenario, lab.made)
             except (ValueError, TypeError, LookupError) as error:  # RPC structs of an unforeseen shape prove nothing
                 result.not_applicable = Text("The lab raised {0}: {1}", type(error).__name__, error)
+                result.unreadable = True
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed()
         return result

@@ -13,7 +13,7 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.learning.runtime.failure import UnreadableError
 from raftlab.learning.runtime.limits import (
     PRINTED_CHARACTERS_MAX,
     PRINTED_LINES_MAX,
@@ -251,7 +251,7 @@ class Simulation:
     def _crash(self) -> RaftLabError:
         code = self._process.wait()
         if code == EXIT_NO_JSON:
-            return NotApplicableError(Text("The lessons cannot represent a field of the solution's RPCs as JSON."))
+            return UnreadableError(Text("The lessons cannot represent a field of the solution's RPCs as JSON."))
         report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
         if report.startswith(WATCHDOG):
             spinning = (stack for stack in report.split("\n\n") if RUNNABLE.match(stack))
