@@ -2,6 +2,7 @@
 
 import functools
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -55,6 +56,16 @@ def node_version() -> list[int]:
     except OSError:
         return []
     return [int(number) for number in version.strip("v\n").split(".")]
+
+
+@functools.cache
+def go_version() -> list[int]:
+    """The major and minor version of Go, [] without it."""
+    try:
+        version = subprocess.run(["go", "env", "GOVERSION"], capture_output=True, text=True, timeout=60).stdout
+    except OSError:
+        return []
+    return [int(number) for number in re.findall(r"\d+", version)[:2]]
 
 
 @functools.cache
@@ -124,7 +135,7 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "btrfs": (has_btrfs, "mkfs.btrfs and the right to mount a file system: install btrfs-progs and run it as root"),
     "cgroup": (may_limit_memory, "the right to create a control group with a memory limit: run it as root"),
     "ipv6": (has_ipv6, "IPv6 on this machine"),
-    "go": (lambda: shutil.which("go"), "Go"),
+    "go": (lambda: go_version() >= [1, 25], "Go 1.25 or newer"),
     "java": (lambda: shutil.which("javac"), "Java"),
     "rust": (lambda: shutil.which("rustc"), "Rust"),
     "node": (lambda: shutil.which("npm"), "Node.js with npm: install version 20 or newer"),

@@ -39,6 +39,10 @@ jobs:
           python-version: "3.13"
           cache: pip
           cache-dependency-path: requirements*.txt
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
+          cache: false  # it needs a go.mod at the root
       - run: sudo apt-get update
       - run: sudo apt-get install --yes btrfs-progs etcd-server postgresql prometheus redis-server
       - name: Continue with the inputs that the fuzzer has found so far

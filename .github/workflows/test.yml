@@ -34,6 +34,10 @@ jobs:
             3.13
           cache: pip
           cache-dependency-path: requirements*.txt
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
+          cache: false  # it needs a go.mod at the root
       - run: sudo apt-get update && sudo apt-get install --yes redis-server python3-venv
         if: runner.os == 'Linux'
       - run: make ${{ matrix.target }}

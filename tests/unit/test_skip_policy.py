@@ -34,3 +34,11 @@ def test_missing_engine_excuses_a_skip(tmp_path: Path) -> None:
     done = run(tmp_path, kind_test, DOCKER_HOST=f"unix://{tmp_path}/none.sock")
     assert done.returncode == 0, done.stdout
     assert "1 passed, 1 skipped" in done.stdout
+
+
+@pytest.mark.parametrize(("version", "outcome"), [("go1.24.9", "1 passed, 1 skipped"), ("go1.25rc1", "2 passed")])
+def test_old_go_excuses_a_skip(tmp_path: Path, version: str, outcome: str) -> None:
+    (tmp_path / "go").write_text(f"#!/bin/sh\necho {version}\n")
+    (tmp_path / "go").chmod(0o755)
+    done = run(tmp_path, "@pytest.mark.go\ndef test_it():\n    pass", PATH=str(tmp_path))
+    assert outcome in done.stdout
