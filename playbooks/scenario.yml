@@ -14,6 +14,11 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
+    - name: Forget the pass of an earlier run
+      ansible.builtin.include_role:
+        name: "{{ lab_roles }}/validate"
+        tasks_from: forget
+
     - name: Run the client and stop the local nodes
       when: not ansible_check_mode
       block:

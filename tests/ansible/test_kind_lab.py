@@ -357,7 +357,7 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(play: Run, tmp_pat
         values = '{"raft":{"log_level":"warning"}}'
         assert changes("--tags=deploy", "--check", lab_chart_values=values) == 1
         assert changes("--tags=deploy", lab_chart_values=values) == 1
-        assert changes(lab_chart_values=values) == 0
+        assert changes("--tags=deploy", lab_chart_values=values) == 0
         assert raftctl("get", "key") == "kept\n"
     finally:
         kubectl("delete", "namespace", namespace, "--ignore-not-found")

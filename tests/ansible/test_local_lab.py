@@ -104,6 +104,7 @@ def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str]
 
 
 @pytest.mark.slow
+@pytest.mark.timeout(900)
 def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     folder = tmp_path / "build" / "local"
 
@@ -119,10 +120,14 @@ def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[
     try:
         assert "changed=1" in converge("--tags=deploy")
         raftctl("put", "key", "kept")
+        failed = play("site.yml", lab_converge="true", lab_nodes="1", validate_dir=str(tmp_path / "no-logs"), **lab)
+        assert "The logs did not pass all checks." in failed.error()
+        assert "Next steps" in converge()  # the nodes are up to date, but have not passed yet
         assert "changed=0" in converge()
         raftctl("local", "down", f"--dir={folder}")
         assert "changed=1" in converge("--tags=deploy")
         assert raftctl("get", "key") == "kept"
+        assert not (tmp_path / "artifacts" / ".passed").exists()  # the pass was for the earlier processes
         fresh = play("playbooks/deploy.yml", "--check", **lab)
         assert "Would delete the data of the nodes in" in fresh.output
         assert raftctl("get", "key") == "kept"

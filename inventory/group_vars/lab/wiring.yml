@@ -43,7 +43,11 @@ lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}
 lab_is_up_to_date: "{{ raft_release_is_current | default(local_cluster_is_current) | default(false) }}"
-lab_tests_nodes: "{{ lab_server == '' and not lab_is_up_to_date }}"
+lab_deployed: "{{ raft_release_digest | default(local_cluster_digest) | default('') }}"
+lab_pass_file: "{{ lab_artifacts_dir }}/.passed"  # has lab_deployed of the nodes that have passed
+lab_has_passed: >-
+  {{ lab_is_up_to_date and lab_pass_file is exists and lookup('ansible.builtin.file', lab_pass_file) == lab_deployed }}
+lab_tests_nodes: "{{ lab_server == '' and not lab_has_passed }}"
 
 # For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
 lab_path_command: >-
@@ -164,3 +168,5 @@ validate_namespace: "{{ lab_namespace }}"
 validate_nodes_run: "{{ lab_converge | bool }}"
 validate_dir: "{{ logs_dir | default(lab_artifacts_dir ~ '/latest') }}"
 validate_failure_before: "{{ scenario_failure | default('') }}"
+validate_pass_file: "{{ lab_pass_file }}"
+validate_tested: "{{ lab_deployed if scenario_failure is defined and logs_dir is defined else '' }}"

@@ -7,7 +7,7 @@
 
 - name: Compare the running nodes with this checkout
   ansible.builtin.include_tasks: compare.yml
-  when: local_cluster_converge and local_cluster_exists
+  when: local_cluster_converge
 
 - name: Name what is deleted
   ansible.builtin.debug:

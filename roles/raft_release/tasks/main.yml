@@ -18,6 +18,12 @@
     get_checksum: true
   register: raft_release_files
 
+- name: Identify the deployment
+  ansible.builtin.set_fact:
+    raft_release_digest: >-
+      {{ [raft_release_helm, raft_release_name, raft_release_label, raft_release_chart_values]
+         | to_json(sort_keys=true) | hash('sha256') }}
+
 - name: Compare the release with the chart and the values
   ansible.builtin.include_tasks: compare.yml
   when: raft_release_converge and not raft_release_new_cluster

@@ -8,3 +8,5 @@ validate_destroy_command: make destroy
 validate_context: ""
 validate_namespace: raft
 validate_nodes_run: false
+validate_pass_file: artifacts/.passed
+validate_tested: ""

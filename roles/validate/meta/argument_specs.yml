@@ -27,3 +27,9 @@ argument_specs:
       validate_nodes_run:
         type: bool
         description: Whether local nodes are still running.
+      validate_pass_file:
+        type: path
+        description: File that records which deployment has passed.
+      validate_tested:
+        type: str
+        description: Digest of the deployment that this run has tested. If it is empty, no pass is recorded.

@@ -55,3 +55,10 @@
       {% endif %}
         Remove the lab    {{ validate_destroy_command }}
   vars: *report
+
+- name: Record the pass  # a converging run skips the tests only after it
+  ansible.builtin.copy:
+    content: "{{ validate_tested }}"
+    dest: "{{ validate_pass_file }}"
+    mode: "0644"
+  when: validate_tested != ""
