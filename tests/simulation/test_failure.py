@@ -61,9 +61,10 @@ def test_messages_of_a_run_have_their_own_times(tmp_path):
     assert max(took_s) < NORMAL.delay_s_max + 1e-5
 
 
-def test_explanation_in_a_file_has_whole_lines(monkeypatch):
+def test_long_explanation_is_wrapped_between_words(monkeypatch):
     why = f"n4 became leader of term 4 with the votes of {', '.join(f'n{number}' for number in range(1, 15))}."
     failed = Result(1, Counter(), "InvariantError", Violation(what="-", why=(why,)))
     monkeypatch.setattr(command, "run_seed", lambda _: failed)
     found = CliRunner().invoke(command.simulate, ["--seeds", "2", "--jobs", "1"])
-    assert why in found.output
+    assert why not in found.output
+    assert why in " ".join(found.output.split())

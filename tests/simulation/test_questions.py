@@ -122,7 +122,7 @@ def test_answers_within_the_sheet_stay(tmp_path, monkeypatch, place):
     empty = file.read_text()
     answered = empty.replace(place, f"n2 wins.{place}" if "<" in place else f"{place}n2 wins.")
     file.write_text(answered)
-    assert "has changed it" in str(CliRunner().invoke(raftlab, command).exception)
+    assert "has been edited" in str(CliRunner().invoke(raftlab, command).exception)
     assert file.read_text() == answered
     file.write_text(empty.partition("\n<!--")[0])  # as version 0.2.0 wrote it
     assert CliRunner().invoke(raftlab, command).exit_code == 0

@@ -111,7 +111,7 @@ def test_packed_file_is_called_so(tmp_path: Path, name: str) -> None:
     text, reader = FILES[name]
     file = save(tmp_path / "saved", name, "")
     file.write_bytes(gzip.compress(text.encode()))
-    with pytest.raises(SettingsError, match=rf"{re.escape(name)} is packed\. Unpack it first"):
+    with pytest.raises(SettingsError, match=rf"{re.escape(name)} is compressed. Decompress it first"):
         reader(file)
 
 
