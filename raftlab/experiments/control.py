@@ -79,6 +79,7 @@ class Control:
             seed=str(seed),
             timeout_s=OPERATION_S,
             pause_s=clients / OPS_PER_S,
+            writers=int(clients > 1),  # otherwise, all clients can be blocked in reads for a whole outage
         )
         self._writer, self._key = HistoryWriter(self._history), Keys(keys, plan.tag).all()[0]
         self._clients = threading.Thread(target=self._run_clients, args=(plan,), name="clients", daemon=True)

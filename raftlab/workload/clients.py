@@ -55,7 +55,7 @@ class Keys:
 class Workload(msgspec.Struct, frozen=True, kw_only=True):
     """Parameters of a workload. `tag` is part of client names, keys and values, and must be unique to the run.
 
-    `pause_s` is the time between two operations of one client.
+    `pause_s` is the time between two operations of one client. The first `writers` clients never read.
     """
 
     tag: str
@@ -65,6 +65,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
     seed: str
     timeout_s: float
     pause_s: float = 0.0
+    writers: int = 0
 
 
 def run(
@@ -78,11 +79,13 @@ def run(
     keys = Keys(workload.keys, workload.tag)
     ends_at = engine.host.now_s() + workload.seconds
 
-    def random_invocations(name: str, rng: random.Random) -> Iterator[Invocation]:
+    def random_invocations(name: str, rng: random.Random, only_writes: bool) -> Iterator[Invocation]:
         for number in itertools.count(1):
             if engine.host.now_s() >= ends_at or (stop is not None and stop.is_set()):
                 return
-            yield keys.random_invocation(rng, f"{name}.{number}")
+            invocation = keys.random_invocation(rng, f"{name}.{number}")
+            if not (only_writes and invocation.op == "get"):
+                yield invocation
 
     def execute(name: str, invocations: Iterable[Invocation]) -> Steps[None]:
         requests = Requests(engine, workload.timeout_s)
@@ -101,7 +104,8 @@ def run(
     rngs = {
         f"{workload.tag}-{number}": random.Random(f"{workload.seed}/{number}") for number in range(workload.clients)
     }
-    Loop(engine, [execute(name, random_invocations(name, rng)) for name, rng in rngs.items()]).run()
+    writers = list(rngs)[: workload.writers]
+    Loop(engine, [execute(name, random_invocations(name, rng, name in writers)) for name, rng in rngs.items()]).run()
     # Read every key at the end, so that the history contains the final values.
     unknown = counts["unknown"]
 

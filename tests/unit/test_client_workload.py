@@ -30,6 +30,13 @@ def record(node: FakeNode, path, stop: threading.Event | None = None, **sizes) -
     return [json.loads(line) for line in path.read_text().splitlines()]
 
 
+def test_writers_never_read(node, tmp_path):
+    Leader(node)
+    records = record(node, tmp_path / "history.jsonl", clients=2, writers=1)
+    assert {line["client"] for line in records if line["op"] == "get"} == {"t-1", "t-reader"}
+    assert "t-0" in {line["client"] for line in records}
+
+
 def test_history_of_a_correct_node(node, tmp_path):
     Leader(node)
     path = tmp_path / "history.jsonl"
