@@ -89,6 +89,7 @@ def test_page_opens_and_zooms(browser: Browser, pages: dict[str, Path], run: str
     browser.open(pages[run])
     assert browser.evaluate("document.documentElement.dataset.ready") == "true"
     assert result in browser.evaluate("document.querySelector('h1').textContent")
+    browser.press("0")
     whole = drawing(browser)
     browser.press("+")
     assert drawing(browser) != whole
@@ -133,6 +134,7 @@ def test_simulated_violation_shows_the_logs_and_no_date(browser: Browser, pages:
 
 def test_arrow_keys_select_neighboring_events(browser: Browser, pages: dict[str, Path]) -> None:
     browser.open(pages["passed"])
+    browser.press("ArrowLeft")  # from the fault to an event
     first = moment(browser)
     browser.press("ArrowRight")
     assert moment(browser) != first
