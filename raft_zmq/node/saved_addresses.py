@@ -1,11 +1,10 @@
 """The address book of a node: created from its settings and its data directory, and saved there.
 
-So the nodes find each other after they were all stopped. The file is not synced, and a damaged one counts as missing. A
-node that has forgotten its number gets it from the others.
+So the nodes find each other after they were all stopped. A damaged file counts as missing, and a node that has
+forgotten its number gets it from the others.
 """
 
 import contextlib
-import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -14,7 +13,7 @@ import msgspec
 from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.config import Config
 from raft_zmq.core.membership import Member
-from raft_zmq.storage.disk import REAL_DISK, Disk, opened, read_file, write_all
+from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, write_durably
 from raft_zmq.storage.record import UNREADABLE
 from raft_zmq.wire.frames import Contact
 
@@ -31,11 +30,8 @@ def load(directory: Path, disk: Disk = REAL_DISK) -> tuple[Contact, ...]:
 
 def save(directory: Path, contacts: Sequence[Contact], disk: Disk = REAL_DISK) -> None:
     """Replace the file. A full disk is no reason to stop the node."""
-    new = directory / f"{_FILE}.tmp"
     with contextlib.suppress(OSError):
-        with opened(disk, new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC) as descriptor:
-            write_all(disk, descriptor, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n", 0)
-        disk.rename(new, directory / _FILE)
+        write_durably(disk, directory / _FILE, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n")
 
 
 class SavedAddressBook(AddressBook):

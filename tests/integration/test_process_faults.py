@@ -11,8 +11,6 @@ def test_killed_node_starts_again_in_the_same_process(start_cluster):
         exit_codes.add(cluster.raftctl("fault", "n1", kind, "--for", "0.5").returncode)
         wait_until(lambda starts=starts: len(cluster.events("n1", "node_started")) > starts, f"a start after {kind}")
         wait_until(lambda: cluster.status("n1"), "a response")
-        if kind == "restart":  # during its election, the node writes, and the power failure could come before the sync
-            wait_until(lambda: cluster.status("n1").get("ready"), "a ready node")
         found = {start["incarnation"] for start in cluster.events("n1", "node_started")}
         assert (cluster.pid("n1"), len(found)) == (pid, incarnations)
     assert exit_codes in ({0}, {0, 3}), "3: the node has only 0.1 s for its response"
