@@ -4,6 +4,7 @@ Ansible's own output goes to build/ansible.log. With `ansible-playbook -v`, it g
 """
 
 import atexit
+import os
 import re
 import textwrap
 import threading
@@ -36,7 +37,7 @@ extends_documentation_fragment: [default_callback, result_format_callback]
 LOG = Path("build/ansible.log")
 OUTPUT = Path("build/output.log")  # the screen shows at once what a long task writes here
 POLL_S = 0.2
-COLUMNS = 80  # if the output is not a terminal
+COLUMNS = 80  # without a terminal and the variable COLUMNS
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
 EVIDENCE_LINES = 20  # at the end of a failed command's output
 
@@ -183,7 +184,7 @@ class Screen:
 
     def print(self, text: str, style: str = "", indent: str = "  ") -> None:
         """Print text within the width of the terminal."""
-        width = self._console.width if self._console.is_terminal else COLUMNS
+        width = self._console.width if self._console.is_terminal or "COLUMNS" in os.environ else COLUMNS
         for line in text.splitlines() or [""]:
             self._console.print(Text(wrap(indent + line, width), style), soft_wrap=True)
 

@@ -30,7 +30,7 @@ def package(play: Callable[..., Play], tmp_path: Path, helm: str) -> Path:  # no
 
 def test_a_published_chart_names_its_registry(package: Path, helm: str) -> None:  # noqa: F811
     done = subprocess.run([helm, "template", "raft", str(package)], capture_output=True, text=True, timeout=180)
-    images = {line.split()[-1] for line in done.stdout.splitlines() if line.strip().startswith("image:")}
+    images = {line.split()[-1].strip('"') for line in done.stdout.splitlines() if line.strip().startswith("image:")}
     names = {"raft-zmq-server:src-1", "raft-zmq-client:src-1"}
     assert images == {f"registry.example.org/team/{name}" for name in names}
     assert "imagePullPolicy: Always" not in done.stdout
