@@ -40,11 +40,11 @@ def test_leader_is_cut_off_after_a_follower(page: Page) -> None:
     page.click(".server.follower")
     page.click("[data-action=cut]")
     page.wait("document.querySelectorAll('.link.cut').length === 4")
-    assert "client still reaches" not in page.text("#notice"), "the leader has its majority"
+    assert "client can still reach" not in page.text("#notice"), "the leader has its majority"
     page.click(".server.leader")
     page.click("[data-action=cut]")
     page.shows("#story", "reaches only 1 of 5 servers")
-    page.shows("#notice", "client still reaches")
+    page.shows("#notice", "client can still reach")
 
 
 def test_link_is_cut_with_the_keyboard(page: Page) -> None:
@@ -71,7 +71,7 @@ def test_screen_reader_hears_of_a_commit(page: Page) -> None:
     actions = Action(0.9, "write", ("n5",)), Action(1.1, "kill", ("n5",)), Action(1.2, "kill", ("n1",))
     page.open(Plan(actions=(*actions, Action(1.3, "start", ("n1",)))), 1.3)
     page.go_to(0.91)
-    assert page.evaluate(LAST_ENTRY) == "term 1, not known as committed w1"
+    assert page.evaluate(LAST_ENTRY) == "term 1, not known to be committed w1"
     page.go_to(1.09)
     assert page.evaluate(LAST_ENTRY) == "term 1, committed w1"
     page.go_to(2.5)

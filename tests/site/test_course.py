@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.node, pytest.mark.timeout(900)]  
 
 def test_each_task_is_failed_and_solved(page: Page) -> None:
     page.follow("task=1")
-    page.shows("#course .know", "One copy of the data is lost with its server. Two copies can differ")
+    page.shows("#course .know", "A single copy of the data is lost with its server")
     for number, situation in enumerate(COURSE, start=1):
         task = situation.for_course()
         right = task.answer()
@@ -43,10 +43,10 @@ def test_each_task_is_failed_and_solved(page: Page) -> None:
 @pytest.mark.parametrize(
     ("number", "asked", "later_s", "part", "shown"),
     [
-        (6, "n5 is still cut off", 0.5, "#events", "n5deleted entries"),
-        (8, "two seconds later", 1.9, "#story", "Only 2 of 5 servers run"),
-        (9, "A client asks it", 1, "#events", "n5got a read from a client"),
-        (10, "n1 and n5 have led by turns", 0.5, "#events", "n2deleted entries 2"),
+        (6, "n5 is still isolated", 0.5, "#events", "n5deleted entries"),
+        (8, "two seconds later", 1.9, "#story", "Only 2 of 5 servers are running"),
+        (9, "A client asks it", 1, "#events", "n5received a read from a client"),
+        (10, "n1 and n5 have taken turns as leader", 0.5, "#events", "n2deleted entries 2"),
     ],
 )
 def test_task_shows_what_it_asks(page: Page, number: int, asked: str, later_s: float, part: str, shown: str) -> None:

@@ -77,7 +77,7 @@ def test_stop_ends_a_grading(page: Page) -> None:
     page.click("#grade")
     assert page.evaluate("getComputedStyle(document.querySelector('#results'), '::before').animationName") == "turn"
     page.click("#stop:not([hidden])")
-    page.shows("#results", "You have stopped the lessons.")
+    page.shows("#results", "You stopped the lessons.")
     assert page.is_in_view("#grade")
 
 
@@ -125,7 +125,7 @@ def test_failure_in_the_cluster_marks_its_line(page: Page, code: str, message: s
     [
         ("while True: pass", "did not return within 2 s"),
         ("while True: print('here')", "printed more than 100,000 characters"),
-        ("sum(iter(int, 1))", "Is there a loop without end?"),
+        ("sum(iter(int, 1))", "Is there an infinite loop?"),
     ],
 )
 def test_endless_loop_is_ended(page: Page, code: str, message: str) -> None:
@@ -149,7 +149,7 @@ def test_loop_in_a_built_in_function_ends_in_the_cluster(page: Page) -> None:
     page.shows("#notice", "n1 runs your Raft")
     page.click(".server")
     page.click("[data-action=time_out]")
-    page.shows("#notice", "Is there a loop without end?")
+    page.shows("#notice", "Is there an infinite loop?")
     page.wait("document.querySelectorAll('.server.leader').length === 1")
     page.inject("votes_twice")  # Python works again
     page.shows("#violation", "Each server votes for at most one candidate in a term.")

@@ -83,7 +83,7 @@ def test_shared_run_begins_with_a_picture_of_its_own(page: Page) -> None:
     page.open(Plan(servers=4), 0.2)
     with python_held_back():
         page.reload()
-        page.shows("#story", "Somebody has shared this run with you")
+        page.shows("#story", "Someone shared this run with you")
         assert page.evaluate("[...document.querySelectorAll('.server')].map(({classList}) => classList[1])") == 4 * [
             "follower"
         ]
@@ -94,11 +94,11 @@ def test_own_actions_stand_beside_their_effects(page: Page) -> None:
     page.open(Plan(), 0.95)
     page.click(".server.leader")
     page.click("[data-action=write]")
-    page.shows("#events", "got a command from a client")
+    page.shows("#events", "received a write from a client")
     page.go_to(1.3)
     page.shows("#events", "committed w1")
     page.click("[data-action=lose_disk]")
-    page.shows("#events", "lost its disk, with its log and its vote")
+    page.shows("#events", "lost its disk, including its log and vote")
 
 
 def test_experiment_begins_with_its_fault_and_ends_with_a_verdict(page: Page) -> None:
