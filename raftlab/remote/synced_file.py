@@ -46,7 +46,7 @@ class SyncedFile:
         os.close(self._descriptor)
 
     def sync(self) -> None:
-        """Count the present data as synced. Raises OSError, also if the file is too large."""
+        """Count the present data as synced. Raises OSError, including if the file is too large."""
         self._size = os.fstat(self._descriptor).st_size
         self._chunks = dict(self._read())
 

@@ -1,4 +1,4 @@
-"""Stop a call of the student's class that does not end, where there are no signals: in a browser.
+"""Stop an infinite loop in the student's class in a browser, which has no signals.
 
 `host.py` uses a signal instead. This needs Python 3.12 or newer (sys.monitoring). Nothing here can stop a loop inside a
 built-in function, such as sum(iter(int, 1)). The page can, and `on_builtin` tells it the line.
