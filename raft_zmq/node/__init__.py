@@ -1,7 +1,8 @@
-"""The process around the core: one loop that runs Raft with sockets, a disk and a clock.
+"""The process around the core: an event loop that runs Raft with sockets, a disk and a clock.
 
-`Node` (loop.py) owns the parts and runs the rounds. compaction.py writes snapshots, mailbox.py lets other threads call
-the loop, and status.py describes the node. The machine is behind host.py, which the simulator replaces.
+`Node` (loop.py) owns the components and runs the loop. compaction.py writes snapshots, mailbox.py lets other threads
+call into the loop, and status.py reports the node's state. host.py abstracts the machine, so that the simulator can
+replace it.
 """
 
 from raft_zmq.node.loop import Node

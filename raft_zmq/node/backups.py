@@ -1,4 +1,4 @@
-"""Backups over the network, and new clusters from the data of a backup or of this node."""
+"""Serve backups over the network, and create a new cluster from a backup or from this node's data."""
 
 import math
 from collections.abc import Iterator
@@ -23,12 +23,12 @@ from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import ReadSnapshot, RestoreCluster, SnapshotPart
 
 PART_BYTES = 256 << 10
-RESPOND_S = 0.2  # time for the last response, before the node starts again with the data of a backup
-IDLE_S = 30.0  # then a snapshot is closed that a client has not read to its end: it takes disk space while it is open
+RESPOND_S = 0.2  # time to send the last response before the node restarts from the backup
+IDLE_S = 30.0  # timeout for an abandoned download; an open snapshot keeps using disk space
 
 
 class Backups(msgspec.Struct, eq=False):
-    """The requests of one node."""
+    """Handles backup, restore and recovery requests for one node."""
 
     config: Config
     raft: RaftCore
@@ -41,18 +41,18 @@ class Backups(msgspec.Struct, eq=False):
     installation: Installation
     # By index, with the time of the last read: several clients can save backups at the same time.
     _readers: dict[int, tuple[SnapshotReader, float]] = {}
-    _copying: list[Pending] = []  # requests that wait for the copy in progress
+    _copying: list[Pending] = []  # requests waiting for the copy in progress
     _restart_at_s: float = math.inf
-    _recovers: bool = False  # whether the node then continues the cluster with its own data
+    _recovers: bool = False  # whether the restart recovers the cluster from this node's own data
 
     def copy(self, pending: Pending) -> None:
-        """Write the state after the last entry of the log to a file of its own, in a thread."""
+        """Write the state as of the last log entry to a separate file, in a background thread."""
         log, replica = self.raft.log, self.replica
         if self.installation.running:
             self.responses.reject(pending, "not_ready", INSTALLING)
             return
         if not log.last_index:
-            self.responses.reject(pending, "invalid", "this node has no data of a cluster. Choose another one")
+            self.responses.reject(pending, "invalid", "this node has no cluster data. Choose another node")
             return
         self._copying.append(pending)
         if len(self._copying) == 1:
@@ -70,7 +70,7 @@ class Backups(msgspec.Struct, eq=False):
             self.mailbox.post(partial(self._copy_failed, str(error)))
 
     def _copied(self, index: int, reader: SnapshotReader) -> None:
-        if index in self._readers:  # another client reads a file with the same data
+        if index in self._readers:  # another client is reading an identical copy
             reader.close()
         else:
             self._readers[index] = reader, self.host.now_s()
@@ -115,7 +115,7 @@ class Backups(msgspec.Struct, eq=False):
         try:
             self.storage.backup_receiver.add(request.offset, request.data, backup.accept if request.last else None)
         except PeerError:
-            self.responses.reject(pending, "not_ready", "another restore has begun, or a part is missing")
+            self.responses.reject(pending, "not_ready", "another restore has started, or a part is missing")
         except StorageError as error:
             self.responses.reject(pending, "invalid", str(error))
         else:
@@ -124,36 +124,40 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.done(pending, None)
 
     def recover(self, pending: Pending) -> None:
-        """Continue the cluster with the data of this node, which starts again for this."""
+        """Restart the node and recover the cluster from its data."""
         core = self.raft.status()
         if core.leader_id:
             message = (
-                f"{core.leader_id} is the leader, so the cluster needs no recovery. If it has just failed, try again"
+                f"{core.leader_id} is the leader, so the cluster does not need recovery. If it has just failed, try "
+                "again"
             )
             self.responses.reject(pending, "not_ready", message)
         elif not core.membership.voters:
-            self.responses.reject(pending, "invalid", "this node has no data of a cluster. Choose another one")
+            self.responses.reject(pending, "invalid", "this node has no cluster data. Choose another node")
         else:
             self.responses.done(pending, None)
             self._restart_at_s, self._recovers = self.host.now_s() + RESPOND_S, True
 
     def _reason_to_reject(self) -> tuple[str, str] | None:
-        """Why this node may not create a cluster (rule 29): another one may have the data of this cluster."""
+        """Return the reason this node must not create a cluster: another node may hold data (rule 29)."""
         core, own = self.raft.status(), self.config.node_id
         if core.membership.voters or self.raft.log.last_index:
-            return "already_formed", "this node has data of a cluster. Restore the backup into nodes with empty disks"
+            return (
+                "already_formed",
+                "this node already has cluster data. Restore the backup into nodes with empty disks",
+            )
         initial = [member.node_id for member in self.config.initial_members]
         if own not in initial:
-            return "invalid", f"{own} is not in its setting `members`. Choose an initial member"
+            return "invalid", f"{own} is not listed in its `members` setting. Choose an initial member"
         if unknown := [name for name in initial if name != own and name not in core.without_data]:
-            return "not_ready", f"{', '.join(unknown)} may have data. Start all nodes, with empty data directories"
+            return "not_ready", f"{', '.join(unknown)} may have data. Start all nodes with empty data directories"
         return None
 
     def check(self, now_s: float) -> None:
-        """Close a snapshot that is not being read any more. Raises an error if the node must start again."""
+        """Close idle snapshots. Raises RestartError if the node must restart."""
         if now_s >= self._restart_at_s:
-            data = "its own data" if self._recovers else "the data of a backup"
-            raise RestartError(f"The node starts again, and continues with {data}.", recover=self._recovers)
+            data = "its own data" if self._recovers else "the backup"
+            raise RestartError(f"Restarting the node from {data}.", recover=self._recovers)
         for index, (reader, read_s) in list(self._readers.items()):
             if now_s > read_s + IDLE_S:
                 reader.close()

@@ -1,9 +1,9 @@
 """Log compaction (§7): write snapshots of the state machine.
 
-Writing takes long. A thread therefore writes a frozen view of the state, while the loop continues (thesis 5.1.1).
+Writing is slow, so a thread writes a frozen view of the state while the loop continues (thesis 5.1.1).
 
-A snapshot rewrites all data, so the log must first grow by a fixed part of its size. That bounds the write
-amplification, whatever the size of the data (thesis 5.1.2).
+A snapshot rewrites all data, so the log must first grow by a fixed fraction of the snapshot's size. This bounds write
+amplification regardless of the data size (thesis 5.1.2).
 """
 
 from collections.abc import Iterator, Sequence
@@ -29,11 +29,11 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
 
-# The size of the previous snapshot, divided by the size of the new log at which the next one is due:
+# A snapshot is due when the log has grown by the previous snapshot's size divided by this ratio:
 SNAPSHOT_RATIO: Final = 4
 TIGHT_RATIO: Final = 8  # when memory is almost full
-FULL_RATIO: Final = 32  # when it is full, so that hardly any writes are accepted
-ENTRY_BYTES: Final = 32  # of an entry without its data
+FULL_RATIO: Final = 32  # when memory is full and most writes are rejected
+ENTRY_BYTES: Final = 32  # overhead per entry
 
 
 class _ReplacedError(Exception):
@@ -57,12 +57,12 @@ class Compaction(msgspec.Struct, eq=False):
     installation: Installation
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
-    _applied_bytes: int = 0  # of the entries after the newest snapshot, which the next one frees
-    _covered_bytes: int = 0  # the part of them in the snapshot that is being written
-    _requests: list[Pending] = []  # of administrators who wait for the next snapshot
+    _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
+    _covered_bytes: int = 0  # the portion covered by the snapshot in progress
+    _requests: list[Pending] = []  # admin requests waiting for the next snapshot
 
     def check(self, now_s: float) -> None:
-        """Write a snapshot if it is time for one; call it several times a second."""
+        """Start a snapshot if one is due. Call this several times per second."""
         if self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
@@ -80,7 +80,7 @@ class Compaction(msgspec.Struct, eq=False):
         self._applied_bytes += sum(len(entry.data) for entry in entries) + ENTRY_BYTES * len(entries)
 
     def remove_old_entries(self) -> None:
-        """Remove from the disk what the core no longer holds in its log."""
+        """Delete from disk the entries that the core has dropped from its log."""
         sending = any(follower.state == "snapshot" for follower in self.raft.status().followers)
         self.storage.compact(self.raft.log.first_index, sending=sending)
         self._log_bytes_before = self.storage.wal.used_bytes
@@ -96,7 +96,7 @@ class Compaction(msgspec.Struct, eq=False):
         return wal.used_bytes - self._log_bytes_before > max(self.snapshot_log_bytes, snapshot_bytes / SNAPSHOT_RATIO)
 
     def _begin(self) -> None:
-        """Start to write the applied state, with the membership at last_applied."""
+        """Start writing the applied state, with the membership as of last_applied."""
         applied = self.replica.position()
         if self._writing or self.installation.running or applied.index <= self.raft.log.snapshot_index:
             return
@@ -107,17 +107,17 @@ class Compaction(msgspec.Struct, eq=False):
         self.log.emit(applied)
 
     def _write(self, applied: events.Applied, membership: Membership, chunks: Iterator[bytes]) -> None:
-        """Write the file in a thread of its own, and let the loop handle the result."""
+        """Write the file in a background thread, and post the result to the loop."""
         begun_s = self.host.now_s()
         try:
             with self.storage.snapshot_writer(applied.index, applied.entry_term, membership) as writer:
                 for chunk in chunks:
-                    if self.installation.running:  # the frozen state would take memory beside the new one
+                    if self.installation.running:  # avoid holding the frozen state and the new one in memory
                         raise _ReplacedError(INSTALLING)
                     writer.write(chunk)
                 total_bytes = writer.finish()
         except Exception as error:  # noqa: BLE001  # the loop handles it
-            # A variable with the error would form a cycle with its traceback, and keep the frozen state in memory.
+            # Storing the error in a variable would create a cycle with its traceback and keep the frozen state alive.
             self.mailbox.post(partial(self._failed, error))
         else:
             taken = events.SnapshotTaken(
@@ -142,7 +142,7 @@ class Compaction(msgspec.Struct, eq=False):
             self.responses.done(self._requests.pop(), taken.index)
 
     def _failed(self, error: Exception) -> None:
-        """Without space for a snapshot the node continues with its log. Any other error ends the node."""
+        """If the disk has no space for a snapshot, keep the log and continue. Any other error stops the node."""
         self._writing = False
         if isinstance(error, DiskFullError):
             self.disk.snapshot_found_no_space(self.host.now_s())

@@ -1,10 +1,10 @@
-"""Watches the node's disk: informs the core when it is full, and transfers leadership to a node with a better disk.
+"""Monitor the disk: notify the core when it is full, and transfer leadership to a node with a healthier disk.
 
-A disk is full when the log's next segment finds no space. About half of the present segment is free then: enough for
-the node to take part in elections, and for the entries that a new leader starts with.
+The disk counts as full when the next log segment cannot be allocated. About half of the current segment is still free
+at that point, which is enough to take part in elections and to store a new leader's first entries.
 
-A node whose data directory was deleted has its data only in memory. It takes no more writes either, and continues to
-run: perhaps no other node has the data.
+If the data directory is deleted, the node's data exists only in memory. The node stops accepting writes but keeps
+running, because it may hold the only copy.
 """
 
 from collections import deque
@@ -18,13 +18,13 @@ from raft_zmq.node.faults import Faults
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.wal import Wal
 
-SLOW_SYNCS = 3  # of the last RECENT_SYNCS, to make the disk slow
+SLOW_SYNCS = 3  # the disk is slow if this many of the last RECENT_SYNCS were slow
 RECENT_SYNCS = 5
-FASTER = 2.0  # how much faster the slowest recent sync of a follower must be than the leader's usual one
-PEAK_HALF_LIFE_S = 10.0  # of a follower's slowest sync: on a shared disk, the nodes take turns at being slow
-RETRY_S = 1.0  # between two attempts to find space
-SNAPSHOT_RETRY_S = 10.0  # after a snapshot that found no space
-TRANSFER_RETRY_S = 10.0  # between two transfers
+FASTER = 2.0  # how much faster a follower's slowest recent sync must be than the leader's median
+PEAK_HALF_LIFE_S = 10.0  # decay of a follower's slowest sync; on a shared disk, nodes are slow in turn
+RETRY_S = 1.0  # interval between allocation attempts
+SNAPSHOT_RETRY_S = 10.0  # delay after a snapshot ran out of space
+TRANSFER_RETRY_S = 10.0  # minimum interval between leadership transfers
 _EVENTS: Final = {"usable": events.DiskUsable, "full": events.DiskFull, "deleted": events.DataDeleted}
 
 
@@ -53,18 +53,18 @@ class DiskWatch:
             self._log.emit(events.SlowDisk(sync_s=seconds, limit_s=self._slow_s))
 
     def observe(self, now_s: float, core: Status) -> None:
-        """Remember the slow syncs of the followers. Call it several times a second."""
+        """Track the followers' slowest syncs. Call this several times per second."""
         decay = 0.5 ** (max(0.0, now_s - self._observed_s) / PEAK_HALF_LIFE_S)
         self._observed_s = now_s
         self._peaks_s = {
             follower.node_id: max(follower.sync_s, decay * self._peaks_s.get(follower.node_id, 0.0))
             for follower in core.followers
         }
-        if core.role is not Role.LEADER:  # only syncs at the same time can be compared
+        if core.role is not Role.LEADER:  # only syncs from the same period are comparable
             self._syncs_s.clear()
 
     def check(self, now_s: float) -> None:
-        """Call it after each sync, and several times a second."""
+        """Call this after each sync, and several times per second."""
         if now_s >= self._retry_at_s:
             self._retry_at_s = now_s + RETRY_S
             self._deleted = self._wal.is_deleted()
@@ -86,11 +86,11 @@ class DiskWatch:
         return self.state != "usable"
 
     def snapshot_found_no_space(self, now_s: float) -> None:
-        """Neither accept a snapshot nor write one for a while."""
+        """Stop receiving and writing snapshots for a while."""
         self._snapshot_at_s = now_s + SNAPSHOT_RETRY_S
 
     def may_snapshot(self, now_s: float) -> bool:
-        """Whether there is a directory, and no snapshot has failed recently because the disk was full."""
+        """Whether the data directory exists and no snapshot has failed recently because the disk was full."""
         return self.state != "deleted" and now_s >= self._snapshot_at_s
 
     def _transfer_leadership(self, now_s: float) -> None:
@@ -108,9 +108,9 @@ class DiskWatch:
 
 
 def server_with_better_disk(core: Status, full: bool, slow_s: float, were_slow: Container[str] = ()) -> str:
-    """The voter with the newest log and a good disk. A slow disk is accepted only if the leader's disk is `full`.
+    """Return the most up-to-date voter with a healthy disk. A slow disk qualifies only if the leader's is `full`.
 
-    Returns "" if there is none, and on a node that does not lead.
+    Returns "" if there is none, or if this node is not the leader.
     """
     candidates = [
         (follower.match_index, follower.node_id)

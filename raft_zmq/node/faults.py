@@ -1,6 +1,6 @@
-"""Inject faults on request of a client, for `raftctl fault` and experiments. Each fault has a maximum duration.
+"""Fault injection for `raftctl fault` and experiments. Every fault has a maximum duration.
 
-process_faults.py has the faults of the whole process.
+Process faults are in process_faults.py.
 """
 
 import heapq
@@ -24,12 +24,12 @@ _KINDS = (*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS)
 
 
 class Faults(msgspec.Struct, eq=False):
-    """The injected faults of one node. `inject_process_fault` starts those of its process.
+    """The faults injected into one node. Process faults are delegated to `inject_process_fault`.
 
-    A fault of the network affects messages to or from the given peers:
-    - `drop` loses a share of the sent messages; a share of 1 is a partition in one direction.
-    - `delay` sends a share some seconds later, after newer messages.
-    - `duplicate` sends a share twice.
+    A network fault affects messages to or from the given peers:
+    - `drop` drops a fraction (`share`) of outgoing messages; a fraction of 1 is a one-way partition.
+    - `delay` delays a fraction of messages, so that newer messages overtake them.
+    - `duplicate` sends a fraction of messages twice.
     - `partition` blocks all messages `from` this node, `to` it, or in `both` directions.
     """
 
@@ -37,21 +37,21 @@ class Faults(msgspec.Struct, eq=False):
     clock: Callable[[], float] = monotonic_s
     sleep: Callable[[float], None] = time.sleep
     uniform: Callable[[float, float], float] = random.uniform
-    _faults: dict[tuple[str, str], tuple[InjectFault, float]] = {}  # with its end, by kind and peer
+    _faults: dict[tuple[str, str], tuple[InjectFault, float]] = {}  # fault and expiry time, by kind and peer
     _held: list[tuple[float, int, str, NodeMessage]] = []  # a heap of release time, order, receiver, message
     _numbers: Iterator[int] = msgspec.field(default_factory=itertools.count)
-    _messages: int = 0  # that the present faults of the network have affected
+    _messages: int = 0  # messages affected by the active network faults
 
     def __bool__(self) -> bool:
         return bool(self._faults)
 
     def inject(self, request: InjectFault) -> FaultInjected | FaultCleared:
-        """Start the fault, or end all with `clear`; returns the event to log. Raises SettingsError."""
+        """Start the fault, or remove all faults for `clear`. Returns the event to log. Raises SettingsError."""
         kind = request.kind
         if kind == "clear":
             return self._clear()
         if kind not in _KINDS:
-            raise SettingsError(f"fault: expected one of {', '.join(_KINDS)}, found {kind!r}. Name one of them.")
+            raise SettingsError(f"fault: expected one of {', '.join(_KINDS)}, found {kind!r}. Choose one of these.")
         until_s = self.clock() + request.duration_s
         if kind in PROCESS_FAULTS:
             self.inject_process_fault(request)
@@ -60,7 +60,7 @@ class Faults(msgspec.Struct, eq=False):
         return msgspec.convert(request, FaultInjected, from_attributes=True)
 
     def expired(self, now_s: float) -> FaultCleared | None:
-        """Return an event when the last fault has just ended."""
+        """Return an event when the last fault has just expired."""
         return self._clear() if self and now_s >= max(until_s for _, until_s in self._faults.values()) else None
 
     def disk_is_full(self) -> bool:
@@ -91,7 +91,7 @@ class Faults(msgspec.Struct, eq=False):
         return sent
 
     def incoming(self, received: list[Delivery]) -> list[Delivery]:
-        """Return the messages without those of partitioned peers."""
+        """Filter out messages from partitioned peers."""
         accepted = [delivery for delivery in received if not self._blocks(delivery[0].sender, "to")]
         self._messages += len(received) - len(accepted)
         return accepted

@@ -1,7 +1,7 @@
 """Forward requests to other nodes, for clients that can connect to only one, for example with `kubectl port-forward`.
 
-The connected node stores nothing about these requests. If one of the two nodes stops, the client gets no response, as
-after a lost connection (docs/decisions/0016-followers-redirect.md).
+The forwarding node keeps no state for these requests. If either node stops, the client gets no response, as if the
+connection had been lost (docs/decisions/0016-followers-redirect.md).
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -23,7 +23,7 @@ from raft_zmq.wire.node_messages import (
 
 OtherDelivery = tuple[PeerHeader, PeerMessage | MemoryFull | ReportRequest | Report]
 
-_REMOTE = b"\0remote"  # marks a client that is connected to another node; connection IDs of libzmq have 5 bytes
+_REMOTE = b"\0remote"  # marks a client connected to another node; libzmq's connection IDs are 5 bytes long
 
 
 class Forwarding(msgspec.Struct, frozen=True):
@@ -45,7 +45,7 @@ class Forwarding(msgspec.Struct, frozen=True):
         return kept
 
     def receive(self, deliveries: Iterable[Delivery]) -> tuple[list[OtherDelivery], list[Batch]]:
-        """Pass on forwarded responses. Return the forwarded requests apart from all other messages."""
+        """Relay forwarded responses. Return the remaining messages and the forwarded requests separately."""
         rest: list[OtherDelivery] = []
         forwarded: list[Batch] = []
         for header, message in deliveries:

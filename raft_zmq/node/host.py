@@ -1,4 +1,4 @@
-"""What a node takes from its machine in addition to what a client does. The disk is in storage/disk.py."""
+"""The operating system services that a node needs beyond those of a client. Disk access is in storage/disk.py."""
 
 import os
 import random
@@ -19,10 +19,10 @@ from raft_zmq.wire.client_messages import InjectFault, NodeStatus
 
 
 class NodeHost(Host):
-    """The real machine of one node."""
+    """The real operating system, as opposed to the simulator's."""
 
     def __init__(self) -> None:
-        self._random = random.Random()  # a program that seeds the shared one would give all nodes equal timeouts
+        self._random = random.Random()  # seeding the shared generator would give all nodes identical timeouts
 
     def now_s(self) -> float:
         """Seconds on a monotonic clock that also runs while the machine is suspended."""
@@ -35,7 +35,7 @@ class NodeHost(Host):
         return self._random.uniform(low, high)
 
     def context(self) -> sockets.Context:
-        """A ZeroMQ context for this node alone, which the node terminates."""
+        """Create a private ZeroMQ context, which the node must terminate."""
         return sockets.new_context()
 
     def socket_pair(self) -> tuple[socket.socket, socket.socket]:
@@ -67,5 +67,5 @@ class NodeHost(Host):
     def inject_process_fault(
         self, fault: InjectFault, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]
     ) -> None:
-        """Kill, pause or restart the node on request of a client. Raises SettingsError if that is not possible."""
+        """Kill, pause or restart the node at a client's request. Raises SettingsError if that is not possible."""
         process_faults.inject(fault, discard_data, lose_unsynced)

@@ -1,7 +1,7 @@
-"""Receive the snapshot of a leader, and replace the state machine with it (Figure 13).
+"""Receive a snapshot from the leader, and replace the state machine with it (Figure 13).
 
-Checking and restoring a large snapshot takes many seconds. A thread does that, while the loop continues to reply to the
-leader, to candidates and to probes. Meanwhile, the core returns no entries to apply, and starts no election.
+Verifying and restoring a large snapshot takes many seconds, so it runs in a thread while the loop keeps replying to the
+leader, to candidates and to probes. In the meantime, the core neither returns entries to apply nor starts elections.
 """
 
 from functools import partial
@@ -22,7 +22,7 @@ from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.snapshots import SnapshotReceiver
 from raft_zmq.storage.storage import Storage
 
-INSTALLING = "this node is installing a snapshot of the leader. Try again later"
+INSTALLING = "this node is installing a snapshot from the leader. Try again later"
 
 
 class Installation(msgspec.Struct, eq=False):
@@ -41,7 +41,7 @@ class Installation(msgspec.Struct, eq=False):
         """Store a chunk. The last one starts the installation."""
         if chunk.done:
             self.running = True
-            self.replica.history.restart(self.replica.last_applied)  # the loop may still use the feeds of watchers
+            self.replica.history.restart(self.replica.last_applied)  # the loop may still be using watch feeds
             self.host.start_thread("install", partial(self._install, self.storage.receiver.hand_over(), chunk))
             return
         try:

@@ -1,9 +1,11 @@
-"""One node: its loop gives messages to the core, and does the work that the core has ready.
+"""The node's event loop: it feeds messages to the core and carries out the work that the core returns.
 
-A round is: send to followers, write, sync, send the replies, apply, respond to clients (see `raft_zmq.core`).
+Each round has these steps: send to followers, write, sync, send the replies, apply, respond to clients (see
+`raft_zmq.core`).
 
-Everything happens in one thread, even the sync: what arrives during one sync shares the next one, so each operation
-costs less under load. Snapshot files have a thread of their own. HTTP has one too, and asks the loop by the mailbox.
+Everything, including the sync, runs in one thread. Requests that arrive during a sync share the next one (group
+commit), so the cost per operation drops under load. Snapshots are written in a separate thread. The HTTP server also
+has its own thread, and queries the loop through the mailbox.
 """
 
 import contextlib
@@ -54,19 +56,19 @@ from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 from raft_zmq.wire.node_messages import MemoryFull, Report, ReportRequest
 
-TRANSFER_S = 1.0  # how long a leader that must stop tries to transfer leadership first
-MAINTENANCE_S = 0.1  # a node that is awake runs maintenance this often …
-MAINTENANCE_S_MAX = 0.2  # … and after this long it wakes up for maintenance alone; heartbeats come more often
-TURN_S = 0.002  # maximum time of a turn; then the node reads new messages
+TRANSFER_S = 1.0  # how long a leader tries to transfer leadership before shutting down
+MAINTENANCE_S = 0.1  # maintenance interval while the node is busy
+MAINTENANCE_S_MAX = 0.2  # an idle node wakes for maintenance after this long; heartbeats are more frequent
+TURN_S = 0.002  # maximum duration of a turn before the node reads new messages
 
 
 class Node:
-    """A node made from its settings. Call `run`, or `start`, then `turn` repeatedly, and `close`.
+    """A Raft node. Call `run`, or call `start`, then `turn` repeatedly, and finally `close`.
 
-    `machine` is the state machine to replicate, by default that of `settings`. `make_raft` replaces the built-in Raft.
-    The node reaches files only through `disk`, and clock, network, memory and threads only through `host`; the
-    simulator replaces both. Raises SettingsError or StorageError, before anything listens, if the settings or the disk
-    are not usable.
+    `machine` is the state machine to replicate, by default the one in `settings`. `make_raft` replaces the built-in
+    Raft. The node accesses files only through `disk`, and the clock, network, memory and threads only through `host`;
+    the simulator replaces both. Raises SettingsError or StorageError, before anything listens, if the settings or the
+    disk are not usable.
     """
 
     def __init__(
@@ -82,10 +84,10 @@ class Node:
         self._now_s = self._host.now_s
         self._started_s = self._now_s()
         self._log = self._host.event_log(settings)
-        self._stopping = ""  # the reason
+        self._stopping = ""  # why the node is stopping
         self._maintained_s = self._started_s
-        self._unfinished = False  # the core has more ready, but the turn took long enough
-        self._stuck = False  # the node waits until its next record fits on the disk
+        self._unfinished = False  # the turn ran out of time while the core still had work
+        self._stuck = False  # waiting for disk space for the next record
         self._closers = contextlib.ExitStack()
         self._closers.callback(self._log.flush)
         try:
@@ -208,7 +210,7 @@ class Node:
     def run(self) -> None:
         """Run until `stop` is called; then transfer leadership, close everything and return.
 
-        Raises StorageError if the disk failed: the node can promise nothing more (rule 25).
+        Raises StorageError if the disk fails, because the node can no longer guarantee durability (rule 25).
         """
         with self._closers:
             try:
@@ -223,7 +225,7 @@ class Node:
             self._log.emit(events.NodeStopped(reason=self._stopping))
 
     def stop(self, reason: str) -> None:
-        """Make `run` end soon; from any thread or signal handler."""
+        """Make `run` return soon. Safe to call from any thread or signal handler."""
         self._stopping = reason
         self._mailbox.wake()
 
@@ -234,7 +236,7 @@ class Node:
         self._run_rounds()
 
     def close(self) -> None:
-        """Close the ports and files without a transfer of leadership; `run` does this itself."""
+        """Close the ports and files without transferring leadership; `run` does this itself."""
         self._closers.close()
 
     def _report_start(self) -> None:
@@ -260,10 +262,12 @@ class Node:
 
     def _report_waiting(self) -> None:
         if self.settings.node_id not in self._raft.status().membership.node_ids():
-            self._log.message("info", "In no cluster. Waits for `raftctl init` or `raftctl members add`.")
+            self._log.message(
+                "info", "Not a member of any cluster. Waiting for `raftctl init` or `raftctl members add`."
+            )
 
     def _transfer_leadership(self) -> None:
-        """Before a leader stops: the other nodes then need not wait for a timeout (thesis 3.10)."""
+        """Hand over leadership before shutdown, so that the others need not wait for a timeout (thesis 3.10)."""
         core = self._raft.status()
         if core.role is Role.LEADER and len(core.membership.voters) > 1:
             until_s = self._now_s() + TRANSFER_S
@@ -275,7 +279,7 @@ class Node:
     # -- a turn: what has arrived shares one sync ----------------------------------------------------------------------
 
     def turn(self, timeout_s: float = math.inf) -> None:
-        """Wait for messages until work is due or the timeout ends, and process them. Raises StorageError."""
+        """Wait for messages until work is due or the timeout expires, and process them. Raises StorageError."""
         tick_at_s = self._raft.wake_at_s()
         arrivals = self._network.wait(self._wait_ms(min(tick_at_s, self._now_s() + timeout_s)))
         woke_s = self._now_s()
@@ -307,14 +311,14 @@ class Node:
         messages, forwarded = self._network.from_peers()
         if forwarded:
             self._receive_requests(forwarded)
-        now_s = self._now_s()  # not before any of them was sent: leases depend on that (rule 19)
+        now_s = self._now_s()  # never earlier than their send times; leases depend on this (rule 19)
         for header, message in messages:
             if isinstance(message, MemoryFull):
                 self._memory.peer_is_full(header.sender, now_s)
             elif isinstance(message, ReportRequest | Report):
                 self._reports.receive(header.sender, message)
             elif self._stuck or (isinstance(message, InstallSnapshot) and not self._disk.may_snapshot(now_s)):
-                continue  # as if it was lost: the other node sends it again
+                continue  # treat it as lost; the sender will retransmit
             elif admitted := self._memory.admit(header.sender, message, now_s):
                 self._raft.step(
                     now_s, inputs.Received(header.sender, header.incarnation, admitted, header.bootstrap_id)
@@ -325,7 +329,7 @@ class Node:
             self._local_requests.add(pending.connection, pending)
 
     def _do_timed_work(self, tick_at_s: float) -> None:
-        """Do what is due. The messages of this turn may have postponed the tick: then it changes nothing."""
+        """Run the timers that are due. The tick is a no-op if this turn's messages have postponed it."""
         now_s = self._now_s()
         if now_s >= tick_at_s:
             self._raft.step(now_s, inputs.Tick())
@@ -334,7 +338,7 @@ class Node:
         self._network.send_delayed(now_s)
 
     def _run_maintenance(self, now_s: float) -> None:
-        """Check what needs no check for each message."""
+        """Run the periodic checks that are not needed for every message."""
         self._maintained_s = now_s
         self._network.check_connections(now_s)
         self._addresses.save()
@@ -361,7 +365,7 @@ class Node:
                 self._step(inputs.Propose(0, [msgspec.msgpack.encode(advance)]))
 
     def _start_clock(self, term: int) -> None:
-        """Count cluster time only from the election on. Earlier leaders have counted the time before it."""
+        """Advance cluster time only from the election onward. Earlier leaders accounted for the time before."""
         if term != self._clock_term:
             self._clock_term = term
             self._clock.restart(self._now_s())
@@ -375,13 +379,13 @@ class Node:
             self._raft.step(now_s, inputs.MemoryChanged(self._memory.level))
 
     def _check_successor(self) -> None:
-        """Leave a cluster that was recovered from the data of another node. Raises RestartError."""
+        """Leave a cluster that was recovered from another node's data. Raises RestartError."""
         if successor := self._network.peers.successor:
             self._storage.mark_outdated(successor)
             raise RestartError(f"data_dir {self.settings.data_dir} has {OUTDATED_DATA}.")
 
     def _raise_protocol_version(self, membership: Membership) -> None:
-        """After an upgrade of all members, use the newest version of the protocol. Then no older node can return."""
+        """Switch to the latest protocol version once all members support it. Older nodes cannot rejoin after that."""
         newest = NODE_PROTOCOL_VERSION
         if membership.protocol_version < newest and self._network.all_support(newest, membership.node_ids()):
             self._step(inputs.RaiseProtocolVersion(newest))
@@ -389,9 +393,9 @@ class Node:
     # -- a round: what the core has ready ------------------------------------------------------------------------------
 
     def _run_rounds(self) -> None:
-        """Run rounds until nothing is ready, or until this turn has taken long: then the next turn begins at once.
+        """Run rounds until nothing is ready or the turn runs out of time, in which case the next starts immediately.
 
-        The time of the syncs does not count. Otherwise a node with a slow disk would do less in a turn than arrives.
+        Time spent in syncs does not count. Otherwise a node with a slow disk could not keep up with incoming messages.
         """
         until_s = self._now_s() + TURN_S
         self._unfinished = self._raft.has_ready()
@@ -400,7 +404,7 @@ class Node:
             self._unfinished = self._raft.has_ready()
 
     def _run_round(self) -> float:
-        """Do the work of one Ready in the order that Raft needs; returns how long the sync took."""
+        """Process one Ready in the order that Raft requires. Returns the sync duration."""
         ready = self._raft.ready()
         self._network.to_peers(ready.messages)  # followers write while this node does (thesis 10.2.1)
         self._send_snapshot_chunks(ready)
@@ -408,7 +412,7 @@ class Node:
         self._network.to_peers(ready.messages_after_sync)
         self._check_disk_after(ready, sync_s)
         for event in ready.events:
-            self._log.emit(event)  # before the entries are applied that are committed because of it
+            self._log.emit(event)  # log the event before applying the entries that it committed
         self._requests.decided(ready, self._replica.last_applied)
         self._memory.full_followers = ready.full_memory
         if ready.committed:
@@ -425,10 +429,10 @@ class Node:
         return sync_s
 
     def _send_snapshot_chunks(self, ready: Ready) -> None:
-        """Only one snapshot is open at a time, so a node that is down must not close that of another one."""
+        """Skip unreachable nodes: only one snapshot is open at a time, and another follower may be using it."""
         for to, message in ready.snapshot_sends:
             if not self._network.peers.reaches(to):
-                continue  # as if the message was lost
+                continue  # treat the message as lost
             try:
                 filled = self._storage.fill_chunk(message)
             except DiskFullError:  # the data directory was deleted, or too many files are open
@@ -465,7 +469,7 @@ class Node:
 
     def _apply(self, committed: Sequence[Entry]) -> None:
         committed_s = self._now_s()
-        if committed[0].index <= self._replica.last_applied:  # another Raft may ignore `Stored.applied_index`
+        if committed[0].index <= self._replica.last_applied:  # a custom Raft may ignore `Stored.applied_index`
             committed = committed[self._replica.last_applied + 1 - committed[0].index :]
         results = self._replica.apply(committed)
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
@@ -496,22 +500,23 @@ class Node:
             self._storage.discard()
             raise RestartError(
                 f"data_dir {self.settings.data_dir} holds entries up to {event.last_log_index}, but this node has "
-                f"acknowledged entries up to {event.acknowledged_index}: the disk lost them, or it is an old copy. "
-                "Start the node again: it joins with an empty data directory."
+                f"acknowledged entries up to {event.acknowledged_index}: the disk lost them, or it is a stale copy. "
+                "Restart the node, and it will rejoin with an empty data directory."
             )
         elif isinstance(event, events.CommittedEntryConflict):
             raise StorageError(
-                f"data_dir {self.settings.data_dir} holds committed entry {event.index} of term {event.own_term}, but "
-                f"the leader has an entry of term {event.leader_term} there. Probably, another node was started with "
-                "an old copy of its data. Stop writing, and keep a copy of all data directories."
+                f"data_dir {self.settings.data_dir} holds committed entry {event.index} from term {event.own_term}, "
+                f"but the leader has an entry from term {event.leader_term} at that index. Another node was probably "
+                "started from a stale copy of its data. Stop writing, and keep a copy of all data directories."
             )
 
     # -- a full disk ---------------------------------------------------------------------------------------------------
 
     def _wait_for_space(self, error: DiskFullError) -> None:
-        """Wait until the next attempt to write, and reject requests meanwhile. Raises the error if the node must stop.
+        """Reject requests until it is time to retry the write. Re-raises the error if the node is stopping.
 
-        The node votes for no other node, acknowledges nothing and ignores its peers. If it led, they elect another one.
+        The node grants no votes, acknowledges nothing and ignores its peers. If it was the leader, they elect a new
+        one.
         """
         if not self._stuck:
             self._stuck = True
@@ -528,7 +533,7 @@ class Node:
     # -- requests about this node --------------------------------------------------------------------------------------
 
     def _respond(self, pending: Pending) -> int:
-        """Handle a request that needs no other node. Responses count as 0 bytes, as the time limit is enough."""
+        """Handle a node-local request. Most responses count as 0 bytes, because the time budget is enough."""
         match pending.request:
             case wire.Status():
                 self._responses.done(pending, self.status())
@@ -550,7 +555,7 @@ class Node:
 
     def _inject_fault(self, pending: Pending, fault: wire.InjectFault) -> None:
         if not self.settings.fault_injection:
-            message = "fault_injection is off on this node. Set RAFT_FAULT_INJECTION=true to allow it"
+            message = "fault_injection is disabled on this node. Set RAFT_FAULT_INJECTION=true to enable it"
             self._responses.reject(pending, "not_allowed", message)
             return
         try:
@@ -563,7 +568,7 @@ class Node:
     # -- calls from other parts ----------------------------------------------------------------------------------------
 
     def status(self) -> wire.NodeStatus:
-        """The node's state; only for the loop's own thread."""
+        """Return the node's state. Call this only from the loop's thread."""
         return status.node_status(
             self._raft,
             self._storage,

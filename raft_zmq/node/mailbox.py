@@ -1,4 +1,4 @@
-"""Let other threads call functions in the loop of the node. Only the loop may use the state of the node."""
+"""Let other threads run functions in the node's loop, which alone may access the node's state."""
 
 import contextlib
 import socket
@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 class Mailbox:
-    """Stores calls until the loop runs them. `socket` becomes readable to wake up the loop."""
+    """Queues calls until the loop runs them. `socket` becomes readable to wake up the loop."""
 
     def __init__(self, pair: tuple[socket.socket, socket.socket] | None = None) -> None:
         self.socket, self._wake_socket = pair or socket.socketpair()
@@ -43,11 +43,11 @@ class Mailbox:
         self.wake()
 
     def wake(self) -> None:
-        with contextlib.suppress(OSError):  # its buffer is full, so the loop is awake already, or the node has stopped
+        with contextlib.suppress(OSError):  # either a wakeup is already pending, or the node has stopped
             self._wake_socket.send(b"\0")
 
     def run_waiting(self) -> None:
-        """Run the waiting calls; only for the loop."""
+        """Run the queued calls. Call this only from the loop."""
         with contextlib.suppress(BlockingIOError):
             while self.socket.recv(4096):
                 pass

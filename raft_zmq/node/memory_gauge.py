@@ -1,4 +1,4 @@
-"""Measure the memory of the process, and read its limit from the control groups (cgroups(7))."""
+"""Measure the process's memory usage, and read its limit from cgroups(7)."""
 
 import contextlib
 import ctypes
@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Final
 
 CONTROL_GROUPS: Final = Path("/sys/fs/cgroup")
-_NO_LIMIT_BYTES: Final = 1 << 60  # version 1 has no word for "none", but a number near 2**63
+_NO_LIMIT_BYTES: Final = 1 << 60  # cgroup v1 reports "no limit" as a number near 2**63
 _OWN_GROUPS: Final = Path("/proc/self/cgroup")
 _OWN_PAGES: Final = Path("/proc/self/statm")
 
 
 class MemoryGauge:
-    """The memory of this process. `limits` are files with a limit, by default those of its control groups."""
+    """Measures this process's memory. `limits` are the files to read the limit from (default: its cgroups')."""
 
     def __init__(self, limits: Sequence[Path] | None = None) -> None:
         self._limits = limit_files() if limits is None else limits
@@ -31,12 +31,12 @@ class MemoryGauge:
         return lowest if lowest < _NO_LIMIT_BYTES else 0
 
     def used_bytes(self) -> int:
-        """The memory of the process without the pages of files, which the kernel can free."""
+        """Return resident memory, excluding file-backed pages, which the kernel can reclaim."""
         _, resident, shared, *_ = _OWN_PAGES.read_text(encoding="utf-8").split()
         return (int(resident) - int(shared)) * os.sysconf("SC_PAGE_SIZE")
 
     def allocated_blocks(self) -> int:
-        """The number of memory blocks that Python uses. Counting takes some milliseconds."""
+        """The number of memory blocks that Python uses. Counting takes a few milliseconds."""
         return sys.getallocatedblocks()
 
     def return_freed(self) -> None:
@@ -47,7 +47,7 @@ class MemoryGauge:
 
 
 def limit_files(root: Path = CONTROL_GROUPS, own_groups: Path = _OWN_GROUPS) -> list[Path]:
-    """The files with a memory limit for this process: of its control group and of those around it.
+    """Return the memory limit files of this process's cgroup and its ancestors.
 
     A container may see its own group as the root, whatever its path is outside.
     """

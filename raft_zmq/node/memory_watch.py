@@ -1,8 +1,8 @@
-"""Compare the memory of the process with its limit, so that backpressure acts before the kernel kills the node.
+"""Compare memory usage with the limit, so that backpressure applies before the kernel OOM-kills the node.
 
-The limit is that of the control group, as containers and systemd set it (cgroups(7)). Without a limit, memory is never
-full. The limit is read again every second, because it can be raised while the node runs. core/backpressure.py has the
-rules that follow from the level.
+The limit comes from the cgroup, as set by container runtimes and systemd. Without a limit, memory is never full. The
+limit is reread every second, because it can be raised at runtime. core/backpressure.py defines what happens at each
+level.
 """
 
 import math
@@ -16,27 +16,27 @@ from raft_zmq import events
 from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSnapshot, MemoryLevel, PeerMessage
 from raft_zmq.node.memory_gauge import MemoryGauge
 
-# Shares of the limit:
+# Fractions of the limit:
 TIGHT_SHARE: Final = 0.60  # the log is compacted early, so that a snapshot frees it before memory is full
 FREE_SHARE: Final = 0.70  # memory is no longer full
 FULL_SHARE: Final = 0.75  # the rest is for snapshots and messages
 REUSED_SHARE: Final = 0.78  # up to this, memory is not full as long as new data reuses the memory of deleted data
 EXHAUSTED_SHARE: Final = 0.85  # with equal limits, the leader has rejected writes long before a follower gets here
-FRAGMENTED_SHARE: Final = 0.90  # up to this, it is not full after many deletes, until it grows by GROWTH_SHARE
+FRAGMENTED_SHARE: Final = 0.90  # up to this, mass deletes clear the full state until usage grows by GROWTH_SHARE
 GROWTH_SHARE: Final = 0.01
 LAST_SHARE: Final = 0.95  # a follower drops entries even if a majority needs it
 OLD_ENTRIES_SHARE: Final = 0.01
 
-REUSED_BLOCKS: Final = 0.95  # of the blocks that Python had allocated when the memory became full
+REUSED_BLOCKS: Final = 0.95  # fraction of the blocks that were allocated when memory became full
 FRAGMENTED_BLOCKS: Final = 0.80  # the same above REUSED_SHARE; more than compacting the log frees
-ENTRY_COPIES: Final = 3  # of a received entry: in the log, in the record for the disk, and in the state
-CHECK_SHARE: Final = 0.005  # of the limit in new entries, after which the use is read again
-LIMIT_S: Final = 1.0  # between two reads of the limit, which need more time than the use
-RETURN_S: Final = 10.0  # between two returns of freed memory to the kernel, while memory is not full
-COUNT_S: Final = 1.0  # between two counts of the blocks, which take some milliseconds
-LEVELS_VERSION: Final = 3  # of the protocol; an older leader ignores the level in AppendReply, and needs MemoryFull
-PEER_FULL_S: Final = 2.0  # how long MemoryFull of an older follower counts; it repeats the message while it is full
-SNAPSHOT_RETRY_S: Final = 30.0  # after a snapshot that is too large; the leader may have a smaller one by then
+ENTRY_COPIES: Final = 3  # copies of a received entry: in the log, the WAL record and the state machine
+CHECK_SHARE: Final = 0.005  # recheck usage after this fraction of the limit has been appended
+LIMIT_S: Final = 1.0  # interval for reading the limit, which is slower than reading the usage
+RETURN_S: Final = 10.0  # interval for returning freed memory to the kernel while memory is not full
+COUNT_S: Final = 1.0  # interval for counting blocks, which takes a few milliseconds
+LEVELS_VERSION: Final = 3  # protocol version; older leaders ignore the level in AppendReply and need MemoryFull
+PEER_FULL_S: Final = 2.0  # how long an older follower's MemoryFull stays valid; it is repeated while full
+SNAPSHOT_RETRY_S: Final = 30.0  # delay after an oversized snapshot; the leader may have a smaller one by then
 
 
 class MemoryWatch:
@@ -54,14 +54,14 @@ class MemoryWatch:
         self.limit_bytes = self._gauge.limit_bytes()
         self._empty_bytes = self._gauge.used_bytes() if self.limit_bytes else 0
         self._limit_at_s = 0.0
-        self._admitted_bytes = 0  # of entries from the leader since the last check
-        self._logged_bytes = 0  # of entries that were written since then
+        self._admitted_bytes = 0  # entry bytes received from the leader since the last check
+        self._logged_bytes = 0  # entry bytes written since the last check
         self._blocks_max = 0  # blocks that Python had allocated when the memory became full; 0 if it is not
-        self._cleared_bytes = 0  # the use when it last stopped being full
+        self._cleared_bytes = 0  # usage when the full state last cleared
         self._count_at_s = 0.0
         self._return_at_s = 0.0
         self._too_large_until_s = -math.inf  # the leader's snapshot does not fit
-        self._full_peers: dict[str, float] = {}  # when each one sent MemoryFull last
+        self._full_peers: dict[str, float] = {}  # when each peer last sent MemoryFull
 
     @property
     def full(self) -> bool:
@@ -73,7 +73,7 @@ class MemoryWatch:
 
     @property
     def old_entries_bytes_max(self) -> float:
-        """For entries before the snapshot, when the node starts. The disk holds more of them than the memory did."""
+        """Memory budget for pre-snapshot entries at startup. The disk retains more of them than memory did."""
         return OLD_ENTRIES_SHARE * self.limit_bytes or math.inf
 
     @property
@@ -84,20 +84,20 @@ class MemoryWatch:
     def reject_reason(self) -> str:
         """Why this node, as the leader, accepts only writes that free memory; "" if it accepts all."""
         if self.full:
-            used = f"the leader uses {self.used_bytes >> 20} of {self.limit_bytes >> 20} MiB"
+            used = f"the leader is using {self.used_bytes >> 20} of {self.limit_bytes >> 20} MiB"
         elif self.full_followers:
-            used = f"the memory of {' and '.join(sorted(self.full_followers))} is full"
+            used = f"memory is full on {' and '.join(sorted(self.full_followers))}"
         else:
             return ""
         return f"{used}, and the rest of the limit is reserved. Delete keys, or raise the memory limit of all nodes"
 
     def check(self, now_s: float) -> events.MemoryStateChanged | None:
-        """Read use and limit. Returns an event if `full` has changed."""
+        """Read the usage and the limit. Returns an event if `full` has changed."""
         before = self.full
         if now_s >= self._limit_at_s:
             self._limit_at_s = now_s + LIMIT_S
             self.limit_bytes = self._gauge.limit_bytes()
-        if self.tight and now_s >= self._return_at_s:  # or deleted data would go on causing snapshots and alerts
+        if self.tight and now_s >= self._return_at_s:  # otherwise deleted data keeps triggering snapshots and alerts
             self._return_at_s = now_s + RETURN_S
             self._gauge.return_freed()
         self.used_bytes = self._gauge.used_bytes() if self.limit_bytes else 0
@@ -114,7 +114,7 @@ class MemoryWatch:
         return self._logged_bytes >= CHECK_SHARE * self.limit_bytes > 0
 
     def peer_is_full(self, peer: str, now_s: float) -> None:
-        """Record a MemoryFull, the only report of a follower before LEVELS_VERSION."""
+        """Record a MemoryFull, which is how followers older than LEVELS_VERSION report full memory."""
         self._full_peers[peer] = now_s
 
     def admit(self, sender: str, message: PeerMessage, now_s: float) -> PeerMessage | None:
@@ -147,10 +147,10 @@ class MemoryWatch:
         return MemoryLevel.EXHAUSTED if self.used_bytes >= EXHAUSTED_SHARE * self.limit_bytes else MemoryLevel.FULL
 
     def _is_full(self, now_s: float) -> bool:
-        """Compare use and limit, after the C library has returned its free memory to the kernel.
+        """Compare usage with the limit, after the C library has returned its free memory to the kernel.
 
-        After small values are deleted, Python returns little memory to the kernel, but it reuses it. Once the memory
-        was full, the number of allocated blocks therefore shows whether there is space again.
+        After small values are deleted, Python reuses their memory but returns little of it to the kernel. Once memory
+        has been full, the number of allocated blocks is therefore the better sign of free space.
         """
         threshold_bytes = (FREE_SHARE if self._blocks_max else FULL_SHARE) * self.limit_bytes
         is_due = now_s >= self._count_at_s or not self._blocks_max

@@ -1,4 +1,4 @@
-"""All sockets of a node: the ports for clients and peers, and the ZAP handler that checks keys."""
+"""A node's sockets: the client port, the peer port, and the ZAP handler that authenticates keys."""
 
 import contextlib
 import socket
@@ -28,11 +28,11 @@ from raft_zmq.transport.zap import ZapHandler
 from raft_zmq.wire.client_messages import Batch, Response
 from raft_zmq.wire.node_messages import NodeMessage
 
-KEYS_INTERVAL_S = 1.0  # between two reads of the keys
+KEYS_INTERVAL_S = 1.0  # interval for reloading the keys
 
 
 class Network:
-    """The network of one node, for the thread of its loop. `peer_lost` receives the ID of a disconnected member."""
+    """A node's network I/O, used only by the loop's thread. `peer_lost` is called when a member disconnects."""
 
     def __init__(
         self,
@@ -93,7 +93,7 @@ class Network:
         return Arrivals(self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable)
 
     def from_peers(self) -> tuple[list[OtherDelivery], list[Batch]]:
-        """Return the messages of other nodes, and the requests that they forwarded."""
+        """Return the messages from other nodes, and the requests that they forwarded."""
         received = self.peers.receive()
         return self._forwarding.receive(self._faults.incoming(received) if self._faults else received)
 
@@ -101,7 +101,7 @@ class Network:
         return self._forwarding.send_on(self._clients.receive())
 
     def to_peers(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
-        """Send each peer its messages in order. Equal messages for several peers are encoded once."""
+        """Send each peer its messages in order. Identical messages for several peers are encoded once."""
         if not messages:
             return
         by_peer: dict[str, list[PeerMessage]] = {}
@@ -112,7 +112,7 @@ class Network:
             by_messages.setdefault(tuple(map(id, batch)), []).append(to)
         for peers in by_messages.values():
             self._send(peers, by_peer[peers[0]])
-        self._host.yield_cpu()  # otherwise, the I/O thread of libzmq waits while all cores are busy
+        self._host.yield_cpu()  # otherwise libzmq's I/O thread is starved when all cores are busy
 
     def to_clients(self, responses_by_client: dict[bytes, list[Response]]) -> None:
         """Send each client its responses. Those to disconnected clients are dropped."""
@@ -136,11 +136,11 @@ class Network:
         self.peers.set_members(members.values(), membership.bootstrap_id, version, membership.predecessors, leaving)
 
     def all_support(self, protocol_version: int, node_ids: Iterable[str]) -> bool:
-        """Whether all other nodes have said that they support this version of the protocol."""
+        """Whether all other nodes have announced support for this protocol version."""
         return all(self.peers.supports(node_id, protocol_version) for node_id in node_ids if node_id != self._node_id)
 
     def has_invalid_keys(self) -> bool:
-        """Whether the old keys stay in use, because the keys folder is invalid."""
+        """Whether the old keys are still in use because the keys directory is invalid."""
         return self._keys is not None and self._keys.invalid
 
     def close(self) -> None:
@@ -148,7 +148,7 @@ class Network:
         self._closers.close()
 
     def to_peer(self, peer: str, message: NodeMessage) -> bool:
-        """Send a message that does not belong to Raft. Returns False without a connection."""
+        """Send a non-Raft message. Returns False if the peer is not connected."""
         if not self.peers.reaches(peer):
             return False
         self._send([peer], [message])
@@ -167,12 +167,12 @@ class Network:
             self.peers.send([peer], self._faults.outgoing(peer, messages))
 
     def _check_keys(self, keys: KeyRing) -> None:
-        """Use changed keys. If the folder is invalid, for example half written, the old keys stay in use."""
+        """Reload changed keys. If the directory is invalid, for example half written, keep the old keys."""
         before = keys.current
         try:
             keys.refresh()
         except SettingsError as error:
-            self._log.message("error", f"The old keys stay in use: {error}")
+            self._log.message("error", f"Keeping the old keys: {error}")
         current = keys.current
         if current == before:
             return

@@ -1,8 +1,7 @@
-"""A new start of the same command in this process, and the faults that end or pause the whole process.
+"""Re-execute the node in place, and inject faults that kill or pause the whole process.
 
-Inside a container, nothing can kill or suspend process 1. The node therefore does it itself. It replaces its program
-with a new start of the same command, which first waits for the end of the fault. As after a kill, the old program
-closes and writes nothing.
+Inside a container, nothing can kill or suspend PID 1, so the node does it to itself: it re-executes its own command,
+and the new program waits for the fault to expire. As with a real kill, the old program closes and flushes nothing.
 """
 
 import atexit
@@ -18,38 +17,38 @@ from typing import NoReturn
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire.client_messages import InjectFault
 
-RESPONSE_S = 0.1  # for the response to the client that injected the fault
-START_AT = "NODE_START_AT_S"  # environment variable of the new start: a time of the monotonic clock
-LOST_BYTES = "NODE_LOST_BYTES"  # another one: what a power failure took
+RESPONSE_S = 0.1  # time to respond to the client that injected the fault
+START_AT = "NODE_START_AT_S"  # environment variable: when the new program starts, on the monotonic clock
+LOST_BYTES = "NODE_LOST_BYTES"  # environment variable: bytes lost in an injected power failure
 
 
 def inject(fault: InjectFault, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]) -> None:
-    """Start the fault when the node has responded to the client. Raises SettingsError outside the main thread."""
+    """Start the fault after the node has responded to the client. Raises SettingsError outside the main thread."""
     if threading.current_thread() is not threading.main_thread():
-        raise SettingsError(f"fault: {fault.kind} needs a node that runs as a program of its own.")
+        raise SettingsError(f"fault: {fault.kind} requires a node that runs in its own process.")
     end_s = time.monotonic() + fault.duration_s
     signal.signal(signal.SIGALRM, lambda *_: _carry_out(fault, end_s, discard_data, lose_unsynced))
     signal.setitimer(signal.ITIMER_REAL, RESPONSE_S)
 
 
 def wait_for_start() -> None:
-    """Wait for the end of the fault that ended the previous program, if there was one."""
+    """Wait until the fault that killed the previous program, if any, has expired."""
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
     time.sleep(max(0.0, float(os.environ.pop(START_AT, 0)) - time.monotonic()))
 
 
 def lost_bytes() -> int:
-    """The unsynced data that was lost before this start in an injected power failure, in bytes; -1 without one."""
+    """Return the unsynced bytes lost in an injected power failure before this start, or -1 if there was none."""
     return int(os.environ.pop(LOST_BYTES, -1))
 
 
 def _carry_out(
     fault: InjectFault, end_s: float, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]
 ) -> None:
-    """A process that is killed without a duration ends, and its container with it."""
+    """A kill without a duration makes the process exit, which also stops its container."""
     match fault.kind:
         case "pause":
-            # PyDLL keeps the interpreter's lock, so that all threads wait. A signal such as SIGTERM ends the pause.
+            # PyDLL holds the GIL, so all threads block. A signal such as SIGTERM ends the pause.
             ctypes.PyDLL(None).poll(None, 0, round(fault.duration_s * 1000))
         case "restart":
             atexit.register(start_again, end_s)
@@ -66,6 +65,6 @@ def _carry_out(
 
 
 def start_again(at_s: float = 0.0, /, **environment: str) -> NoReturn:
-    """Replace the program at once, with all its threads and its memory. The new one starts at this time."""
+    """Replace the program immediately, discarding its threads and memory. The new program starts at `at_s`."""
     environment = {**os.environ, START_AT: str(at_s), **environment}
     os.execve(sys.executable, sys.orig_argv, environment)

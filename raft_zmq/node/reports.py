@@ -1,7 +1,7 @@
-"""The data of the cluster page: the state and the recent events of every member.
+"""Data for the cluster page: each member's state and recent events.
 
-A node knows only itself. Each time its page refreshes, the node asks the other members for new reports, and returns the
-latest ones that have arrived. A node whose page nobody views sends no such messages.
+A node knows only its own state. Each time its page refreshes, the node requests new reports from the other members and
+returns the latest ones it has received. No such messages are sent unless someone is viewing the page.
 """
 
 from collections.abc import Callable, Iterable
@@ -11,7 +11,7 @@ import msgspec
 from raft_zmq.observability.http import MemberReport
 from raft_zmq.wire.node_messages import NodeMessage, Report, ReportRequest
 
-REQUEST_INTERVAL_S = 0.1  # minimum; many viewers cause no more messages
+REQUEST_INTERVAL_S = 0.1  # minimum, so that more viewers do not cause more messages
 
 
 class Reports(msgspec.Struct, eq=False):

@@ -1,7 +1,7 @@
-"""The address book of a node: created from its settings and its data directory, and saved there.
+"""A node's address book, initialized from its settings and persisted in its data directory.
 
-So the nodes find each other after they were all stopped. A damaged file counts as missing, and a node that has
-forgotten its number gets it from the others.
+This lets the nodes find each other after a full shutdown. A corrupt file is treated as missing, and a node that has
+lost its sequence number recovers it from its peers.
 """
 
 import contextlib
@@ -29,7 +29,7 @@ def load(directory: Path, disk: Disk = REAL_DISK) -> tuple[Contact, ...]:
 
 
 def save(directory: Path, contacts: Sequence[Contact], disk: Disk = REAL_DISK) -> None:
-    """Replace the file. A full disk is no reason to stop the node."""
+    """Replace the file. Errors such as a full disk are ignored, because the node can run without it."""
     with contextlib.suppress(OSError):
         write_durably(disk, directory / _FILE, msgspec.json.format(msgspec.json.encode(contacts)) + b"\n")
 
@@ -38,7 +38,7 @@ class SavedAddressBook(AddressBook):
     """An address book that saves its contacts in the data directory."""
 
     def __init__(self, config: Config, data_dir: str, disk: Disk = REAL_DISK) -> None:
-        """Save the new number of this start before another node can learn it."""
+        """Persist this start's sequence number before any other node can learn it."""
         listed = (member for member in config.initial_members if member.node_id == config.node_id)
         own = config.own_record or next(listed, Member(config.node_id))
         self._directory = Path(data_dir)

@@ -20,7 +20,7 @@ BEHIND_MAX = 4096
 
 
 class Lag:
-    """Detects a node that stays behind: it lacks an entry that was committed LAG_S ago."""
+    """Detects persistent lag: the node has not applied an entry that was committed LAG_S ago."""
 
     def __init__(self) -> None:
         self.lasting = False
@@ -62,9 +62,9 @@ def node_status(
     invalid_keys: bool = False,
     uptime_s: float,
 ) -> NodeStatus:
-    """Collect the status from the parts of the node. `address_of` returns the address of a member for clients.
+    """Collect the status from the node's components. `address_of` returns a member's client address.
 
-    `stuck`: the node waits for disk space.
+    `stuck`: the node is waiting for disk space.
     """
     core, log = raft.status(), raft.log
     membership = core.membership
@@ -125,7 +125,7 @@ def log_range(log: LogView, first_index: int, limit: int) -> list[LogEntry]:
 
 
 def _checksum(data: bytes) -> int:
-    """Hash the data of an entry. The data itself is secret, because it contains the session IDs of clients."""
+    """Hash an entry's data. The data itself is secret, because it contains client session IDs."""
     return int.from_bytes(hashlib.blake2b(data, digest_size=8).digest(), "big")
 
 

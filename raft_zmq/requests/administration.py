@@ -1,4 +1,4 @@
-"""Requests of an administrator that go through the core: start a cluster, change its members, transfer leadership."""
+"""Admin requests that go through the core: bootstrap, membership changes and leadership transfer."""
 
 import os
 from collections.abc import Callable
@@ -15,7 +15,7 @@ BOOTSTRAP_ID_BYTES = 8
 def core_input(
     ticket: int, request: wire.Request, membership: Membership, random_bytes: Callable[[int], bytes] = os.urandom
 ) -> Input:
-    """Return the input of the core for a request. Raises SettingsError if it names unknown members."""
+    """Return the core input for a request. Raises SettingsError if it refers to unknown members."""
     match request:
         case wire.BootstrapCluster():
             return Bootstrap(ticket, random_bytes(BOOTSTRAP_ID_BYTES).hex(), NODE_PROTOCOL_VERSION)
@@ -24,17 +24,15 @@ def core_input(
         case wire.ChangeMembers() as change:
             unknown = [name for name in (*change.promote, *change.remove) if membership.member(name) is None]
             if unknown:
-                raise SettingsError(
-                    f"expected names of members, found {', '.join(unknown)}; see `raftctl members list`"
-                )
+                raise SettingsError(f"expected member names, found {', '.join(unknown)}; see `raftctl members list`")
             if present := [member.node_id for member in change.add if membership.member(member.node_id)]:
                 raise SettingsError(
                     f"{', '.join(present)}: expected new nodes, found members. `raftctl members list` shows their "
-                    "addresses. To move a member, start it at its new address, with settings that name a running node: "
-                    "the others then use this address"
+                    "addresses. To move a member, start it at its new address, with settings that list a running "
+                    "node. The other nodes then pick up the new address"
                 )
             return ChangeMembership(ticket, *_wanted(membership, change))
-    raise AssertionError(f"not a request of this kind: {request}")
+    raise AssertionError(f"not an admin request: {request}")
 
 
 def _wanted(membership: Membership, change: wire.ChangeMembers) -> tuple[tuple[Member, ...], tuple[Member, ...]]:

@@ -1,4 +1,4 @@
-"""Requests that take long, processed for a limited time in each turn of the loop, one client after the other.
+"""A round-robin queue for expensive requests, with a time budget for each turn of the loop.
 
 A scan can read ten thousand keys, and a client can send thousands of scans at once. Heartbeats and other clients wait
 for one scan and WORK_S at most.
@@ -9,15 +9,15 @@ from collections import deque
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
-WORK_S = 0.01  # in one turn
-RESPONSE_BYTES_MAX = 32 << 20  # in one turn: the node sends the responses at its end
-ITEMS_IN_TURN = 64  # of one client, before the next client's
+WORK_S = 0.01  # time budget per turn
+RESPONSE_BYTES_MAX = 32 << 20  # per turn, because responses are buffered until the turn ends
+ITEMS_IN_TURN = 64  # items per client before moving on to the next
 
 T = TypeVar("T")
 
 
 class FairQueue(Generic[T]):
-    """Waiting items by connection. `process` returns the approximate size of an item's response in bytes."""
+    """Queues items per connection. `process` returns the approximate size of an item's response in bytes."""
 
     def __init__(self, process: Callable[[T], int], clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock

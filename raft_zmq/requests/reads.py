@@ -1,4 +1,4 @@
-"""Linearizable reads: they wait for a read index, then until the state machine has applied it (§8, rule 18)."""
+"""Linearizable reads, which wait for a read index and then for the state machine to apply it (§8, rule 18)."""
 
 import time
 from collections import deque
@@ -13,7 +13,7 @@ QUERY_BYTES_MAX = 16 << 10
 
 
 class Reads:
-    """The reads of one node. `query` asks the state machine, and `hold` takes over a long poll."""
+    """Tracks a node's pending reads. `query` reads from the state machine, and `hold` parks a long poll."""
 
     def __init__(
         self,
@@ -61,7 +61,7 @@ class Reads:
         self._due.run()
 
     def begin_turn(self) -> None:
-        """Go on with reads that took too long for the last turn."""
+        """Resume the reads that did not fit into the previous turn."""
         self._due.begin_turn()
         self._due.run()
 

@@ -1,4 +1,4 @@
-"""All requests of one node: what each one waits for, and its response."""
+"""Track a node's pending requests, and respond when they complete."""
 
 import itertools
 import math
@@ -30,9 +30,9 @@ class Requests:
     """The requests that go through the core. The caller repeats these steps:
 
     1. `receive` takes the requests that have arrived.
-    2. `begin_turn` returns the inputs for the core: all waiting writes are one, and all waiting reads.
-    3. `decided` and `applied` take the results of each Ready, `leadership_lost` the end of this node's leadership.
-    4. `expire` ends long polls; call it several times a second.
+    2. `begin_turn` returns the inputs for the core: one batch of pending writes and one batch of pending reads.
+    3. `decided` and `applied` process the results of each Ready, and `leadership_lost` handles stepping down.
+    4. `expire` times out long polls; call it several times a second.
     """
 
     def __init__(
@@ -48,7 +48,7 @@ class Requests:
         random_bytes: Callable[[int], bytes] = os.urandom,
         replica: Replica | None = None,
     ) -> None:
-        """`address_of` returns the current address of a member for clients. Long polls need the node's `replica`."""
+        """`address_of` returns a member's current client address. Long polls need the node's `replica`."""
         replica = replica or Replica(KeyValueStore())
         self._is_store = replica.store is not None
         self._raft = raft
@@ -60,8 +60,8 @@ class Requests:
         self._watches = Watches(replica, responses, clock, lambda: raft.status().membership.bootstrap_id)
         self._lock_waits = LockWaits(replica, responses)
         self._random_bytes = random_bytes
-        self._administration: list[Pending] = []  # requests of administrators, for the next turn
-        self._credit_bytes = math.inf  # for proposals, as of the last Ready; each proposal leads to a new one
+        self._administration: list[Pending] = []  # admin requests for the next turn
+        self._credit_bytes = math.inf  # proposal credit as of the last Ready; each proposal triggers a new Ready
         self._tickets = itertools.count(1)
         self._asked: dict[int, list[Pending]] = {}  # by ticket, until the core decides
         self._in_log: dict[int, Pending] = {}  # by index, until applied, or until a change is complete …
@@ -70,8 +70,8 @@ class Requests:
     def receive(self, batches: Iterable[wire.Batch], now_s: float, memory_full: str = "") -> list[Pending]:
         """Accept requests up to the limits; returns those that do not concern the core.
 
-        `memory_full` is the reason why this node, as the leader, accepts only writes that free memory. "": it accepts
-        all. Other nodes redirect the client, because the leader may have a higher limit.
+        `memory_full` is the reason why this node, as the leader, accepts only writes that free memory. It is "" if all
+        writes are accepted. Other nodes redirect the client, because the leader may have a higher limit.
         """
         if memory_full and self._raft.status().role is not Role.LEADER:
             memory_full = ""
@@ -109,13 +109,15 @@ class Requests:
         elif isinstance(request, wire.Watch) and self._is_store:
             self._watches.add(pending, request)
         else:
-            self._responses.reject(pending, "invalid", "watches need the key-value store, not a custom state machine")
+            self._responses.reject(
+                pending, "invalid", "watches require the key-value store, not a custom state machine"
+            )
 
     def _protocol_version(self) -> int:
         return version_1.spoken_version(self._raft.status().membership)
 
     def expire(self, now_s: float) -> None:
-        """Respond to the long polls whose time is over."""
+        """Respond to the long polls that have timed out."""
         self._watches.expire(now_s)
         self._lock_waits.expire(now_s)
 
@@ -186,23 +188,23 @@ class Requests:
         self._watches.run(writes_waited=True)
 
     def _membership_changed(self, entry: Entry) -> None:
-        """Report success once the configuration that a change leads to is committed.
+        """Report success once the final configuration of a membership change is committed.
 
-        All writes before it have responses already, so only the request for the change is left.
+        All earlier writes have already been answered, so only the membership request remains.
         """
         if entry.kind == EntryKind.CONFIGURATION and not memberships.decode(entry.data).joint:
             for index in [index for index in self._in_log if index <= entry.index]:
                 self._responses.done(self._in_log.pop(index), None)
 
     def leadership_lost(self) -> None:
-        """End the requests with uncommitted entries. The next leader may commit them, or not (rule 24)."""
+        """Respond with Unknown for uncommitted entries, which the next leader may or may not commit (rule 24)."""
         lost, self._in_log = self._in_log, {}
         for pending in lost.values():
             self._responses.unknown(pending)
         self.expire(math.inf)  # the next long polls are redirected
 
     def retry_granted_reads(self) -> None:
-        """Ask for a retry of the reads left from this node's leadership, before a snapshot replaces the state."""
+        """Tell clients to retry reads left over from this node's leadership, before a snapshot replaces the state."""
         for pending in self._reads.take_granted():
             self._responses.retry_later(pending, RETRY_AFTER_S)
 
@@ -214,12 +216,12 @@ class Requests:
 
     @property
     def _may_propose(self) -> bool:
-        """Writes wait while a follower that catches up gives no credit (core/backpressure.py)."""
+        """Writes wait while a lagging follower has exhausted the credit (core/backpressure.py)."""
         return self._credit_bytes > 0 and bool(self._writes)
 
     @property
     def has_work(self) -> bool:
-        """Whether the next turn has something to do at once."""
+        """Whether the next turn has work to do immediately."""
         return bool(self._may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
@@ -235,7 +237,7 @@ class Requests:
                 self._responses.over_limit(connection, requests[admitted:])
 
     def _rejected(self, rejection: Rejected) -> None:
-        """The core has changed nothing: respond with the leader's address, a time to retry, or the reason."""
+        """Respond to a request that the core rejected, with a redirect, a retry delay or the reason."""
         status = self._raft.status()
         leader = status.membership.member(status.leader_id) if status.leader_id else None
         leader_id, recorded = (leader.node_id, leader.client_address) if leader is not None else ("", "")
@@ -248,5 +250,7 @@ class Requests:
             if done.leader_id:
                 self._responses.done(pending, done.leader_id)
             else:
-                message = "the target did not become leader in time; it may lag behind. Try again or choose another one"
+                message = (
+                    "the target did not become leader in time; it may be lagging. Try again or choose another node"
+                )
                 self._responses.reject(pending, "not_ready", message)

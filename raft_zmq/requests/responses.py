@@ -1,4 +1,4 @@
-"""Requests that wait for their response, and responses that wait to be sent."""
+"""Pending requests, admission control, and the queue of outgoing responses."""
 
 import msgspec
 
@@ -6,8 +6,8 @@ from raft_zmq.core.ready import Rejected
 from raft_zmq.measures import Counters
 from raft_zmq.wire import client_messages as wire
 
-RETRY_AFTER_S = 0.05  # when the core accepts no proposals just now, or transfers leadership
-OVERLOADED_RETRY_S = 0.2  # when too many requests wait: they take a while, and an early retry costs time
+RETRY_AFTER_S = 0.05  # when the core is temporarily not accepting proposals, or is transferring leadership
+OVERLOADED_RETRY_S = 0.2  # when too many requests are pending; an early retry would only add load
 _BUSY_REASONS = ("busy", "transferring")
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -16,15 +16,15 @@ class Pending(msgspec.Struct, frozen=True, gc=False):
     """One request and the client that waits for the response."""
 
     connection: bytes
-    client: str  # its name: the limits count by it
+    client: str  # the client's name, which the limits are keyed by
     request: wire.Request
     arrived_s: float
 
 
 class Admission:
-    """Limits the requests in progress, so that overload costs a bounded amount of memory.
+    """Limits in-flight requests, so that memory usage stays bounded under overload.
 
-    A request counts from its arrival to its response. A client is known by its name, on any connection.
+    A request counts from its arrival to its response. Clients are identified by name, across all their connections.
     """
 
     def __init__(self, most: int, most_of_client: int) -> None:
@@ -52,7 +52,7 @@ class Admission:
 
 
 class Responses:
-    """The responses of one node. Each one ends a request, so that the limits no longer count it.
+    """A node's outgoing responses. Each response releases its request's admission slot.
 
     A client receives all of a turn's responses in one message.
     """
@@ -76,14 +76,14 @@ class Responses:
         self._add(pending, wire.Done(pending.request.request_id, result))
 
     def reject(self, pending: Pending, kind: str, message: str) -> None:
-        """Report an error that a retry does not solve."""
+        """Report an error that a retry will not fix."""
         self._add(pending, wire.Rejected(pending.request.request_id, kind, message))
 
     def not_upgraded(self, pending: Pending, what: str) -> None:
         self.reject(pending, "not_upgraded", wire.not_upgraded(what))
 
     def rejected_by_core(self, pending: Pending, rejection: Rejected, leader_id: str, address: str) -> None:
-        """Pass on why the core rejected the request: name the leader, ask for a retry, or report the error."""
+        """Translate a rejection by the core into a redirect, a retry or an error."""
         if rejection.reason == "not_leader":
             self._add(pending, wire.Redirect(pending.request.request_id, leader_id, address))
         elif rejection.reason in _BUSY_REASONS:
@@ -96,7 +96,7 @@ class Responses:
         self._add(pending, wire.Busy(pending.request.request_id, after_s))
 
     def unknown(self, pending: Pending) -> None:
-        """Report that a later leader may still commit the request, or not (rule 24)."""
+        """Report that a later leader may or may not commit the request (rule 24)."""
         self._add(
             pending, wire.Unknown(pending.request.request_id, "leadership was lost before the entry was committed")
         )

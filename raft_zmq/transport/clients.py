@@ -1,4 +1,4 @@
-"""The port for clients: receives requests and sends responses. The key of a connection identifies the client."""
+"""The client port: receives requests and sends responses. A client is identified by its connection's key."""
 
 import time
 from collections.abc import Callable, Sequence
@@ -17,13 +17,13 @@ from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import CLIENT_BATCH_MAX, PROTOCOL_VERSION, ClientHeader, batches
 
-# Messages that wait on one connection, each with up to FRAME_BYTES_MAX. A longer queue takes more memory. A shorter one
-# is filled sooner by a client of version 0.2.0, whose ZeroMQ heartbeats can then abort libzmq (see sockets.py). Never
-# lower it on an open socket: libzmq then stops reading from existing connections.
+# Queued messages per connection, each up to FRAME_BYTES_MAX. A longer queue uses more memory. A shorter one is filled
+# sooner by a 0.2.0 client, whose ZeroMQ heartbeats can then abort libzmq (see sockets.py). Never lower it on an open
+# socket, or libzmq stops reading from existing connections.
 _QUEUED_REQUESTS_MAX = 128
 _QUEUED_RESPONSES_MAX = 64
 _FRAMES = 2  # the header and the requests
-_RESPONSES_BYTES_MAX = 1 << 20  # in one message with several responses: clients limit the size of a frame
+_RESPONSES_BYTES_MAX = 1 << 20  # per batch of responses, because clients limit the frame size
 
 _READS = frozenset({wire.Read, wire.Watch, wire.AwaitLock, wire.Status, wire.LogRange})
 _ALLOWED: dict[Role, frozenset[type]] = {Role.READ_ONLY: _READS, Role.READ_WRITE: _READS | {wire.Write}}
@@ -32,7 +32,7 @@ _ALLOWED: dict[Role, frozenset[type]] = {Role.READ_ONLY: _READS, Role.READ_WRITE
 class ClientPort:
     """Poll `.socket` and call receive() when it is readable.
 
-    receive() returns only valid requests of accepted clients that their roles allow. It rejects all others.
+    receive() returns only requests that are valid, authenticated and authorized, and rejects the rest.
     """
 
     def __init__(
@@ -55,8 +55,8 @@ class ClientPort:
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, settings.cluster_id))
         self.socket: Socket = sockets.new_socket(context, zmq.ROUTER, sockets.io_thread_for_clients(context))
         self.socket.set(zmq.ROUTER_MANDATORY, 1)  # report responses that cannot be sent, to count them
-        # If the queue of requests is full, libzmq stops reading from that connection. If the queue of responses is
-        # full, further responses are dropped.
+        # If the request queue is full, libzmq stops reading from that connection. If the response queue is full,
+        # further responses are dropped.
         self.socket.set(zmq.RCVHWM, _QUEUED_REQUESTS_MAX)
         self.socket.set(zmq.SNDHWM, _QUEUED_RESPONSES_MAX)
         if keys is not None:
@@ -86,13 +86,13 @@ class ClientPort:
                 self._counters.responses_sent += len(batch)
 
     def close(self) -> None:
-        """Close at once and drop unsent responses."""
+        """Close immediately and drop unsent responses."""
         self.socket.close(linger=0)
 
     def _accept(self, routing_id: bytes, frames: list[Frame]) -> wire.Batch | None:
         user = self._keys.client_of(user_key(frames[0])) if self._keys else ANONYMOUS
         if user is None:
-            found = "The key of this client was revoked. Ask an administrator for a new one."
+            found = "This client's key has been revoked. Ask an administrator for a new one."
             self._reject(routing_id, "", "revoked_key", wire.Rejected(0, "not_allowed", found))
             return None
         rejection = self._check_frames(frames)
@@ -111,7 +111,7 @@ class ClientPort:
         return (routing_id, user.name, requests) if requests else None
 
     def _check_frames(self, frames: list[Frame]) -> tuple[str, str] | None:
-        """Check the message as a whole. Returns the reason to reject it, and the text for the client or ""."""
+        """Validate the framing and header. Returns the rejection reason and the message for the client (or "")."""
         if frames[0].bytes != self._header:
             try:
                 header = codec.decode_client_header(frames[0].buffer)
@@ -124,7 +124,7 @@ class ClientPort:
                 found = f"cluster_id: expected {self._cluster_id!r}, found {header.cluster_id!r}."
                 return "cluster_id", f"{found} Correct the client's settings."
         if len(frames) != _FRAMES:
-            number = "more" if len(frames) > _FRAMES else "no second one"
+            number = "more" if len(frames) > _FRAMES else "only the header"
             return "frames", f"message: expected a header and one frame of requests, found {number}."
         return None
 
@@ -138,7 +138,7 @@ class ClientPort:
                 allowed.append(request)
             else:
                 needed = Role.READ_WRITE if kind in _ALLOWED[Role.READ_WRITE] else Role.ADMIN
-                found = f"{kind.__name__} needs the role {needed}, and the client {user.name} has {user.role}."
+                found = f"{kind.__name__} requires the {needed} role, but client {user.name} has the {user.role} role."
                 rejected.append(
                     wire.Rejected(request.request_id, "not_allowed", f"{found} Use a client with that role.")
                 )

@@ -1,4 +1,4 @@
-"""Connections to one node: a DEALER socket that sends messages to its port for nodes or for clients."""
+"""A connection to one node: a DEALER socket that sends to its peer port or client port."""
 
 import math
 import os
@@ -41,7 +41,7 @@ class Connection:
         self._keys = keys
         self._key_in_turn = 0
         self._search: threading.Thread | None = None
-        # When to call `uses_wrong_address` again.
+        # When to call `uses_wrong_address` next.
         self.check_address_at = clock() + _CHECK_ADDRESS_S if families.is_name(address) else math.inf
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
         for option, value in options.items():
@@ -65,7 +65,8 @@ class Connection:
                 self.socket.send(frame, sockets.MORE_FRAMES)
             self.socket.send(frames[-1], sockets.LAST_FRAME)
         except zmq.Again:
-            # Within a message this means a lost connection. libzmq then drops the remaining frames of the message.
+            # In the middle of a message, this means the connection was lost. libzmq then drops the remaining frames of
+            # the message.
             return False
         return True
 
@@ -83,7 +84,7 @@ class Connection:
         return changes
 
     def uses_wrong_address(self, now_s: float) -> bool:
-        """Whether only another address of the host name accepts connections. Never blocks."""
+        """Whether the host accepts connections only at another of its addresses. Never blocks."""
         if now_s < self.check_address_at:
             return False
         self.check_address_at = now_s + _CHECK_ADDRESS_S
@@ -96,7 +97,7 @@ class Connection:
         return False
 
     def close(self) -> None:
-        """Close at once and drop unsent messages."""
+        """Close immediately and drop unsent messages."""
         self.monitor.close()
         self.socket.close(linger=0)
 
@@ -108,9 +109,9 @@ class Connection:
 
 
 class ClientConnection(Connection):
-    """A connection of a client to one node.
+    """A client's connection to one node.
 
-    Requests wait in the socket while there is no connection, up to a limit. Responses may arrive in any order. A
+    Requests are queued in the socket while there is no connection, up to a limit. Responses may arrive in any order. A
     response with `request_id` 0 refers to a message that the node could not decode.
     """
 

@@ -1,7 +1,7 @@
 """Choose between the IPv6 and the IPv4 address of a host name.
 
-libzmq resolves the name at each attempt to connect, but prefers one family and never tries the other. If no connection
-opens, search() finds out which family the node accepts, and the next connection to this address uses it.
+libzmq resolves the name on every connection attempt, but prefers one address family and never tries the other. If no
+connection opens, search() finds out which family the node accepts, and the next connection to this address uses it.
 """
 
 import contextlib
@@ -9,13 +9,13 @@ import ipaddress
 import socket
 import threading
 
-_CONNECT_TIMEOUT_S = 2.0  # for each address of the name
+_CONNECT_TIMEOUT_S = 2.0  # per address
 
 _ipv6_by_address: dict[str, bool] = {}  # results of the searches in this process
 
 
 def is_name(address: str) -> bool:
-    """Whether the host of "host:port" is a name, not an IP address."""
+    """Whether the host of "host:port" is a hostname, not an IP address."""
     try:
         ipaddress.ip_address(_host(address))
     except ValueError:
@@ -29,7 +29,7 @@ def prefers_ipv6(address: str) -> bool:
 
 
 def search(address: str) -> threading.Thread:
-    """Try all addresses of the host in a thread, because the lookup of a name can take seconds."""
+    """Try all addresses of the host in a thread, because a DNS lookup can take seconds."""
     thread = threading.Thread(target=_search, args=(address,), name="address", daemon=True)
     with contextlib.suppress(RuntimeError):  # no more threads, for example while the program exits
         thread.start()

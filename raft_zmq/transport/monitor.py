@@ -1,4 +1,4 @@
-"""Monitor the connection of a socket through the events of libzmq."""
+"""Monitor a socket's connection through libzmq's socket events."""
 
 import enum
 import itertools
@@ -13,7 +13,7 @@ from raft_zmq.transport.sockets import Socket, is_readable
 
 
 class Change(enum.Enum):
-    """A change of a connection."""
+    """A change in connection state."""
 
     CONNECTED = "connected"  # and the handshake has succeeded
     LOST = "lost"
@@ -21,7 +21,7 @@ class Change(enum.Enum):
 
 
 _BROKEN = (zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL, zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
-# Without EVENT_CONNECT_RETRIED, of which an unreachable address produces a million per day.
+# Omits EVENT_CONNECT_RETRIED, because an unreachable address produces a million of them per day.
 _EVENTS = (
     zmq.EVENT_CONNECTED
     | zmq.EVENT_HANDSHAKE_SUCCEEDED
@@ -38,13 +38,12 @@ _numbers = itertools.count()  # unique addresses, because libzmq frees those of 
 class ConnectionMonitor:
     """Monitors a socket with one `connect`. LOST comes only after CONNECTED. `.socket` can be polled.
 
-    `accepted`: whether the other side has accepted the connection; the handshake may still take long.
-    `given_up_at`: since when the connection is lost; infinity if it is not. Usually libzmq reconnects, but not if the
-    other side rejects the key or uses another protocol, or if the socket must not reconnect. If this state lasts, the
-    owner needs a new socket.
-    `broken_handshakes`: number of handshakes that failed without a reason since the last connection. This happens if
-    the other side has a different key than expected. The owner sets it to 0 after a change of that key.
-    `broken_at`: when the last one failed.
+    `accepted`: whether the other side has accepted the connection; the handshake may still be in progress.
+    `given_up_at`: when the connection was lost, or infinity. Usually libzmq reconnects, but not if the other side
+    rejects the key or uses another protocol, or if the socket must not reconnect. If this state persists, the owner
+    needs a new socket. `broken_handshakes`: number of handshakes that failed without a reason since the last
+    connection. This happens if the other side has a different key than expected. The owner sets it to 0 after changing
+    that key. `broken_at`: when the last one failed.
 
     Call changes() regularly, because events accumulate.
     """
@@ -61,7 +60,7 @@ class ConnectionMonitor:
         watched.monitor(address, _EVENTS)
         self.socket: Socket = watched.context.socket(zmq.PAIR)
         self.socket.set(zmq.LINGER, 0)
-        # No limit: with a full queue, libzmq would block its I/O thread and so all connections of the context.
+        # No limit, because a full queue would block libzmq's I/O thread, and with it every connection in the context.
         self.socket.set(zmq.RCVHWM, 0)
         self.socket.connect(address)
 

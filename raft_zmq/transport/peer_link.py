@@ -1,4 +1,4 @@
-"""The connection to the port for nodes of one other node, and the check that this node answers there."""
+"""The connection to another node's peer port, with a check that the expected node is at the other end."""
 
 import math
 import time
@@ -16,7 +16,7 @@ from raft_zmq.wire import codec
 from raft_zmq.wire.frames import PeerHeader
 
 GREETING_INTERVAL_S = 5.0  # a proxy in between can keep a connection open although the node behind it is gone
-SILENCE_S = 25.0  # timeout for an answer, which waits behind other messages; enough for the largest frame at 1 MiB/s
+SILENCE_S = 25.0  # timeout for a reply queued behind other messages; enough for the largest frame at 1 MiB/s
 _ANSWERS_PER_CALL = 100
 
 
@@ -30,10 +30,10 @@ class PeerLink(Connection):
         keys: ClientKeys | None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        super().__init__(context, address, keys, {zmq.IMMEDIATE: 1}, clock)  # no queue: Raft needs no old messages
+        super().__init__(context, address, keys, {zmq.IMMEDIATE: 1}, clock)  # no queue: old messages are useless
         self._clock = clock
         self.header = b""  # encoded, for all messages
-        self.is_reported = False  # whether the caller has reported this connection
+        self.is_reported = False  # whether the caller has announced this connection
         self.reach = Reach(self._clock())
         self._answered_s = math.inf  # infinity until the first answer, because older versions never answer
         self._unanswered_s = math.inf  # time of the oldest greeting since then
@@ -78,7 +78,7 @@ class PeerLink(Connection):
                 continue
 
     def has_failed(self, now_s: float, try_s: float) -> bool:
-        """Whether to connect again, because this connection does not lead to the node. A handshake may take long."""
+        """Whether to reconnect because the connection does not reach the node. A slow handshake is not a failure."""
         if now_s >= self._unanswered_s + SILENCE_S:
             return True
         return self.reach.has_failed(now_s, try_s) and not (self.monitor.accepted and not self.connected)

@@ -1,7 +1,7 @@
 """Messages between nodes: one ROUTER socket receives from all, and one DEALER socket sends to each other member.
 
-Delivery is not reliable. Without a connection or with a full queue a message is dropped, and Raft sends it again. The
-node accepts a message only if the connection uses the key of the nodes, and if the message is for this node.
+Delivery is unreliable: if the peer is disconnected or its queue is full, the message is dropped and Raft retransmits
+it. A message is accepted only if the connection uses the node key and the message is addressed to this node.
 """
 
 import contextlib
@@ -29,14 +29,14 @@ from raft_zmq.wire.node_messages import NodeMessage
 
 Delivery = tuple[PeerHeader, NodeMessage]
 
-# Messages that wait on one connection: about two hours of Raft's heartbeats, whose flow control limits the bytes. Older
-# nodes send heartbeats of ZeroMQ, which can abort libzmq if this queue is full (see sockets.py).
+# Queued messages per connection: about two hours of Raft heartbeats. Raft's flow control bounds the bytes. Older nodes
+# send ZeroMQ heartbeats, which can abort libzmq if this queue is full (see sockets.py).
 _QUEUED_MAX = 100_000
 _LINKS_MAX = 100  # above this number, do not connect to senders that are not members
-_BROKEN_HANDSHAKES = 3  # in a row, and again and again: some can also break when a node stops
-_BROKEN_S_MAX = 5.0  # between two of them; a node tries to connect many times in a second
+_BROKEN_HANDSHAKES = 3  # consecutive failures; a few can also fail when a node stops
+_BROKEN_S_MAX = 5.0  # maximum gap between those failures; a node retries many times per second
 _RENEW_AFTER_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
-_AWAY_S_MAX = 60.0  # then give up a node that is not a member; each attempt looks up its name, which may not exist
+_AWAY_S_MAX = 60.0  # give up on a non-member after this long; each attempt looks up a name that may not exist
 
 
 class PeerTransport:
@@ -70,15 +70,15 @@ class PeerTransport:
         self._rejections = rejections
         self._on_connection = on_connection
         self.addresses = addresses
-        self._members: set[str] = set()  # without this node, and with those that are being removed
-        self._leaving: set[str] = set()  # those that are being removed
+        self._members: set[str] = set()  # excludes this node, includes members being removed
+        self._leaving: set[str] = set()  # members being removed
         self._away_since_s: dict[str, float] = {}  # lost nodes that are not members of the cluster
         self._links: dict[str, PeerLink] = {}
-        self._other_keys: dict[str, float] = {}  # when the last handshake with a peer broke
+        self._other_keys: dict[str, float] = {}  # when the last handshake with each peer failed
         self._incarnation = incarnation
-        self._version = 1  # of the protocol that the members use
-        self._newest_versions: dict[str, int] = {}  # that each peer supports
-        self._usual_headers: dict[bytes, PeerHeader] = {}  # valid ones, by their bytes
+        self._version = 1  # protocol version in use
+        self._newest_versions: dict[str, int] = {}  # highest version that each peer supports
+        self._usual_headers: dict[bytes, PeerHeader] = {}  # cache of validated headers
         self._bootstrap_id = ""
         self._predecessors: tuple[str, ...] = ()
         self.successor = ""  # id of a cluster that was recovered from this one
@@ -97,7 +97,7 @@ class PeerTransport:
         predecessors: tuple[str, ...] = (),
         leaving: Iterable[str] = (),
     ) -> None:
-        """Connect to new members, and disconnect from former ones. `leaving` names members that are being removed.
+        """Connect to new members, and disconnect from former ones. `leaving` lists the members being removed.
 
         The address book uses the addresses of the members if it does not know newer ones.
         """
@@ -133,16 +133,16 @@ class PeerTransport:
         return link is not None and link.reaches_node
 
     def supports(self, node_id: str, protocol_version: int) -> bool:
-        """Whether the node's last message said that it supports this version."""
+        """Whether the node's last message announced support for this version."""
         return self._newest_versions.get(node_id, 0) >= protocol_version
 
     def with_other_keys(self) -> tuple[str, ...]:
-        """The peers that run, but with other keys or without encryption."""
+        """Return the peers that are running with different keys or without encryption."""
         since_s = self._clock() - _BROKEN_S_MAX
         return tuple(sorted(peer for peer, at_s in self._other_keys.items() if at_s >= since_s and peer in self._links))
 
     def receive(self) -> list[Delivery]:
-        """Return received messages up to a limit, those of each sender in order."""
+        """Return received messages up to a limit, preserving each sender's order."""
         received: list[Delivery] = []
         for routing_id, frames in self._reader.read():
             self._accept(routing_id, frames, received)
@@ -155,7 +155,7 @@ class PeerTransport:
             self._reconnect(node_id)
 
     def check_connections(self, now_s: float) -> None:
-        """Report connection changes, replace connections that do not lead to their nodes, and pass on new addresses."""
+        """Report connection changes, replace connections that do not reach their nodes, and propagate new addresses."""
         self.addresses.tick(now_s)
         for node_id, link in list(self._links.items()):
             self._handle_changes(node_id, link)
@@ -180,7 +180,7 @@ class PeerTransport:
             self._follow_addresses()
 
     def _is_gone(self, node_id: str, link: PeerLink, now_s: float) -> bool:
-        """Whether a node that is not a member has been away for long. If it returns, it connects to this one."""
+        """Whether a non-member has been unreachable for a long time. If it returns, it will connect to this node."""
         if link.connected or node_id in self._members - self._leaving:
             self._away_since_s.pop(node_id, None)
             return False
@@ -210,7 +210,7 @@ class PeerTransport:
             self._reject(node_id, "other_node", f"{answer.sender} of cluster {answer.cluster_id} is at {link.address}")
 
     def close(self) -> None:
-        """Close all connections at once and drop unsent messages."""
+        """Close all connections immediately and drop unsent messages."""
         for link in self._links.values():
             link.close()
         self._links.clear()
@@ -229,19 +229,19 @@ class PeerTransport:
         )
 
     def _full_header(self) -> PeerHeader:
-        """The header of greetings and answers, with all that this node knows."""
+        """The header for greetings and their replies, including all known contacts."""
         return msgspec.structs.replace(
             self._header(), contacts=self.addresses.contacts, predecessors=self._predecessors
         )
 
     def _learn(self, header: PeerHeader) -> None:
-        """Learn from a greeting or an answer where the nodes are, and whether this cluster was recovered elsewhere."""
+        """Learn node addresses from a greeting or reply, and detect whether this cluster was recovered elsewhere."""
         self.addresses.learn(header.contacts)
         if self._bootstrap_id and self._bootstrap_id in header.predecessors:
             self.successor = header.bootstrap_id
 
     def _follow_addresses(self) -> None:
-        """Connect to the members at their current addresses, and tell them what is new."""
+        """Connect to the members at their current addresses, and send them the changes."""
         self.addresses.changed = False
         for node_id in sorted(self._members):
             link = self._links.get(node_id)
@@ -287,7 +287,7 @@ class PeerTransport:
     def _accept(self, routing_id: bytes, frames: list[Frame], received: list[Delivery]) -> None:
         """Append the messages of a ZeroMQ message to `received` if its header is valid.
 
-        A node sends the same header again and again, so each one is checked only once.
+        A node sends the same header repeatedly, so each distinct header is validated only once.
         """
         if self._keys and not self._keys.is_node(user_key(frames[0])):
             self._reject("", "revoked_key")
@@ -321,7 +321,7 @@ class PeerTransport:
             self._reject(header.sender, reason)
             return None
         if header.address and header.sender not in self._links and len(self._links) < _LINKS_MAX:
-            # Perhaps the leader of a configuration that this node does not know yet. It needs our replies.
+            # The sender may be the leader of a configuration that this node does not know yet. It needs our replies.
             self.addresses.add(header.sender, header.address)
             self._connect(header.sender)
         if header.sender in self._links:
@@ -329,7 +329,7 @@ class PeerTransport:
         return header
 
     def _answer(self, routing_id: bytes, greeting: PeerHeader, reason: str) -> None:
-        """Tell the sender of a greeting which node this is, on the same connection."""
+        """Reply to a greeting with this node's identity, on the same connection."""
         if not reason:
             self._learn(greeting)
             self.addresses.reached_at(greeting.receiver_address, self._settings.client_port, greeting.contacts)

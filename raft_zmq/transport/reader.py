@@ -1,4 +1,4 @@
-"""Read messages from a ROUTER socket, with limits on the number of frames and on the time."""
+"""Read messages from a ROUTER socket, with limits on frame count and time."""
 
 import time
 from collections.abc import Callable, Iterator
@@ -22,12 +22,12 @@ class MessageReader:
         self._clock = clock
         self._socket = socket
         self._frames_max = frames_max
-        self._more = False  # whether the next frame belongs to the last message, which has too many
+        self._more = False  # whether the next frame belongs to an oversized message
 
     def read(self) -> Iterator[Message]:
         """Yield the received messages, up to a time limit. Never blocks.
 
-        A message with too many frames has frames_max + 1 of them. The others are dropped.
+        A message with too many frames is truncated to frames_max + 1.
         """
         until_s, is_first = self._clock() + _READ_S, True
         try:

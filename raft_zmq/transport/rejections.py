@@ -1,4 +1,4 @@
-"""Count the messages of a node, and limit the log lines about rejected ones."""
+"""Count a node's messages, and rate-limit the logging of rejected ones."""
 
 import time
 from collections import Counter
@@ -13,7 +13,7 @@ _SENDERS_MAX = 1000  # above this number of senders, report without the sender
 
 
 class TransportCounters(msgspec.Struct):
-    """Numbers since the start of the node, for metrics. `*_rejected` are counted by reason."""
+    """Counters since startup, for metrics. `*_rejected` are broken down by reason."""
 
     peer_messages_sent: int = 0
     peer_messages_received: int = 0
@@ -39,7 +39,7 @@ class Rejections(msgspec.Struct, eq=False):
     _reported_s: dict[tuple[str, str, str], float] = {}
 
     def note(self, port: str, who: str, reason: str, *, address: str = "", detail: str = "") -> None:
-        """Report a rejected message, unless the same was reported a short time ago."""
+        """Report a rejected message, unless an identical one was reported recently."""
         due_s = self.clock() - _INTERVAL_S
         if len(self._reported_s) >= _SENDERS_MAX:
             self._reported_s = {key: reported_s for key, reported_s in self._reported_s.items() if reported_s > due_s}

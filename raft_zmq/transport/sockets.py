@@ -1,4 +1,4 @@
-"""Create the ZeroMQ sockets of the project, with timeouts, limits and keys.
+"""Create ZeroMQ sockets with timeouts, limits and keys.
 
 By default, ZeroMQ waits without a timeout, does not limit the size of its queues, and accepts any key. The options
 below change this. Limits are per connection. libzmq always sets TCP_NODELAY.
@@ -24,16 +24,16 @@ Socket: TypeAlias = zmq.Socket[bytes]
 Context: TypeAlias = zmq.Context[Socket]
 
 LOOKUP_THREADS = 6
-# Plain numbers, because `|` on the enumerations of pyzmq costs more than sending a frame.
+# Plain integers, because `|` on pyzmq's enums costs more than sending a frame.
 LAST_FRAME = int(zmq.DONTWAIT)
 MORE_FRAMES = int(zmq.DONTWAIT | zmq.SNDMORE)
 _READABLE = int(zmq.POLLIN)
-SLOW_BYTES_PER_S = 200 << 10  # on a slow link: a client waits this long for a large request before it sends it again
+SLOW_BYTES_PER_S = 200 << 10  # assumed slow-link throughput, which sets the retry timeout for large requests
 QUEUED_MESSAGES_MAX = 1000
-_BIND_AGAIN_S = 10.0  # meanwhile, another node becomes the leader
+_BIND_AGAIN_S = 10.0  # timeout for rebinding; another node becomes leader in the meantime
 _OPEN_FILES_MACOS = 10_240  # macOS allows no more, whatever the hard limit says
 _RESERVED_FILES_MAX = 200  # for the log, snapshots, peers and the HTTP port
-_lookup_threads: dict[str, int] = {}  # by address, in the order of the first connections
+_lookup_threads: dict[str, int] = {}  # by address, in order of first connection
 
 # Never set HEARTBEAT_IVL. libzmq 4.3.5 aborts the process (`Assertion failed: !_io_error`) if it sends a PING or a PONG
 # on a connection that broke while its receive queue was full. TCP keepalive detects a dead connection instead.
@@ -47,7 +47,7 @@ _OPTIONS: Mapping[int, int] = {
     zmq.LINGER: 0,  # closing never waits for a peer
     zmq.SNDHWM: QUEUED_MESSAGES_MAX,
     zmq.RCVHWM: QUEUED_MESSAGES_MAX,
-    zmq.HANDSHAKE_IVL: 10_000,  # ms; then a connection without a handshake is closed. Many clients may connect at once
+    zmq.HANDSHAKE_IVL: 10_000,  # ms; handshake timeout, generous because many clients may connect at once
     zmq.CONNECT_TIMEOUT: 2_000,  # ms
     # The interval doubles up to the maximum, plus a random part of the first: at most 100 ms. Every attempt resolves
     # the host name again, because a restarted pod may have another address.
@@ -68,14 +68,14 @@ class _Context(zmq.Context[Socket]):
 
 
 def new_context() -> Context:
-    """Create the ZeroMQ context of a node or client. Connections to host names have I/O threads of their own.
+    """Create a ZeroMQ context for a node or client. Connections to hostnames use dedicated I/O threads.
 
     libzmq resolves host names in the I/O thread. A DNS server that does not respond blocks that thread for seconds, and
     heartbeats to other peers must not wait for it.
     """
     _allow_open_files()
     context = _Context(io_threads=2 + LOOKUP_THREADS)
-    context.set(zmq.MAX_SOCKETS, context.get(zmq.SOCKET_LIMIT))  # a connection of a client has three sockets
+    context.set(zmq.MAX_SOCKETS, context.get(zmq.SOCKET_LIMIT))  # each client connection uses three sockets
     return context
 
 
@@ -85,7 +85,7 @@ def shared_context(process_id: int) -> Context:  # noqa: ARG001  # a context doe
 
 
 def _allow_open_files() -> None:
-    """Raise the limit on open files as far as possible, because each connection needs one."""
+    """Raise the open file limit as far as possible, because each connection needs one."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if soft != hard:
         with contextlib.suppress(ValueError, OSError):
@@ -96,7 +96,7 @@ def _allow_open_files() -> None:
 
 
 def has_files_for_clients() -> bool:
-    """Whether another client may connect. The node needs the last open files itself, for example for its log."""
+    """Whether another client may connect. The last file descriptors are reserved for the node's own files."""
     limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
     try:
         lowest_free = os.open("/", os.O_RDONLY)
@@ -107,9 +107,9 @@ def has_files_for_clients() -> bool:
 
 
 def io_thread_for(context: Context, address: str) -> int:
-    """Return the I/O thread for a connection to "host:port". A host name keeps the same one of the threads for lookups.
+    """Return the I/O thread for a connection to "host:port". Each hostname is pinned to one lookup thread.
 
-    Otherwise, new attempts to connect to one name that does not exist would soon block all of them.
+    Otherwise, retries for a single nonexistent name would soon block all of them.
     """
     lookup_threads = min(LOOKUP_THREADS, context.get(zmq.IO_THREADS) - 1)
     if address.startswith("localhost:") or not lookup_threads:  # a forwarded port must not wait for lookups that fail
@@ -120,7 +120,7 @@ def io_thread_for(context: Context, address: str) -> int:
 
 
 def io_thread_for_clients(context: Context) -> int:
-    """The client port has an I/O thread of its own, so that the handshakes of many clients do not delay heartbeats."""
+    """Give the client port its own I/O thread, so that a burst of client handshakes cannot delay heartbeats."""
     return int(context.get(zmq.IO_THREADS)) - 1
 
 
@@ -134,7 +134,7 @@ def new_socket(context: Context, kind: int, io_thread: int = 0) -> Socket:
 
 
 def watch_by_kernel(socket: Socket) -> None:
-    """Let the kernel close a dead connection. A paused process keeps its connections, as its kernel still responds."""
+    """Enable TCP keepalive. A paused process keeps its connections, because its kernel still responds."""
     for option, value in WATCHED_BY_KERNEL.items():
         socket.set(option, value)
 
@@ -153,7 +153,7 @@ def serve_curve(socket: Socket, own: KeyPair, domain: str) -> None:
 
 
 def replace_key(socket: Socket, own: KeyPair) -> None:
-    """Bind the socket again with another key, which closes all connections. Raises SettingsError if that fails.
+    """Rebind the socket with a new key, which closes all connections. Raises SettingsError if that fails.
 
     libzmq reads the key when a socket is bound. It frees the port in the background, usually within a millisecond.
     """
@@ -194,8 +194,8 @@ def bind(socket: Socket, host: str, port: int, setting: str) -> None:
     except zmq.ZMQError as error:
         socket.close(linger=0)
         raise SettingsError(
-            f"{setting}: cannot listen on {host}:{port}: {error.strerror}. Stop the program that uses the port, or set "
-            f"RAFT_{setting.upper()} or RAFT_BIND_HOST."
+            f"{setting}: cannot listen on {host}:{port}: {error.strerror}. Stop the program that is using the port, "
+            f"or set RAFT_{setting.upper()} or RAFT_BIND_HOST."
         ) from error
 
 
@@ -209,5 +209,5 @@ def connect(socket: Socket, address: str) -> None:
         socket.connect(f"tcp://{address}")
     except (ValueError, zmq.ZMQError) as error:
         raise SettingsError(
-            f"address: expected host:port, found {address!r}. Correct it in the members or endpoints."
+            f"address: expected host:port, found {address!r}. Correct it in `members` or `endpoints`."
         ) from error

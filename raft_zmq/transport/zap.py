@@ -1,4 +1,4 @@
-"""Accept or reject keys with ZeroMQ's authentication protocol ZAP (RFC 27), in the loop of the node.
+"""Authenticate keys with the ZeroMQ Authentication Protocol (ZAP, RFC 27), in the node's loop.
 
 For each CURVE handshake, libzmq sends a request over an inproc socket and waits for the response. The user id in the
 response is the public key. The ports check it for every message, so revoked keys also stop working in open connections.
@@ -38,21 +38,21 @@ class ZapHandler:
         self.socket.close(linger=0)
 
     def _respond(self, request: list[bytes]) -> None:
-        """Respond to a request of libzmq. It has a key, because all ports with a ZAP domain use CURVE."""
+        """Respond to a ZAP request. It always contains a key, because all ports with a ZAP domain use CURVE."""
         routing_id, _, version, request_id, domain, address, _, _, public_key = request
         key, port = z85.encode(public_key).decode(), domain.decode()
         client = self._keys.client_of(key)
         accepted = self._keys.is_node(key) if port == PEERS else client is not None
         if accepted and port != PEERS and not has_files_for_clients():
             self._counters.keys_rejected["too_many_connections"] += 1
-            self._rejections.note(port, "", "too_many_connections", detail="raise the limit on open files (ulimit -n)")
+            self._rejections.note(port, "", "too_many_connections", detail="raise the open file limit (ulimit -n)")
             response = [b"300", b"too_many_connections", b"", b""]  # the client tries again
         elif accepted:
             self._counters.keys_admitted += 1
             response = [b"200", b"OK", key.encode(), b""]
         else:
             self._counters.keys_rejected["unknown_key"] += 1
-            found = f"expected the key of a node, found that of the client {client.name}" if client else ""
+            found = f"expected a node key, found the key of client {client.name}" if client else ""
             source = address.decode().removeprefix("::ffff:")
             self._rejections.note(port, "", "unknown_key", address=source, detail=found)
             response = [b"400", b"unknown_key", b"", b""]

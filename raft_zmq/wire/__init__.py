@@ -1,1 +1,1 @@
-"""The wire format: frames, the messages in them, and the commands that log entries hold."""
+"""The wire format: frames, the messages in them, and the commands stored in log entries."""

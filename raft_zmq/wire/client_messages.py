@@ -1,7 +1,7 @@
-"""The requests of clients and the node's responses, on port 6000.
+"""Client requests and the node's responses, on port 6000.
 
 One ZeroMQ message carries a batch: frame 0 is the header (see frames.py), frame 1 an array of requests or responses.
-The client chooses `request_id`, and the response repeats it. Responses may arrive in any order.
+The client chooses `request_id`, and the response echoes it. Responses may arrive in any order.
 """
 
 from collections.abc import Collection
@@ -42,9 +42,9 @@ class Read(_Request, frozen=True, gc=False):
 
 
 class Watch(_Request, frozen=True, gc=False):
-    """Get the changes of keys with this prefix after a revision. The node waits up to `wait_s` for the first one.
+    """Get changes to keys with this prefix after a revision. The node waits up to `wait_s` for the first one.
 
-    Response: Done with encoded Changes. Without `after`, they only have the current revision.
+    Response: Done with encoded Changes. Without `after`, they contain only the current revision.
     """
 
     prefix: Prefix
@@ -72,10 +72,10 @@ class LogRange(_Request, frozen=True, gc=False):
 
 
 class BootstrapCluster(_Request, frozen=True, gc=False):
-    """Create a cluster of the initial members in the settings of the connected node, whose disk is empty.
+    """Bootstrap a cluster from the initial members in the connected node's settings. Its disk must be empty.
 
     Response: Done with nil, once a majority has stored the first configuration. Rejected with `already_formed` if one
-    of the initial members has data of a cluster.
+    of the initial members already has cluster data.
     """
 
 
@@ -109,7 +109,7 @@ class CopyData(_Request, frozen=True, gc=False):
 
 
 class ReadSnapshot(_Request, frozen=True, gc=False):
-    """Read a part of the connected node's newest snapshot, or of a copy, whose index is `index`, for a backup.
+    """Read part of the connected node's latest snapshot (or copy) with the given `index`, for a backup.
 
     Response: Done with an encoded SnapshotPart. Rejected with `not_ready` if a newer snapshot has replaced it.
     """
@@ -121,8 +121,8 @@ class ReadSnapshot(_Request, frozen=True, gc=False):
 class RestoreCluster(_Request, frozen=True, gc=False):
     """Send the next part of a backup to the connected node, whose disk is empty.
 
-    After the `last` part, the node starts again, as the only voter of a new cluster with this data. The other initial
-    members join it. Response: Done with nil. Rejected with `already_formed` if the node has data of a cluster.
+    After the `last` part, the node restarts as the only voter of a new cluster with this data. The other initial
+    members join it. Response: Done with nil. Rejected with `already_formed` if the node already has cluster data.
     """
 
     offset: Annotated[int, msgspec.Meta(ge=0)]
@@ -131,9 +131,9 @@ class RestoreCluster(_Request, frozen=True, gc=False):
 
 
 class RecoverCluster(_Request, frozen=True, gc=False):
-    """Continue a cluster that has permanently lost its majority with the data of the connected node.
+    """Recover a cluster that has permanently lost its quorum, using the connected node's data.
 
-    The node starts again, as the only voter of a new cluster. The other members join it with empty disks.
+    The node restarts as the only voter of a new cluster. The other members join it with empty disks.
     Response: Done with nil. Rejected with `not_ready` if the node knows a leader, and with `invalid` if it has no data.
     """
 
@@ -146,9 +146,9 @@ PROCESS_FAULTS = ("kill", "pause", "restart", "lose_disk", "power_failure")
 class InjectFault(_Request, frozen=True):
     """Inject a fault into the connected node. The setting `fault_injection` must allow it.
 
-    `kind`: one of the names above; clear ends all faults. `peers`: the affected nodes (default: all). `share`: fraction
-    of messages or syncs, 0 to 1. `seconds`: the delay. `direction` of a partition: from this node, to it, or both. The
-    fault ends by itself after `duration_s`; a process that is killed for 0 s does not start again by itself.
+    `kind`: one of the names above; `clear` removes all faults. `peers`: the affected nodes (default: all). `share`:
+    fraction of messages or syncs, 0 to 1. `seconds`: the delay. `direction` of a partition: from this node, to it, or
+    both. The fault clears automatically after `duration_s`; a process that is killed for 0 s does not restart itself.
     Response: Done with nil.
     """
 
@@ -182,7 +182,7 @@ DirectRequest = (
 class Forward(_Request, frozen=True):
     """Forward a request to the member `to`, for a client that cannot connect to that node.
 
-    Response: that of the member, or Redirect without an address if the connected node cannot reach it.
+    Response: the member's response, or Redirect without an address if the connected node cannot reach it.
     """
 
     to: str
@@ -219,7 +219,7 @@ class Busy(_Response, frozen=True, gc=False):
 
 
 class Rejected(_Response, frozen=True, gc=False):
-    """Not executed: the node rejected the request. `message` has the reason and the fix.
+    """Not executed: the node rejected the request. `message` gives the reason and the fix.
 
     `kind`: invalid, session_expired, not_allowed, disk_full, memory_full, change_in_progress, already_formed,
     not_ready or not_upgraded.
@@ -230,9 +230,9 @@ class Rejected(_Response, frozen=True, gc=False):
 
 
 def not_upgraded(what: str) -> str:
-    """The message of a Rejected for something that only newer nodes support."""
+    """Return the rejection message for a feature that only newer nodes support."""
     return (
-        f"{what} needs this version of raft-zmq on all members. Upgrade, start or remove the other members; "
+        f"{what} requires this version of raft-zmq on all members. Upgrade, start or remove the other members; "
         "`raftctl status` lists them."
     )
 
@@ -247,7 +247,7 @@ Response = Done | Redirect | Busy | Rejected | Unknown
 
 
 class Changes(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """All changes of a prefix after the requested revision and up to `revision`, oldest first.
+    """All changes under a prefix after the requested revision and up to `revision`, oldest first.
 
     `compacted`: the node no longer has them. Revisions are comparable as long as `bootstrap_id` stays the same.
     """
@@ -277,7 +277,7 @@ class LogEntry(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class NodeStatus(msgspec.Struct, frozen=True):
-    """The state of one node, also served at GET /status."""
+    """Current status of a node, also served at GET /status."""
 
     node_id: str
     cluster_id: str
@@ -305,21 +305,21 @@ class NodeStatus(msgspec.Struct, frozen=True):
     uptime_s: float
     client_addresses: dict[str, str] = {}  # "host:port" of every member, by node id
     behind: int = 0  # number of committed entries that the node has not applied yet
-    disk: str = "usable"  # or full, or deleted: the data directory is gone, and the data only in memory
+    disk: str = "usable"  # or full, or deleted (the data directory is gone and the data is only in memory)
     memory: str = "good"  # or full: a leader then rejects writes
     memory_bytes: int = 0  # memory in use that counts towards the limit; 0 without a limit
     memory_limit_bytes: int = 0  # limit of the process's control group; 0 without one
-    bootstrap_id: str = ""  # random ID of the cluster, drawn at its start; "" in no cluster
-    other_keys: tuple[str, ...] = ()  # members that run, but with other keys or without encryption
-    outdated: bool = False  # the cluster was recovered from the data of another node, so this one takes no part
-    invalid_keys: bool = False  # the keys folder has changed and is invalid, so the old keys stay in use
+    bootstrap_id: str = ""  # random cluster ID chosen at bootstrap; "" if not in a cluster
+    other_keys: tuple[str, ...] = ()  # members running with different keys or without encryption
+    outdated: bool = False  # the cluster was recovered from another node's data, so this node is excluded
+    invalid_keys: bool = False  # the keys directory is now invalid, so the old keys are still in use
 
     def every_voter(self) -> list[str]:
         """The voters, including the old ones during a change of voters (§6)."""
         return sorted({*self.voters, *self.outgoing})
 
     def spare_voters(self, running: Collection[str]) -> int:
-        """Number of running nodes that may fail without losing the majority. Negative if there is no majority."""
+        """Return how many more nodes can fail without losing quorum. Negative if quorum is already lost."""
         groups = [group for group in (self.voters, self.outgoing) if group]
         return min((sum(name in running for name in group) - len(group) // 2 - 1 for group in groups), default=0)
 

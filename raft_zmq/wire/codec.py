@@ -1,7 +1,7 @@
 """Encode and decode frames. Invalid frames raise PeerError.
 
-The decoders ignore additional fields at the end of a message, which a newer version may send. An unknown kind of
-message is an error. The sockets limit the size of a frame.
+The decoders ignore additional fields at the end of a message, which a newer version may send. An unknown message type
+is an error. The sockets limit the size of a frame.
 """
 
 from collections.abc import Callable
@@ -14,7 +14,7 @@ from raft_zmq.wire.client_messages import Rejected, Request, RequestEnvelope, Re
 from raft_zmq.wire.frames import CLIENT_BATCH_MAX, ClientHeader, PeerHeader
 from raft_zmq.wire.node_messages import NodeMessage
 
-_ERROR_CHARACTERS_MAX = 200  # an error text may quote the whole frame
+_ERROR_CHARACTERS_MAX = 200  # an error message may quote the whole frame
 _Batch = msgspec.Meta(max_length=CLIENT_BATCH_MAX)
 
 Buffer = bytes | memoryview | msgspec.Raw

@@ -1,10 +1,10 @@
-"""The operations and queries of the key-value store, and the commands that log entries hold.
+"""The key-value store's operations and queries, and the commands stored in log entries.
 
 The client encodes a command. The leader checks that all members understand it (`SINCE_VERSION`) and replicates the
 bytes. Every node decodes them when it applies the entry. Keys and values may hold any bytes.
 
 Unlike messages, operations and commands must not have unknown fields. If only some nodes knew a field, their states
-would differ.
+would diverge.
 """
 
 from typing import Annotated
@@ -13,10 +13,10 @@ import msgspec
 
 UNREADABLE = (msgspec.DecodeError, UnicodeDecodeError)  # msgspec raises these for invalid bytes
 KEY_BYTES_MAX = 4096
-VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes apply committed entries again after a restart
-KEYS_MAX = 1000  # in each list of a transaction or a query
+VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes replay committed entries after a restart
+KEYS_MAX = 1000  # per list in a transaction or query
 LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX = 1000, 3_600_000
-EXCEPTION_MARK = b"\xc1exception: "  # starts the outcome that replaces an exception of a custom state machine
+EXCEPTION_MARK = b"\xc1exception: "  # prefix of the outcome when a custom state machine raises
 
 Key = Annotated[bytes, msgspec.Meta(min_length=1, max_length=KEY_BYTES_MAX)]
 Value = Annotated[bytes, msgspec.Meta(max_length=VALUE_BYTES_MAX)]
@@ -68,10 +68,10 @@ class Increment(_Operation, frozen=True, gc=False):
 
 
 class Transact(_Operation, frozen=True, gc=False):
-    """Make all `writes` if all `locks` (name, token) are held and all keys have the `expected` values.
+    """Apply all `writes` if all `locks` (name, token) are held and all keys have the `expected` values.
 
-    A value of None means that the key does not exist, or is deleted. Output: true if the writes were made, false if a
-    value differs, or the name of a lock that is not held.
+    A value of None means that the key does not exist, or is deleted. Output: true if the writes were applied, false if
+    a value differs, or the name of a lock that is not held.
     """
 
     locks: Annotated[tuple[tuple[Key, int], ...], _Few]
@@ -130,7 +130,7 @@ class Change(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class Outcome(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """The result of an operation or a query: its output, or an error text."""
+    """The result of an operation or a query: its output, or an error message."""
 
     output: bytes | bool | int | list[tuple[bytes, bytes]] | Page | None = None
     error: str | None = None
@@ -192,7 +192,7 @@ class ReleaseLock(msgspec.Struct, frozen=True, array_like=True, tag=6, gc=False,
 ClientCommand = SessionCommand | OpenSession | CloseSession | ClaimLock | ReleaseLock
 Command = ClientCommand | AdvanceClock
 
-# The protocol version that introduced each kind of entry. A new kind needs a version that is not released yet.
+# The protocol version that introduced each entry type. A new type needs an unreleased version.
 SINCE_VERSION: dict[type, int] = {
     **dict.fromkeys((SessionCommand, OpenSession, AdvanceClock, Put, Delete, CompareAndSwap, Append, Increment), 1),
     **dict.fromkeys((CloseSession, ClaimLock, ReleaseLock, Transact), 3),
@@ -211,7 +211,7 @@ _TEXTS = {
     ReleaseLock: "release lock {name}",
     AdvanceClock: "advance clock",
 }
-_TEXT_BYTES_MAX = 60  # of a key or a value
+_TEXT_BYTES_MAX = 60  # per key or value
 
 _decode_command = msgspec.msgpack.Decoder(Command).decode
 decode_operation = msgspec.msgpack.Decoder(Operation).decode  # raises one of UNREADABLE
@@ -228,7 +228,7 @@ def decode_client_command(command: bytes) -> ClientCommand | None:
 
 
 def frees_memory(command: ClientCommand) -> bool:
-    """Whether a command only deletes keys, or concerns sessions and locks, which a client needs to delete keys."""
+    """Whether a command only deletes keys, or manages the sessions and locks that a client needs to do so."""
     if not isinstance(command, SessionCommand):
         return True
     try:
@@ -241,7 +241,7 @@ def frees_memory(command: ClientCommand) -> bool:
 
 
 def describe(command: bytes) -> str:
-    """Describe a command for `raftctl log`, without the secret ID of its session. "" if it is not of this store."""
+    """Describe a command for `raftctl log`, omitting the secret session ID. Returns "" for other state machines."""
     try:
         found: Command | Operation = _decode_command(command)
         if isinstance(found, SessionCommand):

@@ -44,7 +44,7 @@ class PeerHeader(msgspec.Struct, frozen=True, array_like=True, gc=False):
     its own configuration does not contain the sender yet. `version` is that of the sender's configuration.
 
     A greeting is a header without messages. A node sends it on each new connection, to find out which node is at the
-    other end, and the other node answers with its own header. Only these headers have the last fields.
+    other end, and the other node answers with its own header. Only these headers include the trailing fields.
     """
 
     version: ProtocolVersion

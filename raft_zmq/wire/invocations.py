@@ -1,4 +1,4 @@
-"""An operation as a history names it, and its form on the wire."""
+"""Convert an operation from its history representation to its wire format."""
 
 from typing import Literal
 

@@ -1,4 +1,4 @@
-"""The messages between nodes on port 6001: Raft messages, forwarded requests of clients, and reports."""
+"""The messages between nodes on port 6001: Raft messages, forwarded client requests, and reports."""
 
 import msgspec
 
@@ -30,7 +30,7 @@ class ReportRequest(msgspec.Struct, frozen=True, array_like=True, tag=True):
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, array_like=True):
-    """A line of a node's log as a sentence."""
+    """A log event, rendered as a sentence."""
 
     time: str  # UTC, RFC 3339
     level: str
@@ -38,7 +38,7 @@ class LoggedEvent(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Report(msgspec.Struct, frozen=True, array_like=True, tag=True):
-    """The state of the sender and its recent events, the oldest first."""
+    """The sender's state and recent events, oldest first."""
 
     status: NodeStatus
     events: tuple[LoggedEvent, ...]
