@@ -1,4 +1,4 @@
-"""The client for asyncio programs. docs/python.md states the guarantees of its calls."""
+"""The asyncio client. See docs/python.md for its guarantees."""
 
 import asyncio
 import math
@@ -21,7 +21,7 @@ from raft_zmq.wire.commands import Change
 
 
 class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
-    """The calls of RaftClient for any number of tasks in one event loop. They share one connection and its messages.
+    """An asyncio version of RaftClient. All tasks in one event loop share a connection, and requests are batched.
 
     A write whose task is cancelled may still take effect.
     """
@@ -36,7 +36,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         await self.close()
 
     async def close(self) -> None:
-        """End the sessions and close the connections. Pending calls and watches end with errors."""
+        """Close the sessions and connections. Pending calls and watches fail with an error."""
         if self._open_engine is None:
             return
         engine, self._open_engine = self._engine(), None
@@ -81,12 +81,12 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         return pairs
 
     async def get_many(self, keys: Iterable[bytes], *, timeout_s: float | None = None) -> Values:
-        """Return the values of those keys that exist, all at one revision."""
+        """Return the values of the keys that exist, read at a single revision."""
         engine = self._engine()
         return await engine.run(engine.store.get_many(keys, self._timeout_s(timeout_s)))
 
     async def get_prefix(self, prefix: bytes, *, timeout_s: float | None = None) -> Values:
-        """Return all keys with this prefix and their values at one revision. `timeout_s` is for each request."""
+        """Return all keys with this prefix and their values at a single revision. `timeout_s` applies per request."""
         engine = self._engine()
         return await engine.run(engine.store.get_prefix(prefix, self._timeout_s(timeout_s)))
 
@@ -99,9 +99,9 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         delete: Iterable[bytes] = (),
         timeout_s: float | None = None,
     ) -> bool:
-        """Atomically put and delete keys if all values are as expected (None: absent). Returns whether they were.
+        """Atomically put and delete keys if all `expect` values match (None: absent). Returns whether they matched.
 
-        Raises LockLostError, without a change, if a required lock is not held.
+        Raises LockLostError and changes nothing if a required lock is not held.
         """
         engine = self._engine()
         return await engine.run(engine.store.transact(require, expect, put, delete, self._timeout_s(timeout_s)))
@@ -109,7 +109,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
     async def watch(self, prefix: bytes = b"", *, after: int | None = None) -> AsyncIterator[Change]:
         """Yield each change under the prefix once and in order, after a revision or from the first iteration on.
 
-        Raises CompactedError if the cluster no longer has the next changes.
+        Raises CompactedError if the next changes have been compacted away.
         """
         engine, cursor = self._engine(), WatchCursor(prefix, after)
         await engine.run(cursor.start(engine.store, self.timeout_s))
@@ -119,9 +119,9 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 
     @asynccontextmanager
     async def lock(self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf) -> AsyncIterator[Lock]:
-        """Hold a lock during the block. Raises LockBusyError after `wait_s`.
+        """Hold a lock for the duration of the block. Raises LockBusyError after `wait_s`.
 
-        As soon as the lock may be lost, the block is cancelled and raises LockLostError.
+        As soon as the lock may have been lost, the block is cancelled and raises LockLostError.
         """
         engine = self._engine()
         lock = Lock(name, ttl_s, engine.store.engine.host)
@@ -140,12 +140,12 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
                 await engine.run(locking.release(lock, engine.store, self.timeout_s))
 
     async def execute(self, operation: bytes, *, timeout_s: float | None = None) -> bytes:
-        """Pass an operation to `apply` of a custom state machine exactly once, and return its outcome."""
+        """Apply an operation to a custom state machine exactly once, and return its outcome."""
         engine = self._engine()
         return await engine.run(engine.store.execute(operation, self._timeout_s(timeout_s)))
 
     async def read(self, query: bytes = b"", *, timeout_s: float | None = None) -> bytes:
-        """Return the result of `query` of a custom state machine. The read is linearizable."""
+        """Run a linearizable query against a custom state machine, and return the result."""
         engine = self._engine()
         return await engine.run(engine.store.read(query, self._timeout_s(timeout_s)))
 
@@ -171,7 +171,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 async def _keep(lock: Lock, engine: AsyncEngine, block: Interruption) -> None:
     """Renew the lock while it is held, then interrupt the block.
 
-    After a freeze of the process, a timer interrupts the block before any task continues.
+    If the process was paused, a timer interrupts the block before any task resumes.
     """
     lost = LockLostError(lock.name)
     with suppress(NotDoneError):  # the client was closed

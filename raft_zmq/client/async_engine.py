@@ -1,4 +1,4 @@
-"""Run an engine in an asyncio event loop, without a thread. Requests of one iteration of the loop share a message."""
+"""Run an engine in an asyncio event loop, without a thread. Requests from one loop iteration are batched."""
 
 import asyncio
 import math
@@ -19,7 +19,7 @@ _T = TypeVar("_T")
 
 
 class _LoopPoller(zmq.Poller):
-    """Also lets the event loop watch the sockets."""
+    """A poller that also registers its sockets with the event loop."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:
         super().__init__()
@@ -55,7 +55,7 @@ class AsyncEngine:
         self._closed = False
 
     async def run(self, steps: Steps[_T]) -> _T:
-        """Execute the steps, and return their result. After a cancellation, no request of theirs is sent again."""
+        """Execute the steps and return their result. If cancelled, their requests are not retried."""
         step: Call | float = 0.0
         try:
             while True:
@@ -76,7 +76,7 @@ class AsyncEngine:
             raise
 
     def close(self) -> None:
-        """Close the connections, and end the pending calls with errors."""
+        """Close the connections, and fail the pending calls."""
         self._closed = True
         if self._timer is not None:
             self._timer.cancel()
@@ -104,11 +104,11 @@ class AsyncEngine:
         self._turn()
 
     def _turn(self) -> None:
-        """ZeroMQ signals a socket only once for several messages, so turns repeat until one finds nothing to do."""
+        """ZeroMQ's file descriptor is edge-triggered, so turns repeat until there is nothing left to do."""
         if self._closed:
             return
         if self._engine.step():
-            self._plan_turn()  # after the tasks that it has woken, whose next requests it then sends
+            self._plan_turn()  # runs after the tasks just woken, so it can send their next requests
         elif self._engine.wake_at_s < self._timer_at_s:
             if self._timer is not None:
                 self._timer.cancel()

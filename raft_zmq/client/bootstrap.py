@@ -1,4 +1,4 @@
-"""Start a new cluster, for `raftctl init`, `raftctl local up` and the chart (decision 9)."""
+"""Bootstrap a new cluster, for `raftctl init`, `raftctl local up` and the chart (decision 9)."""
 
 from collections.abc import Callable
 
@@ -13,13 +13,13 @@ REQUEST_TIMEOUT_S = 5.0
 def bootstrap(
     client: RaftClient, timeout_s: float, check: Callable[[], object] = lambda: None, *, all_nodes: bool = False
 ) -> str:
-    """Start a cluster if a majority of the nodes responds and all of these are new. Return the ID of its leader.
+    """Bootstrap a cluster if a majority of the nodes respond and all of them are empty. Returns the leader's ID.
 
-    With `all_nodes`, every node must respond: each silent one may have the data of an earlier cluster.
+    With `all_nodes`, every node must respond, because an unresponsive node may hold data from an earlier cluster.
 
-    Raises NotDoneError if there is no leader in time. If a node has data of a cluster without a leader, that cluster
-    lacks a majority. A new cluster would hide this, so none is started. A minority of empty nodes may have lost their
-    disks, while the other nodes have data. `check` can raise an error before each attempt.
+    Raises NotDoneError if no leader is elected in time. If a node holds data but has no leader, its cluster has lost
+    quorum. Bootstrapping would hide that, so it is not attempted. An empty minority is not enough either, because those
+    nodes may have lost their disks. `check` is called before each attempt, and may raise an error.
     """
     deadline_s = client.host.now_s() + timeout_s
     with_data: set[str] = set()  # including nodes that have stopped since
@@ -59,17 +59,20 @@ def _with_data(nodes: list[Surveyed]) -> list[str]:
 
 
 def _explain(nodes: list[Surveyed], silent: list[str], timeout_s: float, all_nodes: bool) -> str:
-    within = f"no cluster has formed within {timeout_s:g} s"
+    within = f"no cluster formed within {timeout_s:g} s"
     if not nodes:
-        return f"{within}: no node responds. Check that they run, and the addresses and keys in the configuration."
+        return (
+            f"{within}: no node responded. Check that the nodes are running and that the configured addresses and "
+            "keys are correct."
+        )
     if holders := _with_data(nodes):
         return (
-            f"{within}: {' and '.join(holders)} {'holds' if len(holders) == 1 else 'hold'} the data of a cluster that "
+            f"{within}: {' and '.join(holders)} {'holds' if len(holders) == 1 else 'hold'} data from a cluster that "
             f"has no leader. Start its other members. If they lost their disks, {RESTORE_DATA}."
         )
     found = f"{within}; responding nodes: {', '.join(node.node_id for node in nodes)}"
     if silent and all_nodes:
-        return f"{found}. Start {' and '.join(silent)}: a node that does not respond may have data of a cluster."
+        return f"{found}. Start {' and '.join(silent)}: a node that does not respond may hold cluster data."
     if silent:
-        return f"{found}. Start {', '.join(silent)}: a majority is needed, and these nodes may have data of a cluster."
+        return f"{found}. Start {', '.join(silent)}: a majority is required, and these nodes may hold cluster data."
     return f"{found}. Start a majority of the initial members."

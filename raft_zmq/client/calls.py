@@ -1,4 +1,4 @@
-"""One request from its submission to its end, over as many attempts as necessary."""
+"""One request from submission to completion, across all its retries."""
 
 from collections.abc import Callable
 from enum import Enum, auto
@@ -11,8 +11,8 @@ from raft_zmq.transport.sockets import SLOW_BYTES_PER_S
 from raft_zmq.wire.client_messages import AwaitLock, DirectRequest, LogRange, Read, Status, Watch, Write
 from raft_zmq.wire.commands import OpenSession, decode_client_command
 
-RESEND_S = 1.0  # without a response, the request is sent again after this time, and then after twice the time
-LATE_S = 0.5  # by which a node may exceed the `wait_s` of a long poll
+RESEND_S = 1.0  # initial retransmission timeout; it doubles after each attempt
+LATE_S = 0.5  # how far a node may overrun a long poll's `wait_s`
 
 _READS = (Read, Watch, AwaitLock, Status, LogRange)
 
@@ -21,19 +21,19 @@ class State(Enum):
     """The state of a call."""
 
     WAITING = auto()  # until a leader is known, or until the next flush
-    DELAYED = auto()  # until due_at, because a node asked for a pause
-    SENT = auto()  # without a response until due_at, the engine checks the connection
+    DELAYED = auto()  # until due_at, because a node asked the client to back off
+    SENT = auto()  # if no response arrives by due_at, the engine checks the connection
     ENDED = auto()
 
 
 class Call(msgspec.Struct, eq=False):
-    """A request in progress. At the end, `error` is None and `body` has the result, or `error` has the reason."""
+    """An in-flight request. On completion, either `body` holds the result or `error` holds the failure."""
 
     request: DirectRequest
     on_end: "Callable[[Call], None] | None"
     deadline_at: float
     timeout_s: float
-    address: str = ""  # of one given node; "" for the leader
+    address: str = ""  # a specific node; "" for the leader
     retry: bool = True  # whether the request may be sent twice
     state: State = State.WAITING
     size_bytes: int = 0
@@ -41,7 +41,7 @@ class Call(msgspec.Struct, eq=False):
     sent_at: float = 0.0
     sent_to: str = ""  # address of the last attempt
     resend_after_s: float = 0.0
-    hold_s: float = 0.0  # for how long the node may hold the request before it responds
+    hold_s: float = 0.0  # how long the node may hold the request before responding
     open_attempts: int = 0  # attempts that may have had an effect, or may still have one
     busy_responses: int = 0
     leader: Leader | None = None  # the leader of the last attempt

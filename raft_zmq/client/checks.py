@@ -1,4 +1,4 @@
-"""Check the arguments of a request before it is sent, and decode the outcome in its response."""
+"""Validate a request's arguments before sending it, and decode the outcome in the response."""
 
 from typing import TypeVar
 
@@ -8,7 +8,7 @@ from raft_zmq.errors import OperationError, PeerError, RejectedError
 from raft_zmq.wire import commands
 from raft_zmq.wire.commands import KEY_BYTES_MAX, VALUE_BYTES_MAX
 
-REQUEST_BYTES_MAX = 19 << 20  # of all keys and values of an operation: one frame must hold them
+REQUEST_BYTES_MAX = 19 << 20  # total size of an operation's keys and values, which must fit in one frame
 
 Output = bytes | bool | int | list[tuple[bytes, bytes]] | commands.Page | None
 
@@ -25,7 +25,7 @@ _decode_outcome = msgspec.msgpack.Decoder(commands.Outcome).decode
 
 
 def check(asked: commands.Operation | commands.Query) -> None:
-    """Reject what no node accepts, with a message that names the argument."""
+    """Reject arguments that no node would accept, naming the argument in the error."""
     if type(asked) is commands.Get:
         check_key(asked.key)
     elif type(asked) is commands.Put:
@@ -71,7 +71,7 @@ def _check_fields(asked: object) -> None:
     _check_total("expected and value", sizes["expected"] + sizes["value"])
     amount = asked.amount if isinstance(asked, commands.Increment) else 0
     if not (isinstance(amount, int) and -(1 << 63) <= amount < 1 << 63):
-        raise OperationError(f"amount: expected an integer within 64 bits, found {amount}")
+        raise OperationError(f"amount: expected a signed 64-bit integer, found {amount}")
 
 
 def _check_transaction(transaction: commands.Transact) -> None:
@@ -83,7 +83,7 @@ def _check_transaction(transaction: commands.Transact) -> None:
         size_bytes += check_key(key) + (0 if value is None else size_of("value", value, VALUE_BYTES_MAX))
     _check_total("transaction", size_bytes)
     if len({bytes(key) for key, _ in transaction.writes}) < len(transaction.writes):
-        raise RejectedError("invalid", "put and delete: expected each key once, found one twice")
+        raise RejectedError("invalid", "put and delete: expected each key once, found a duplicate")
 
 
 def _check_count(name: str, count: int) -> None:
@@ -103,7 +103,7 @@ def output_of(body: bytes) -> Output:
     except (msgspec.MsgspecError, UnicodeDecodeError) as error:
         custom_outcome(body)
         raise PeerError(
-            f"Cannot decode the response of the leader: {error}. For a custom state machine, use `execute` and `read`."
+            f"Cannot decode the leader's response: {error}. For a custom state machine, use `execute` and `read`."
         ) from error
     if outcome.error is not None:
         raise OperationError(outcome.error)
@@ -111,7 +111,7 @@ def output_of(body: bytes) -> Output:
 
 
 def custom_outcome(body: bytes) -> bytes:
-    """Return the outcome of a custom state machine. Raises OperationError if that raised an exception."""
+    """Return the outcome of a custom state machine. Raises OperationError if it raised an exception."""
     if body.startswith(commands.EXCEPTION_MARK):
         found = body.removeprefix(commands.EXCEPTION_MARK).decode(errors="replace")
         raise OperationError(f"The state machine raised {found}")

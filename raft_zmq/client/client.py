@@ -1,6 +1,6 @@
-"""The blocking client. docs/python.md states the guarantees of its calls.
+"""The blocking client. See docs/python.md for its guarantees.
 
-Requests of several threads do not wait for each other: each uses a free engine with its session, or a new one.
+Threads do not block each other: each request takes an idle engine and its session from a pool, or creates one.
 """
 
 import math
@@ -44,14 +44,14 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 class RaftClient(AbstractContextManager["RaftClient"]):
-    """A blocking client for any number of threads. Close it, or use it as a context manager.
+    """A thread-safe blocking client. Close it when done, or use it as a context manager.
 
-    It also works in another process, after a fork or as an argument of `multiprocessing`, with connections of its own.
+    It also works after a fork or when passed through `multiprocessing`; the other process opens its own connections.
 
-    Methods that accept `timeout_s` use that of the client by default. All methods raise the same errors:
-    - OutcomeUnknownError: no response in time, and a write may or may not take effect.
-    - NotDoneError: no response in time, and the request certainly had no effect.
-    - RejectedError: a node rejected the request, and a retry does not help.
+    `timeout_s` defaults to the client's timeout. All methods raise the same errors:
+    - OutcomeUnknownError: the request timed out, and a write may or may not take effect.
+    - NotDoneError: the request timed out and definitely had no effect.
+    - RejectedError: a node rejected the request, and retrying will not help.
     - OperationError: the state machine could not execute the operation.
     """
 
@@ -72,11 +72,11 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         self.close()
 
     def __reduce__(self) -> tuple[Callable[..., "RaftClient"], tuple[object, ...]]:
-        """Recreate the client in a process that `multiprocessing` has started."""
+        """Recreate the client in a process started by `multiprocessing`."""
         return _unpickle, (type(self), self.config, self.timeout_s)
 
     def close(self) -> None:
-        """End the sessions and close the connections. Without a response within a second, the sessions expire later."""
+        """Close the sessions and connections. Sessions that cannot be closed within a second expire on their own."""
         deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
         while store := self._stores.take():
             try:
@@ -86,7 +86,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 
     @property
     def engine(self) -> Engine:
-        """An engine for a program that submits requests itself and has one thread."""
+        """An engine for a single-threaded program that submits requests directly."""
         with self._free_engine() as engine:
             return engine
 
@@ -148,17 +148,17 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def scan_parts(
         self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
     ) -> Iterator[list[tuple[bytes, bytes]]]:
-        """Yield the result of `scan` in parts, for more data than fits into memory. `timeout_s` is for each part."""
+        """Yield the result of `scan` in parts, for results too large for memory. `timeout_s` applies per part."""
         cursor = ScanCursor(prefix, limit, after)
         while cursor.has_more:
             yield self._run(cursor.next_part, timeout_s=timeout_s)
 
     def get_many(self, keys: Iterable[bytes], *, timeout_s: float | None = None) -> Values:
-        """Return the values of those keys that exist, all at one revision."""
+        """Return the values of the keys that exist, read at a single revision."""
         return self._run(Store.get_many, keys, timeout_s=timeout_s)
 
     def get_prefix(self, prefix: bytes, *, timeout_s: float | None = None) -> Values:
-        """Return all keys with this prefix and their values at one revision. `timeout_s` is for each request."""
+        """Return all keys with this prefix and their values at a single revision. `timeout_s` applies per request."""
         return self._run(Store.get_prefix, prefix, timeout_s=timeout_s)
 
     def transact(
@@ -170,16 +170,16 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         delete: Iterable[bytes] = (),
         timeout_s: float | None = None,
     ) -> bool:
-        """Atomically put and delete keys if all values are as expected (None: absent). Returns whether they were.
+        """Atomically put and delete keys if all `expect` values match (None: absent). Returns whether they matched.
 
-        Raises LockLostError, without a change, if a required lock is not held.
+        Raises LockLostError and changes nothing if a required lock is not held.
         """
         return self._run(Store.transact, require, expect, put, delete, timeout_s=timeout_s)
 
     def watch(self, prefix: bytes = b"", *, after: int | None = None) -> Iterator[Change]:
-        """Return an iterator over each change under the prefix, once and in order, after a revision or from now on.
+        """Iterate over each change under the prefix exactly once, in order, starting after a revision or from now.
 
-        The iterator raises CompactedError if the cluster no longer has the next changes.
+        The iterator raises CompactedError if the next changes have been compacted away.
         """
         cursor = WatchCursor(prefix, after)
         self._run(cursor.start, timeout_s=None)
@@ -187,9 +187,10 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 
     @contextmanager
     def lock(self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf) -> Iterator[Lock]:
-        """Hold a lock during the block, while a thread renews it. Raises LockBusyError after `wait_s`.
+        """Hold a lock for the duration of the block, renewing it in a thread. Raises LockBusyError after `wait_s`.
 
-        Nothing can interrupt the block, so check `lock.held` in it. If the lock was lost, its end raises LockLostError.
+        The block cannot be interrupted, so check `lock.held` inside it. If the lock was lost, leaving the block raises
+        LockLostError.
         """
         lock, store, ended = Lock(name, ttl_s, self.host), self._take_store(), threading.Event()
         renewal = threading.Thread(target=_keep, args=(lock, store, ended), name="lock renewal", daemon=True)
@@ -210,11 +211,11 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     # Any state machine
 
     def execute(self, operation: bytes, *, timeout_s: float | None = None) -> bytes:
-        """Pass an operation to `apply` of a custom state machine exactly once, and return its outcome."""
+        """Apply an operation to a custom state machine exactly once, and return its outcome."""
         return self._run(Store.execute, operation, timeout_s=timeout_s)
 
     def read(self, query: bytes = b"", *, timeout_s: float | None = None) -> bytes:
-        """Return the result of `query` of a custom state machine. The read is linearizable."""
+        """Run a linearizable query against a custom state machine, and return the result."""
         return self._run(Store.read, query, timeout_s=timeout_s)
 
     def query(self, query: commands.Query, *, timeout_s: float | None = None) -> Output:
@@ -222,7 +223,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         return self._run(Store.query, query, timeout_s=timeout_s)
 
     def write(self, operation: commands.Operation, *, timeout_s: float | None = None) -> Output:
-        """Execute an operation once, even if it must be sent several times, and return its output."""
+        """Execute an operation exactly once, even if it must be retried, and return its output."""
         return self._run(Store.write, operation, timeout_s=timeout_s)
 
     def open_session(self, *, timeout_s: float | None = None) -> Session:
@@ -234,7 +235,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         """Execute an encoded command of a Session and return its output."""
         return output_of(self._call(partial(wire.Write, command=command), timeout_s).body)
 
-    # One node
+    # Requests to a specific node
 
     def status(self, address: str = "", *, timeout_s: float | None = None) -> wire.NodeStatus:
         """Return the state of the node at that address, or of the leader."""
@@ -243,7 +244,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def log(
         self, address: str, first_index: int = 1, limit: int = 1000, *, timeout_s: float | None = None
     ) -> list[wire.LogEntry]:
-        """Return the log entries of a node from `first_index` on."""
+        """Return a node's log entries, starting at `first_index`."""
         request = partial(wire.LogRange, first_index=first_index, limit=limit)
         return self.ask(request, list[wire.LogEntry], address, timeout_s)
 
@@ -252,7 +253,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         return self.ask(wire.TakeSnapshot, int, address, timeout_s, retry=False)
 
     def bootstrap_cluster(self, address: str, *, timeout_s: float | None = None) -> None:
-        """Start a new cluster from the node at that address; see BootstrapCluster. Never sent twice."""
+        """Bootstrap a cluster from the node at that address; see BootstrapCluster. Never retried."""
         self.ask(wire.BootstrapCluster, type(None), address, timeout_s, retry=False)
 
     def fault(
@@ -280,7 +281,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def address_of(self, node: str, *, timeout_s: float = DEFAULT_SURVEY_S) -> str:
         """Return the address of a node, given as "host:port", as an id, or as "" for the leader.
 
-        `timeout_s` is the time in which all nodes may respond if the id is unknown.
+        `timeout_s` is how long to wait for the nodes to respond if the ID is unknown.
         """
         if not node:
             return self.find_leader()
@@ -294,12 +295,12 @@ class RaftClient(AbstractContextManager["RaftClient"]):
             if found.node_id == node:
                 return found.address
         names = ", ".join(found.name for found in nodes)
-        raise SettingsError(f"There is no node {node!r}. Use host:port or one of {names}.")
+        raise SettingsError(f"Unknown node {node!r}. Use host:port or one of {names}.")
 
     # The cluster
 
     def find_leader(self, *, timeout_s: float | None = None) -> str:
-        """Return the address of the leader, after a read that proves its leadership."""
+        """Return the leader's address, after confirming its leadership with a read."""
         leader = self._call(partial(wire.Read, query=_encode(commands.Get(b"leader?"))), timeout_s).leader
         assert leader is not None, "the read has a response, so it went to a leader"
         return leader.address
@@ -312,12 +313,12 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         *,
         timeout_s: float | None = None,
     ) -> None:
-        """Change the members in one step. Returns when the new configuration is committed."""
+        """Change the membership in one step. Returns once the new configuration is committed."""
         with self._free_engine() as engine:
             MemberChange(add, promote, remove).send(engine, self.timeout_s if timeout_s is None else timeout_s)
 
     def transfer(self, target: str = "", *, timeout_s: float | None = None) -> str:
-        """Transfer leadership to a node ("": any). Returns the id of the new leader. Never sent twice."""
+        """Transfer leadership to a node ("": any). Returns the id of the new leader. Never retried."""
         return self.ask(partial(wire.Transfer, target=target), str, timeout_s=timeout_s, retry=False)
 
     def ask(
@@ -337,7 +338,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         try:
             return msgspec.msgpack.decode(body, type=kind)
         except msgspec.MsgspecError as error:
-            raise PeerError(f"Cannot decode the response of {address or 'the leader'} as {kind}: {error}") from error
+            raise PeerError(f"Cannot decode the response from {address or 'the leader'} as {kind}: {error}") from error
 
     def _call(
         self,

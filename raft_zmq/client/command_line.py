@@ -1,4 +1,4 @@
-"""Shared by all commands: exit codes and errors as one line on standard error."""
+"""Shared by all commands: exit codes, and one-line error messages on standard error."""
 
 import contextlib
 import errno
@@ -26,12 +26,12 @@ OLD_COMMANDS = "raft_zmq.cli.old_commands"  # only imported for an unknown comma
 
 
 class CommandGroup(click.Group):
-    """Lists its commands in order, and can import the module of a command only when it is used."""
+    """A command group that keeps its commands in order and imports each one lazily."""
 
     def __init__(self, *arguments: Any, sections: Mapping[str, Mapping[str, str]] = {}, **options: Any) -> None:
-        """`sections` has a title for each part of the help, with the module of each command there.
+        """`sections` maps each help section's title to its commands, and each command to its module.
 
-        The function in the module has the name of the command.
+        The module must define a function with the same name as the command.
         """
         super().__init__(*arguments, **options)
         self._sections = sections
@@ -65,17 +65,17 @@ class CommandGroup(click.Group):
 
 
 def retired_option(name: str, is_flag: bool = False) -> Callable[[Any], Any]:
-    """Accept an option of earlier releases, which has no effect."""
+    """Accept and ignore an option from an earlier release."""
 
     def show(context: click.Context, parameter: click.Parameter, value: Any) -> None:  # noqa: ARG001  # click requires it
         if value:
-            warn(f"The option {name} has no effect any more. Remove it.")
+            warn(f"The option {name} no longer has any effect. Remove it.")
 
     return click.option(name, hidden=True, expose_value=False, callback=show, is_flag=is_flag)
 
 
 def version_option(*packages: str) -> Callable[[Any], Any]:
-    """Add --version, which identifies the code of the engine and of these packages."""
+    """Add --version, which identifies the build of the engine and of these packages."""
 
     def show(context: click.Context, parameter: click.Parameter, value: bool) -> None:  # noqa: ARG001  # click requires it
         if value:
@@ -92,13 +92,13 @@ def run(
     arguments: Sequence[str] | None = None,
     describe: Callable[[RaftLabError], str] = str,
 ) -> None:
-    """Run the command, by default with the arguments of this process, and exit. `describe` returns what an error says.
+    """Run the command (by default with sys.argv) and exit. `describe` formats an error's message.
 
-    Exit codes: 0 success, 1 condition not met, 2 invalid usage or configuration, 3 no response in time.
+    Exit codes: 0 success, 1 condition not met, 2 invalid usage or configuration, 3 timeout.
     """
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper) and (stream.errors == "strict" or stream.encoding == "ascii"):
-            stream.reconfigure(errors="backslashreplace")  # the encoding of the terminal may lack a character
+            stream.reconfigure(errors="backslashreplace")  # the terminal's encoding may lack a character
     warnings.showwarning = lambda message, *_: _show_error(f"{program}: {message}")
     try:
         command.main(arguments, program, standalone_mode=False, max_content_width=120, show_default=True)
@@ -126,12 +126,12 @@ def run(
             raise
         _show_error(f"{program}: {_describe(error)}")
         code = 2
-    gc.freeze()  # otherwise Python looks for garbage among all objects before it exits, which takes 40 ms
+    gc.freeze()  # skip the garbage collection at exit, which takes 40 ms
     sys.exit(code)
 
 
 def _show_error(message: str) -> None:
-    """Print to standard error. A terminal would break long lines inside words; scripts get them unchanged."""
+    """Print to standard error, word-wrapped on a terminal and unwrapped for scripts."""
     if sys.stderr.isatty():
         wrapper = textwrap.TextWrapper(
             shutil.get_terminal_size().columns, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
@@ -141,19 +141,19 @@ def _show_error(message: str) -> None:
 
 
 def _describe(error: OSError) -> str:
-    """Describe a file that cannot be used, and the fix."""
+    """Describe a file error and how to fix it."""
     if error.filename is None:  # Python names the file only if it cannot be opened
         return f"Cannot write a file: {str(error.strerror).lower()}. Free some disk space."
     file = Path(os.fsdecode(error.filename))
     problem = f"Cannot use {file}: {(error.strerror or type(error).__name__).lower()}."
     owner = _other_owner(file.absolute()) if isinstance(error, PermissionError) else ""
     if owner:
-        return f"{problem} It belongs to the user {owner}. Choose another folder, or run the command as that user."
-    return f"{problem} Check the path, its permissions and the free space."
+        return f"{problem} It is owned by {owner}. Choose another directory, or run the command as that user."
+    return f"{problem} Check the path, its permissions and the free disk space."
 
 
 def _other_owner(file: Path) -> str:
-    """Return the owner of the file, or of the closest folder that this user can see; "" if it is this user."""
+    """Return the owner of the file or of its nearest accessible parent; "" if that is the current user."""
     for place in (file, *file.parents):
         with contextlib.suppress(OSError):
             user_id = place.stat().st_uid

@@ -1,4 +1,4 @@
-"""Read and write client.yaml: the cluster ID, the addresses of the nodes, and the keys."""
+"""Read and write client.yaml: the cluster ID, the node addresses, and the keys."""
 
 import os
 from pathlib import Path
@@ -25,7 +25,7 @@ class Endpoint(msgspec.Struct, frozen=True):
 
 
 class ClientConfig(msgspec.Struct, frozen=True, kw_only=True):
-    """The configuration of a client; `load` reads it from a file."""
+    """A client configuration. Use `load` to read one from a file."""
 
     cluster_id: str
     endpoints: tuple[Endpoint, ...]
@@ -42,7 +42,7 @@ class _File(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     next_server_public_key: str = ""  # also accepted during a rotation of the cluster secret
     client_public_key: str = ""
     client_secret_key: str = ""
-    keys_dir: str = ""  # of earlier releases, instead of the three keys
+    keys_dir: str = ""  # deprecated alternative to the three keys
     client_name: str = ""
 
 
@@ -50,7 +50,8 @@ def load(file: Path | str) -> ClientConfig:
     """Read a client.yaml; raises SettingsError if it is invalid."""
     file = Path(file)
     fix = (
-        "`raftctl local up --dir DIR` writes such a file to DIR/client.yaml, and `raftctl keys client NAME` prints it."
+        "`raftctl local up --dir DIR` writes a client configuration to DIR/client.yaml, and `raftctl keys client "
+        "NAME` prints one."
     )
     fields: _File = read_yaml(file, _File, "client configuration", fix)
     try:
@@ -59,7 +60,10 @@ def load(file: Path | str) -> ClientConfig:
         if fields.auth == "curve" and fields.keys_dir:
             from raft_zmq.keys.key_folder import load_client_keys  # slow import
 
-            warn(f"The field keys_dir in {file} is old. `raftctl keys client NAME` prints a configuration with keys.")
+            warn(
+                f"The keys_dir field in {file} is deprecated. `raftctl keys client NAME` prints a configuration that "
+                "includes the keys."
+            )
             keys = load_client_keys(file.parent / fields.keys_dir, fields.client_name)
         elif fields.auth == "curve":
             servers = fields.server_public_key, fields.next_server_public_key
@@ -70,12 +74,15 @@ def load(file: Path | str) -> ClientConfig:
 
 
 def as_config(config: ClientConfig | str | os.PathLike[str]) -> ClientConfig:
-    """Return the configuration itself, or that in a file."""
+    """Return `config` unchanged, or load it if it is a path."""
     return load(Path(config)) if isinstance(config, str | os.PathLike) else config
 
 
 def to_yaml(config: ClientConfig) -> str:
-    """Return the text of a client.yaml, including secret keys. It is JSON, which is also YAML and faster to load."""
+    """Return the contents of a client.yaml, including secret keys.
+
+    It is JSON, which is also YAML and faster to load.
+    """
     content: dict[str, object] = {
         "cluster_id": config.cluster_id,
         "endpoints": ["=".join(filter(None, (place.node_id, place.address))) for place in config.endpoints],

@@ -1,17 +1,17 @@
-"""Process many requests at the same time, over few connections, in the thread of the caller.
+"""Multiplex many concurrent requests over a few connections, in the caller's thread.
 
-The caller submits calls and repeats `turn()`. A turn sends the waiting requests as one message to each node, receives
-responses, and calls `on_end` of each call that has ended. Nothing runs between two turns.
+The caller submits calls and repeats `turn()`. A turn sends the queued requests as one batch per node, receives
+responses, and invokes `on_end` for each completed call. Nothing runs between turns.
 
 A request for the leader goes through these steps:
 - It waits until the client knows a leader and is connected to it. To find the leader, the client asks all nodes for
   their status, and uses the response with the highest term.
 - If the client cannot connect to the leader, for example from outside a Kubernetes cluster, another node forwards the
   request.
-- After a redirect, the client searches for the leader again. After a busy response, it waits before it retries.
-- Without a response, or after a lost connection, the client asks all nodes for the leader. It sends the request again
-  to a new leader or over a new connection. A repeated write has the same session and number.
-- At the deadline, the call ends with NotDoneError if the request had no effect, otherwise with OutcomeUnknownError.
+- After a redirect, the client searches for the leader again. After a busy response, it backs off before retrying.
+- If there is no response or the connection is lost, the client searches for the leader and resends the request to the
+  new leader or over a new connection. A retried write keeps its session and sequence number.
+- At the deadline, the call fails with NotDoneError if the request had no effect, otherwise with OutcomeUnknownError.
 """
 
 import math
@@ -39,20 +39,20 @@ from raft_zmq.transport.monitor import Change
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import batches
 
-SUSPECT_S = 0.1  # without a response for this time, the client asks the other nodes for the leader
-FORWARD_S = 0.25  # without a connection to a node for this time, another one forwards the requests
-PROBE_PAUSE_S = 0.02  # between two searches for the leader, and later a tenth of the time since the first one …
-PROBE_PAUSE_S_MAX = 0.5  # … up to this time, so that many clients do not overload the nodes and their own machine
-PROBE_S = 0.3  # timeout of a status request in a search, and later the time since the first search …
-PROBE_S_MAX = 2.0  # … up to this time
-RESTART_S = 2.0  # after this time, and then after twice the time, a search restarts with any term and new connections
-SILENCE_S = 25.0  # after this time, also with a new connection to the leader: a proxy can keep a dead one open
-PAUSE_S = 0.01  # minimum pause before a retry; all pauses end at a multiple of it
-BUSY_PAUSE_S_MAX = 1.0  # maximum pause after several busy responses
-LOST_S = 1.0  # after a lost connection, for a response that has arrived
-FRESH_S = 0.001  # within this time after a turn, a new call is sent without checking the connections first
-BATCH_BYTES_MAX = 1 << 20  # of several requests in one message
-BATCH_REQUESTS_MAX = 256  # in one message, which a node processes before those of other clients
+SUSPECT_S = 0.1  # search for the leader after this long without a response
+FORWARD_S = 0.25  # forward through another node after this long without a connection
+PROBE_PAUSE_S = 0.02  # delay between leader searches; grows to a tenth of the time spent searching …
+PROBE_PAUSE_S_MAX = 0.5  # … up to this limit, so that many clients do not overload the nodes or their own host
+PROBE_S = 0.3  # timeout for a status probe; grows with the time spent searching …
+PROBE_S_MAX = 2.0  # … up to this limit
+RESTART_S = 2.0  # a search restarts with any term and new connections after this long; it then doubles
+SILENCE_S = 25.0  # also reconnect to the leader after this long, because a proxy can keep a dead link open
+PAUSE_S = 0.01  # minimum backoff; all backoffs end on a multiple of it
+BUSY_PAUSE_S_MAX = 1.0  # maximum backoff after repeated busy responses
+LOST_S = 1.0  # grace period after a lost connection, for a response that has already arrived
+FRESH_S = 0.001  # a call submitted this soon after a turn skips the connection check
+BATCH_BYTES_MAX = 1 << 20  # per batch
+BATCH_REQUESTS_MAX = 256  # per batch; a node processes a whole batch before serving other clients
 EARLY_REQUESTS = 96  # sent before the other responses are handled, so that the node does not wait for the client
 
 _decode_status = msgspec.msgpack.Decoder(wire.NodeStatus).decode
@@ -61,10 +61,10 @@ OnEnd = Callable[[Call], None]
 
 
 class Engine:
-    """Sends all calls over one connection for each node. Use it from one thread at a time."""
+    """Sends all calls over one connection per node. Use it from one thread at a time."""
 
     def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
-        """Connections open when the first request needs them. `host` has the clock, randomness and sockets."""
+        """Connections are opened lazily. `host` provides the clock, randomness and sockets."""
         self.host = host
         self._now_s = host.now_s
         self.view = ClusterView(config.endpoints)
@@ -129,7 +129,7 @@ class Engine:
         self._flush()
 
     def step(self) -> bool:
-        """A turn for an event loop, which never blocks. Returns whether the next one must follow at once."""
+        """A turn for an event loop, which never blocks. Returns whether the next one must follow immediately."""
         self._flush()
         has_received = self._receive(0.0)
         now = self._now_s()
@@ -159,23 +159,23 @@ class Engine:
         call.state = State.ENDED
 
     def end_calls(self) -> None:
-        """End all pending calls before the connections are closed."""
+        """Fail all pending calls before the connections are closed."""
         for call in list(self._calls.values()):
             kind = OutcomeUnknownError if call.may_take_effect else NotDoneError
             self._end(call, kind("The client was closed before the response arrived."))
 
     def has_ended(self, call: Call, within_s: float) -> bool:
-        """Run turns until the call has ended, or for this time."""
+        """Run turns until the call has ended or the timeout expires."""
         now = self._now_s()
         if now > self._received_at + FRESH_S:
-            self._receive(0.0)  # connections may be lost since the last turn
+            self._receive(0.0)  # connections may have dropped since the last turn
         until_s = now + within_s
         while call.state is not State.ENDED and (left_s := until_s - self._now_s()) > 0:
             self.turn(left_s)
         return call.state is State.ENDED
 
     def close(self) -> None:
-        """Close all connections. Pending calls do not end."""
+        """Close all connections without completing the pending calls."""
         self._links.close()
 
     def _receive(self, timeout_s: float) -> bool:
@@ -209,7 +209,7 @@ class Engine:
         for address, calls in by_address.items():
             try:
                 route = self._route(address, now)
-            except SettingsError as error:  # an invalid address concerns only these calls
+            except SettingsError as error:  # an invalid address fails only these calls
                 for call in calls:
                     self._end(call, error)
                 continue
@@ -223,7 +223,7 @@ class Engine:
                 self._send(link, batch, now, forward_to)
 
     def _send_to_leader(self, call: Call, now: float) -> bool:
-        """The shortcut for the only waiting call while the leader is connected. Returns False if it does not apply."""
+        """Fast path for a single call while the leader is connected. Returns False if it does not apply."""
         leader = self.view.leader
         if leader is None or call.address or call.state is not State.WAITING or leader.reached_at != leader.address:
             return False
@@ -283,7 +283,7 @@ class Engine:
 
     def _pause(self, call: Call, now: float, pause_s: float) -> None:
         call.state = State.DELAYED
-        # One check then finds all calls that are due at about this time.
+        # Round up, so that one check handles all calls that are due at about the same time.
         call.due_at = math.ceil((now + pause_s) / PAUSE_S) * PAUSE_S
         self._wake_by(call.due_at)
 
@@ -299,7 +299,7 @@ class Engine:
         calls = self._calls
         for response in responses:
             call = calls.get(response.request_id)
-            if call is None:  # ended before; id 0 refers to a message that the node could not decode
+            if call is None:  # already ended; ID 0 refers to a message that the node could not decode
                 if response.request_id == 0 and isinstance(response, wire.Rejected):
                     self.view.store_rejection(link.address, response.message)
                 continue
@@ -316,7 +316,7 @@ class Engine:
         if not isinstance(response, wire.Unknown):
             call.open_attempts -= 1  # this attempt had no effect
         if call.state is not State.SENT or link.address != call.sent_to:
-            return  # for an earlier attempt; the last one gets its own response
+            return  # a response to an earlier attempt; the latest one gets its own
         now = self._now_s()
         if isinstance(response, wire.Redirect):
             self._redirected(call, response, now)
@@ -344,9 +344,9 @@ class Engine:
         self._retry(call)
 
     def _handle_change(self, link: ClientConnection, change: Change) -> None:
-        """After a lost connection, send its pending requests again: their responses are lost."""
+        """Resend the pending requests of a lost connection, because their responses are lost."""
         if change is Change.REJECTED:
-            self.view.store_rejection(link.address, "it rejects the key of this client")
+            self.view.store_rejection(link.address, "it rejected this client's key")
         elif change is Change.LOST:
             leader = self.view.leader
             if leader is not None and leader.reached_at == link.address:
@@ -355,7 +355,7 @@ class Engine:
             self._give_up_soon(link.address)
 
     def _give_up_soon(self, address: str) -> None:
-        """End requests that must not be sent twice, unless their responses have arrived already."""
+        """Fail non-retryable requests, unless their responses have already arrived."""
         now = self._now_s()
         for call in self._calls.values():
             if call.state is State.SENT and not call.retry and call.address and call.sent_to == address:
@@ -398,8 +398,9 @@ class Engine:
     def _search(self, now: float) -> None:
         """Ask every node for the leader, unless that was done a moment ago.
 
-        Keep an open connection to a silent leader for a while. It may be busy with a large request, which would be
-        lost. Also keep connections that are not complete: when many clients connect at once, each needs some time.
+        Keep the connection to an unresponsive leader open for a while, because it may be busy with a large request that
+        would be lost. Also keep connections that are still handshaking, which is slow when many clients connect at
+        once.
         """
         if now < self._probe_at:
             self._wake_by(self._probe_at)
@@ -440,7 +441,7 @@ class Engine:
                 self._retry(call)
 
     def _timeout_error(self, call: Call) -> RaftLabError:
-        """Return the error for a call without a response in time."""
+        """Return the error for a call that timed out."""
         if call.address:
             sender, details = f"the node at {call.address}", self.view.rejection_by(call.address)
         elif call.leader is not None and call.leader is self.view.leader:
@@ -448,15 +449,15 @@ class Engine:
         else:
             sender, details = "a leader", self.view.describe_responses()
         problem = f"No response from {sender} within {call.timeout_s:.3g} s{details and f' ({details})'}."
-        check = "Check that a majority of the nodes runs, and the addresses and keys in the configuration."
+        check = "Check that a majority of the nodes are running and that the configured addresses and keys are correct."
         if call.may_take_effect:
             return OutcomeUnknownError(f"{problem} The request was sent and may still take effect. {check}")
         return NotDoneError(f"{problem} {check}")
 
 
 def _busy_pause_s(call: Call, retry_after_s: float, host: Host) -> float:
-    """Double the maximum pause after each busy response, and choose at random, so that the load decreases."""
-    # The node sent this time, and it may be NaN, for which every comparison is false.
+    """Return an exponential backoff with jitter, so that the load on a busy node decreases."""
+    # This value comes from the node and may be NaN, for which every comparison is false.
     shortest_s = min(retry_after_s, call.timeout_s) if retry_after_s > PAUSE_S else PAUSE_S
     longest_s = max(shortest_s, min(shortest_s * 2**call.busy_responses, BUSY_PAUSE_S_MAX))
     call.busy_responses = min(call.busy_responses + 1, 30)

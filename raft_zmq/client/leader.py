@@ -1,8 +1,8 @@
-"""Find the leader from the responses of the nodes.
+"""Find the leader from the nodes' responses.
 
-A term has at most one leader (§5.2), so the status with the highest term is right. After a lost connection or a
-redirect, the client uses the same leader again only if that node itself reports to be the leader. The followers notice
-a failure later than the client.
+A term has at most one leader (§5.2), so the status with the highest term wins. After a lost connection or a redirect,
+the client returns to the same leader only if that node itself claims leadership, because followers notice a failure
+later than the client does.
 """
 
 from collections.abc import Sequence
@@ -61,7 +61,7 @@ class ClusterView:
         return next((name for name, place in (self._address_of | self._named).items() if place == address), "")
 
     def update(self, asked: str, status: NodeStatus | None) -> None:
-        """Update the leader from the status of the node at `asked`; None if that did not respond."""
+        """Update the leader from the status of the node at `asked`, which is None if it did not respond."""
         if status is None:
             self._last_responses[asked] = "no response"
             return
@@ -70,7 +70,7 @@ class ClusterView:
         self._last_responses[asked] = (
             OUTDATED_DATA
             if status.outdated
-            else f"{status.role} of term {status.term}, leader {status.leader_id or 'unknown'}"
+            else f"{status.role} in term {status.term}, leader {status.leader_id or 'unknown'}"
         )
         address = self.resolve(status.leader_id, status.leader_address)
         if not status.leader_id or not address:
@@ -81,7 +81,7 @@ class ClusterView:
             self.leader, self._doubted = Leader(status.term, status.leader_id, address), None
 
     def store_rejection(self, asked: str, reason: str) -> None:
-        """Store that the node at `asked` rejects this client."""
+        """Record that the node at `asked` rejects this client."""
         self._rejections[asked] = reason.rstrip(".")
 
     def rejection_by(self, asked: str) -> str:

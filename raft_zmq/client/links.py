@@ -1,4 +1,4 @@
-"""The connections of one engine. They are opened when they are needed."""
+"""An engine's connections, which are opened lazily."""
 
 import math
 from collections.abc import Sequence
@@ -12,7 +12,7 @@ from raft_zmq.transport.monitor import Change
 from raft_zmq.wire.client_messages import Response
 
 GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
-BROKEN_S = 0.1  # the same after a failed handshake, after which libzmq never reconnects
+BROKEN_S = 0.1  # the same after a failed handshake, which libzmq never retries
 
 Received = tuple[ClientConnection, list[Response]]
 Changed = tuple[ClientConnection, Change]
@@ -26,7 +26,7 @@ class Links:
         self._config = config
         self._links: dict[str, ClientConnection] = {}
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
-        self.missing_since: dict[str, float] = {}  # start of the time without a connection, by address
+        self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
         self._by_socket: dict[zmq.Socket[bytes], ClientConnection] = {}  # each has two sockets
         self._poller = host.new_poller()
 

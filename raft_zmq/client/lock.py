@@ -1,7 +1,7 @@
-"""The client's side of a lock: wait for it, renew it, and know for how long it is certainly held.
+"""The client side of a lock: acquire it, renew it, and track how long it is guaranteed to be held.
 
-The cluster keeps a claim for at least its time-to-live after the client sent it. The client counts from the same
-moment on its own clock, so it stops relying on the lock before anybody else gets it.
+The cluster keeps a claim for at least its TTL after the client sent it. The client counts from the same moment on its
+own clock, so it stops relying on the lock before anyone else can acquire it.
 """
 
 from functools import partial
@@ -20,9 +20,9 @@ from raft_zmq.wire.client_messages import AwaitLock
 from raft_zmq.wire.commands import LOCK_TTL_MS_MAX, LOCK_TTL_MS_MIN, ClaimLock, ReleaseLock
 
 DEFAULT_TTL_S = 10.0
-RENEW_SHARE = 0.3  # of the time-to-live
-VALID_SHARE = 0.9  # the rest allows for clocks of different speed, and for stopping the work
-WAIT_S_MAX = 2.0  # of one long poll
+RENEW_SHARE = 0.3  # fraction of the TTL after which to renew
+VALID_SHARE = 0.9  # the remainder allows for clock drift and for stopping the work
+WAIT_S_MAX = 2.0  # per long poll
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -44,12 +44,12 @@ class Lock:
 
     @property
     def left_s(self) -> float:
-        """For how long the lock is certainly held without another renewal."""
+        """How long the lock is guaranteed to be held without another renewal."""
         return max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
 
     @property
     def held(self) -> bool:
-        """Whether the lock is certainly held. Once it is false, it stays false."""
+        """Whether the lock is guaranteed to be held. Once it is false, it stays false."""
         return self.left_s > 0
 
     def lose(self) -> None:
@@ -76,7 +76,7 @@ def acquire(lock: Lock, store: Store, wait_s: float, timeout_s: float) -> Steps[
         except RaftLabError as error:
             if store.now_s() >= deadline_s:
                 raise
-            yield from pause_or_raise(error, f"The claim of the lock {lock.name!r}")
+            yield from pause_or_raise(error, f"the claim on lock {lock.name!r}")
 
 
 def renew(lock: Lock, store: Store) -> Steps[None]:

@@ -1,4 +1,4 @@
-"""A change of the members, whose response may be lost: then the leader's members show whether it is complete."""
+"""A membership change. If its response is lost, the leader's configuration shows whether it completed."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -12,14 +12,14 @@ from raft_zmq.wire.client_messages import ChangeMembers, NodeStatus, Status
 
 
 class MemberChange:
-    """One change, sent once. A second one could undo what another administrator has changed meanwhile."""
+    """A change that is sent only once, because a retry could undo another administrator's change."""
 
     def __init__(self, add: Sequence[Member], promote: Sequence[str], remove: Sequence[str]) -> None:
         self._request = partial(ChangeMembers, add=tuple(add), promote=tuple(promote), remove=tuple(remove))
         self._members = {*promote, *(member.node_id for member in add)}
         self._voters = set(promote)
         self._removed = set(remove)
-        self._entry = (0, 0)  # term and index of the leader's last entry when its members were the wanted ones
+        self._entry = (0, 0)  # the leader's last term and index when it first reported the desired members
 
     def send(self, engine: Engine, timeout_s: float) -> None:
         """Return when the new configuration is committed. Raises the errors of the client."""
@@ -31,7 +31,7 @@ class MemberChange:
         engine.wait_for(call)
 
     def _is_complete(self, body: bytes) -> bool:
-        """Whether the leader has committed a configuration with the wanted members."""
+        """Whether the leader has committed a configuration with the desired members."""
         try:
             found = msgspec.msgpack.decode(body, type=NodeStatus)
         except msgspec.MsgspecError:

@@ -1,4 +1,4 @@
-"""Watches and locks outlast outages of the cluster: they log the error and try again."""
+"""Watches and locks survive cluster outages by logging the error and retrying."""
 
 from raft_zmq.client.steps import Steps
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RaftLabError, RejectedError
@@ -14,5 +14,5 @@ def pause_or_raise(error: RaftLabError, what: str) -> Steps[None]:
         raise error
     import logging  # slow import
 
-    logging.getLogger("raft_zmq.client").warning("%s is retried: %s", what, error)
+    logging.getLogger("raft_zmq.client").warning("Retrying %s: %s", what, error)
     yield RETRY_S

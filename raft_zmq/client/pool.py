@@ -1,4 +1,4 @@
-"""Share objects between threads that each need one for themselves."""
+"""A pool of objects that threads need exclusive access to."""
 
 import os
 from typing import Generic, TypeVar
@@ -7,9 +7,9 @@ _T = TypeVar("_T")
 
 
 class Pool(Generic[_T]):
-    """The objects that no thread uses now. There is no lock, which a child process could inherit in a locked state.
+    """Holds idle objects. It uses no lock, because a child process could inherit one in the locked state.
 
-    After a fork, the pool of the child process is empty: connections and sessions belong to the parent process.
+    After a fork, the child's pool is empty, because connections and sessions belong to the parent process.
     """
 
     def __init__(self) -> None:
@@ -17,7 +17,7 @@ class Pool(Generic[_T]):
         self._process_id = os.getpid()
 
     def take(self) -> _T | None:
-        """Remove an object from the pool and return it: the one that was used last, or None."""
+        """Remove and return the most recently used object, or None."""
         if self._process_id != os.getpid():
             self._free = []
             self._process_id = os.getpid()

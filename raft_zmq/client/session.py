@@ -1,4 +1,4 @@
-"""Client sessions (thesis 6.3): numbered writes, so that a repeated write is applied once."""
+"""Client sessions (thesis 6.3): numbered writes, so that a retried write is applied only once."""
 
 import os
 
@@ -7,7 +7,7 @@ import msgspec
 from raft_zmq.wire.commands import OpenSession, Operation, SessionCommand
 
 NONCE_BYTES = 16
-WRITES_MAX = 1000  # from the oldest pending write on; the nodes end a session with more than 1,024 outcomes
+WRITES_MAX = 1000  # counted from the oldest pending write; nodes close a session with over 1,024 outcomes
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -35,7 +35,7 @@ def opening(nonce: bytes | None = None) -> bytes:
 class SharedSession:
     """A session for concurrent writes. `session_id` is 0 until it is open.
 
-    A write that has ended is acknowledged even if its outcome is unknown. From then on it can no longer take effect.
+    A finished write is acknowledged even if its outcome is unknown, after which it can no longer take effect.
     """
 
     def __init__(self, nonce: bytes) -> None:

@@ -1,7 +1,6 @@
-"""Operations that take several requests, written once for the blocking client, asyncio and the simulator.
+"""Multi-request operations, written once for the blocking client, asyncio and the simulator.
 
-Such an operation is a generator. It yields a call of the engine to continue when the call has ended, or a number of
-seconds to sleep.
+Each operation is a generator that yields either an engine call to wait for, or a number of seconds to sleep.
 """
 
 from collections.abc import Callable, Generator

@@ -1,4 +1,4 @@
-"""The reads and writes of a client, as steps (see steps.py) on one engine."""
+"""A client's reads and writes, as steps (see steps.py) on one engine."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
@@ -16,10 +16,10 @@ from raft_zmq.errors import LockLostError, NotDoneError, OperationError, PeerErr
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
 
-SCAN_PAIRS = 1000  # that one read returns at most
+SCAN_PAIRS = 1000  # maximum number of pairs per read
 CLOSE_S = 1.0  # timeout for closing the sessions; they expire anyway
 
-# How the nodes of version 0.2.0 and older reject a kind of request, operation, query or command that they do not know.
+# How nodes up to version 0.2.0 reject an unknown type of request, operation, query or command.
 _UNKNOWN_KIND = ("Invalid value '", "SessionCommand or OpenSession")
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -33,7 +33,7 @@ class Values(dict[bytes, bytes]):
 
 
 class HeldLock(Protocol):
-    """What a transaction needs of `lock.Lock`."""
+    """The part of `lock.Lock` that a transaction uses."""
 
     name: bytes
     token: int
@@ -96,7 +96,7 @@ class Store:
         return _values(page.pairs, page.revision)
 
     def get_prefix(self, prefix: bytes, timeout_s: float) -> Steps[Values]:
-        """Read page by page. After each page, apply the changes that were made meanwhile to the keys read so far."""
+        """Read page by page. After each page, apply the changes made in the meantime to the keys read so far."""
         values: dict[bytes, bytes] = {}
         revision, last_key, more = 0, b"", True
         while more:
@@ -129,7 +129,7 @@ class Store:
         yield from [self.engine.write(_encode(command), timeout_s) for command in closing]
 
     def _apply_once(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
-        """Write in a session. If that has expired before the first attempt, write in a new one."""
+        """Write in a session. If the session expired before the first attempt, open a new one."""
         engine, deadline_s = self.engine, self.now_s() + timeout_s
         while True:
             session = self._session()
@@ -158,7 +158,7 @@ class Store:
 
 
 class ScanCursor:
-    """The position of a scan. Its parts may be of different revisions."""
+    """The position of a scan. Its parts may come from different revisions."""
 
     def __init__(self, prefix: bytes, limit: int | None, after: bytes) -> None:
         self._prefix, self._after = prefix, after
@@ -189,7 +189,7 @@ class ScanCursor:
 
 @contextmanager
 def needs_upgrade(what: str) -> Iterator[None]:
-    """Report the error of an older leader as a newer one would."""
+    """Translate an older leader's error into the one that a newer leader would return."""
     try:
         yield
     except (OperationError, RejectedError) as error:

@@ -24,7 +24,7 @@ class Surveyed(msgspec.Struct, frozen=True):
 
 
 def survey(engine: Engine, timeout_s: float) -> list[Surveyed]:
-    """Ask the known nodes, then the members that their responses name. Return them in the order of their names."""
+    """Query the known nodes, then any other members that they report. Returns them sorted by name."""
     view = engine.view
     names = {address: view.name_of(address) for address in view.addresses()}
     calls: dict[str, Call] = {}

@@ -1,4 +1,4 @@
-"""The position of a watch, which requests the changes after it from whichever node is the leader."""
+"""A watch's position, from which it requests further changes from the current leader."""
 
 from raft_zmq.client.checks import size_of
 from raft_zmq.client.outages import pause_or_raise
@@ -7,7 +7,7 @@ from raft_zmq.client.store import Store, Values
 from raft_zmq.errors import RaftLabError, RejectedError
 from raft_zmq.wire.commands import KEY_BYTES_MAX, Change
 
-WAIT_S = 5.0  # of one long poll, and so the time in which a watcher notices a leader that hangs
+WAIT_S = 5.0  # per long poll, and thus how long a watcher takes to notice a hung leader
 
 
 class CompactedError(RaftLabError):
@@ -22,7 +22,7 @@ class CompactedError(RaftLabError):
 
 
 class WatchCursor:
-    """`revision` is that up to which all changes were returned; None before the start of a watch from now on."""
+    """All changes up to `revision` have been returned. It is None until a watch without `after` has started."""
 
     def __init__(self, prefix: bytes, after: int | None) -> None:
         size_of("prefix", prefix, KEY_BYTES_MAX)
@@ -30,10 +30,10 @@ class WatchCursor:
             raise RejectedError("invalid", f"after: expected a revision, found {after!r}")
         self._prefix = prefix
         self.revision = after
-        self._bootstrap_id: str | None = None  # it changes with a restore or a recovery, which may undo changes
+        self._bootstrap_id: str | None = None  # changes after a restore or recovery, which may undo writes
 
     def start(self, store: Store, timeout_s: float) -> Steps[None]:
-        """Fix the revision of a watch from now on."""
+        """Pin a watch without `after` to the current revision."""
         if self.revision is None:
             found = yield from store.changes(self._prefix, None, 0.0, timeout_s)
             self.revision, self._bootstrap_id = found.revision, found.bootstrap_id
@@ -45,7 +45,7 @@ class WatchCursor:
             if found.compacted or self._bootstrap_id not in (None, found.bootstrap_id):
                 raise CompactedError(self.revision or 0, (yield from store.get_prefix(self._prefix, timeout_s)))
         except RaftLabError as error:
-            yield from pause_or_raise(error, f"The watch of {self._prefix!r}")
+            yield from pause_or_raise(error, f"the watch on {self._prefix!r}")
             return []
         self.revision, self._bootstrap_id = found.revision, found.bootstrap_id
         return found.changes

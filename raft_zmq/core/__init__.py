@@ -7,8 +7,8 @@ The caller (a node or the simulator) repeats these steps:
 3. Send `ready.messages`. The leader may send entries before it has synced them (thesis 10.2.1).
 4. Write `ready.hard_state` and `ready.entries` (replacing the log from entries[0].index on, or the whole log if
    `ready.reset_log_to` is set), and sync once. If the sync fails, stop the node.
-5. Send `ready.messages_after_sync`. Votes and append replies must not leave before the sync (Figure 2).
-6. Apply `ready.committed` in order. Then respond to the clients that wait for these entries, and to the reads in
+5. Send `ready.messages_after_sync`. Votes and append replies must not be sent before the sync (Figure 2).
+6. Apply `ready.committed` in order. Then respond to the clients waiting for these entries, and to the reads in
    `ready.reads` whose index is applied.
 7. Call `raft.advance()`. From now on the leader counts its own copy. Step a Tick no later than `raft.wake_at_s()`.
 8. Write `ready.snapshot_chunks` to a temporary file. After the chunk with `done`, check, sync and rename the file,

@@ -3,8 +3,9 @@
 Full disks and full memory follow the same two rules:
 
 1. A follower that is out of space gets no entries, unless a majority needs it.
-2. Writes are rejected if the leader is full, or if the servers with space that reply are no majority. Deleting keys
-   frees memory but not the log, so full memory still admits deletes; the caller tells them from other writes.
+2. Writes are rejected if the leader is full, or if the responsive servers with free space do not form a majority.
+   Deleting keys frees memory but not the log, so deletes are still allowed when memory is full; the caller
+   distinguishes them from other writes.
 
 A follower that needs a snapshot catches up only if it receives data faster than clients write. Each byte that it
 acknowledges therefore earns the clients a fraction of a byte of credit, and the caller proposes writes only while there
@@ -18,16 +19,16 @@ from raft_zmq.core.messages import MemoryLevel
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.state import State
 
-SNAPSHOT_SHARE = 0.25  # credit for a byte of a snapshot; the leader keeps that much log in memory meanwhile
-ENTRIES_SHARE = 0.5  # credit for a byte of entries; below 1, so that the follower's backlog shrinks
-INITIAL_SHARE = 0.25  # of `snapshot_log_bytes`: credit at the start, so that a light load is never slowed
+SNAPSHOT_SHARE = 0.25  # credit per snapshot byte; the leader keeps that much log in memory meanwhile
+ENTRIES_SHARE = 0.5  # credit per entry byte; below 1, so that the follower's backlog shrinks
+INITIAL_SHARE = 0.25  # initial credit, as a fraction of `snapshot_log_bytes`; a light load is never slowed
 INSTALLING_BYTES_PER_S = 1 << 20  # credit while the follower restores its state and acknowledges nothing
-GAP_DECAY = 0.9  # factor for the longest time between two acknowledgements, after each one
+GAP_DECAY = 0.9  # decay of the longest gap between acknowledgements, applied at each one
 GAP_S_MAX = 15.0
 
 
 def may_send_to(state: State, node_id: str, progress: Progress) -> bool:
-    """Rule 1: the rest of the follower's space is reserved for elections, and for entries that cannot do without it."""
+    """Rule 1: a follower's remaining space is reserved for elections and for entries that need it for a quorum."""
     if not progress.out_of_space:
         return True
     stopped = [name for name, other in state.progress.items() if other.out_of_space]
@@ -35,13 +36,13 @@ def may_send_to(state: State, node_id: str, progress: Progress) -> bool:
 
 
 def needed_full_disks(state: State) -> list[str]:
-    """The followers with full disks, if the others that reply are no majority."""
+    """Return the followers with full disks, if the other responsive servers do not form a majority."""
     full = [node_id for node_id, progress in state.progress.items() if progress.disk_full]
     return full if full and _are_needed(state, full) else []
 
 
 def needed_full_memory(state: State) -> list[str]:
-    """The followers with full memory, if those with space that reply are no majority."""
+    """Return the followers with full memory, if the responsive servers with free space do not form a majority."""
     full = [node_id for node_id, progress in state.progress.items() if progress.memory is not MemoryLevel.GOOD]
     full_disks = (node_id for node_id, progress in state.progress.items() if progress.disk_full)
     return full if full and _are_needed(state, [*full, *full_disks]) else []
@@ -70,7 +71,7 @@ def still_installing(state: State, progress: Progress) -> None:
 
 
 def sets_the_pace(state: State, progress: Progress) -> bool:
-    """Whether the follower is catching up and makes progress. On a slow link, its replies may be seconds apart."""
+    """Whether the follower is catching up and making progress. On a slow link, its replies may be seconds apart."""
     if not progress.catching_up or progress.out_of_space or progress.first_index_needed() < state.log.first_index:
         return False
     return state.now_s - progress.advanced_s < 2 * (state.config.election_timeout_s_max + progress.gap_s)

@@ -29,14 +29,16 @@ from raft_zmq.core.quorum import majority
 from raft_zmq.core.state import BootstrapAttempt, State
 from raft_zmq.events import ForeignCluster
 
-GRACE_S = 1.0  # time for the remaining initial members to report that they have data of a cluster
+GRACE_S = 1.0  # time for the remaining initial members to report existing cluster data
 ATTEMPT_S = 60.0  # a later start needs a new request, as nodes may have lost their disks meanwhile
 
 
 def request(state: State, asked: Bootstrap) -> None:
-    """Start to create a cluster, or reject the request if there is one already."""
+    """Start bootstrapping, or reject the request if a cluster already exists."""
     if state.membership.voters or state.bootstrap or state.is_installing:
-        detail = "this node is creating a cluster" if state.bootstrap else "this node belongs to a cluster"
+        detail = (
+            "this node is already creating a cluster" if state.bootstrap else "this node already belongs to a cluster"
+        )
         state.reject(asked.ticket, "already_formed", detail)
     elif not any(state.is_self(member) for member in state.config.initial_members):
         detail = "this node is not one of the initial members in its settings; send the request to one of them"
@@ -68,7 +70,7 @@ def _ask_to_join(state: State, to: str) -> None:
     if own is None:
         return
     request = JoinRequest(
-        term=0,  # others may forward it, whatever their terms are
+        term=0,  # others may forward it, regardless of their terms
         node_id=own.node_id,
         peer_address=own.peer_address,
         client_address=own.client_address,
@@ -102,7 +104,7 @@ def handle_hello(state: State, sender: str, incarnation: str, hello: Hello) -> N
     elif not state.bootstrap:
         _ask_to_join(state, sender)
     else:
-        give_up(state, f"{sender} holds the data of a cluster; this node will join it when it has a leader")
+        give_up(state, f"{sender} holds data from a cluster; this node will join that cluster once it has a leader")
 
 
 def _send_hello(state: State, to: str) -> None:
@@ -148,7 +150,7 @@ def is_premature(state: State, message: PeerMessage) -> bool:
     """Whether a leader sends the first configuration, uncommitted, to a server without a vote in it.
 
     If this leader failed, the server would have the only copy. It could not be elected, and its data would prevent
-    another start. Its vote is missing if it has lost its disk or has started late.
+    another bootstrap. A server has no vote in that entry if it lost its disk or started late.
     """
     match message:
         case AppendEntries(leader_commit=0, entries=(Entry(index=1, kind=EntryKind.CONFIGURATION, data=data), *_)):
@@ -159,8 +161,8 @@ def is_premature(state: State, message: PeerMessage) -> bool:
 def drop_unfinished(state: State, bootstrap_id: str, message: PeerMessage) -> None:
     """Drop the uncommitted log of another attempt to create the cluster.
 
-    If a disk is lost during the creation, two attempts may use the same term. Their entries can then have equal terms
-    and different contents.
+    If a disk is lost during the creation, two attempts may use the same term. Their entries can then have the same
+    terms but different contents.
     """
     is_append = isinstance(message, AppendEntries | InstallSnapshot) and message.term >= state.current_term
     if is_append and state.role is not Role.LEADER and bootstrap_id and state.bootstrap_id not in ("", bootstrap_id):

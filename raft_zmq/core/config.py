@@ -4,8 +4,8 @@ import msgspec
 
 from raft_zmq.core.membership import Member
 
-# Times `snapshot_log_bytes`: maximum size of the log that is kept for followers that receive a snapshot. For a follower
-# that makes progress, it is times the size of the snapshot if that is larger.
+# The log retained for followers that are receiving a snapshot is limited to this multiple of `snapshot_log_bytes`. If
+# the follower is making progress, the limit is this multiple of the snapshot size, if that is larger.
 KEPT_LOGS = 3
 
 
@@ -21,10 +21,10 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
     heartbeat_interval_s: float = 0.075
     pre_vote: bool = True
     check_quorum: bool = True
-    lease_reads: bool = False  # serve reads without a message to the followers while the lease is valid (thesis 6.4.1)
-    clock_drift_max: float = 0.05  # fraction of the election timeout by which the lease is shorter
+    lease_reads: bool = False  # serve reads locally while the lease is valid (thesis 6.4.1)
+    clock_drift_max: float = 0.05  # fraction of the election timeout by which the lease is shortened
     append_bytes_max: int = 1 << 20  # size of the entries in one AppendEntries
-    inflight_messages_max: int = 64  # maximum number of AppendEntries without a reply, for each follower
+    inflight_messages_max: int = 64  # maximum number of unacknowledged AppendEntries per follower
     inflight_bytes_max: int = 16 << 20
     uncommitted_bytes_max: int = 64 << 20  # the leader rejects further proposals as busy
     snapshot_log_bytes: int = 64 << 20  # minimum size of the log between two snapshots

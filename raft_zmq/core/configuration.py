@@ -16,16 +16,16 @@ from raft_zmq.core.state import RequestedChange, State
 
 
 def track_members(state: State) -> None:
-    """Keep nextIndex and matchIndex for the other members, and for removed ones until they know it (rule 27)."""
+    """Track nextIndex and matchIndex for the other members, and for removed ones until they learn of it (rule 27)."""
     for node_id in state.membership.node_ids():
         if node_id not in state.progress and node_id != state.config.node_id:
             state.progress[node_id] = Progress(state.log.last_index + 1, state.now_s)
 
 
 def inform_removed(state: State, sender: str, request: VoteRequest) -> None:
-    """Send a server the configuration without it. It was down when it was removed, and now asks for votes (rule 27).
+    """Tell a server that was down during its removal, and now requests votes, that it was removed (rule 27).
 
-    If its term is higher, its reply would end this leadership.
+    If its term is higher, its reply would depose this leader.
     """
     harmless = request.pre_vote and request.term <= state.current_term + 1
     if state.role is Role.LEADER and harmless and sender not in state.progress:
@@ -39,12 +39,12 @@ def change_in_progress(state: State) -> bool:
 
 
 def _must_wait(state: State) -> bool:
-    """Whether the leader can make no change by itself now (rule 12)."""
+    """Whether the leader must postpone automatic membership changes (rule 12)."""
     return change_in_progress(state) or state.transfer is not None or not rules.committed_in_own_term(state)
 
 
 def request(state: State, change: ChangeMembership) -> None:
-    """Reject a membership change, or start it when a majority of the new voters has confirmed that it runs (§6).
+    """Reject a membership change, or start it once a majority of the new voters is confirmed to be up (§6).
 
     A new voter may have failed since its last message. Without a majority, the change could neither be committed nor
     undone (rule 33).
@@ -94,8 +94,8 @@ def _reason_to_reject(state: State, change: ChangeMembership) -> tuple[str, str]
     if _lacks_majority(change.voters, silent):
         names = ", ".join(silent)
         return "not_ready", (
-            f"too few of the new voters are running, so the cluster would lose its majority. No reply from {names}; "
-            "start or remove it first"
+            f"too few of the new voters are running, so the cluster would lose quorum. No reply from {names}; start "
+            "or remove it first"
         )
     return "", ""
 
@@ -105,7 +105,7 @@ def _lacks_majority(voters: tuple[Member, ...], silent: list[str]) -> bool:
 
 
 def _not_responding(state: State, voters: tuple[Member, ...], read_token: int = 0) -> list[str]:
-    """The voters that have lost their disk, or have not replied lately or with this `read_token` (rule 33)."""
+    """The voters that have lost their disk, or have not replied recently or with this `read_token` (rule 33)."""
     active = rules.active(state)
     responding = {
         node_id
@@ -132,7 +132,7 @@ def caught_up(state: State, node_id: str) -> bool:
 
 
 def _bind(state: State, members: Iterable[Member]) -> tuple[Member, ...]:
-    """Add the incarnations that the request does not name, and sort the members.
+    """Fill in the incarnations that the request omits, and sort the members.
 
     A learner gets its current incarnation, even if the configuration has an older one. `caught_up` checked the data
     directory with this incarnation.
@@ -157,7 +157,7 @@ def _append_change(state: State, voters: Iterable[Member], learners: Iterable[Me
 
 
 def append(state: State, membership: Membership) -> int:
-    """Append an entry with this configuration, and use it at once. Returns the index of the entry."""
+    """Append an entry with this configuration, and use it immediately. Returns the index of the entry."""
     index = rules.append(state, EntryKind.CONFIGURATION, [memberships.encode(membership)])
     rules.use_membership(state, index, membership)
     track_members(state)
@@ -204,7 +204,7 @@ def _apply_automatic_changes(state: State) -> None:
 
     - A voter that lost its disk becomes a learner (rule 15).
     - A learner that has caught up becomes a voter.
-    - An initial member that was not running when the cluster was created gets its incarnation recorded.
+    - An initial member that was not running when the cluster was created has its incarnation recorded.
     """
     if _must_wait(state):
         return
@@ -225,7 +225,7 @@ def _apply_automatic_changes(state: State) -> None:
 
 
 def raise_protocol_version(state: State, protocol_version: int) -> None:
-    """Use a newer version of the protocol, unless another change is in progress. The caller repeats the input."""
+    """Use a newer protocol version, unless another change is in progress. The caller retries the input."""
     if state.role is Role.LEADER and not _must_wait(state):
         append(state, msgspec.structs.replace(state.membership, protocol_version=protocol_version))
 

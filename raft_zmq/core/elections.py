@@ -10,7 +10,7 @@ from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, V
 
 
 def election_timed_out(state: State) -> None:
-    """Start an election if this server is a voter, and has a state machine to lead with (§5.2)."""
+    """Start an election if this server is a voter and is not installing a snapshot (§5.2)."""
     rules.reset_election_timer(state)
     if state.is_installing or not (state.may_vote() or _must_commit_own_removal(state)):
         state.leader_id = ""
@@ -33,7 +33,7 @@ def _must_commit_own_removal(state: State) -> bool:
 
 
 def _become_pre_candidate(state: State) -> None:
-    """Ask for pre-votes, without a change of the term or the vote (rule 9)."""
+    """Request pre-votes without changing the term or the vote (rule 9)."""
     state.role = Role.PRE_CANDIDATE
     state.leader_id = ""
     state.report(
@@ -47,7 +47,7 @@ def _become_pre_candidate(state: State) -> None:
 
 
 def become_candidate(state: State, transfer: bool) -> None:
-    """Start a new term, vote for itself and ask the others (§5.2). `transfer`: the old leader requested it."""
+    """Start a new term, vote for this server and request votes (§5.2). `transfer`: the old leader asked for it."""
     rules.enter_term(state, state.current_term + 1)
     state.failed_elections += 1  # until a leader is known
     rules.reset_election_timer(state)
@@ -93,8 +93,8 @@ def protects_leader(state: State, request: VoteRequest) -> bool:
 def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None:
     """Grant or reject a vote or pre-vote (Figure 2, RequestVote RPC). The caller has already entered a newer term.
 
-    A server votes even if it is no voter in its own configuration, which may be out of date (thesis 4.2.2). The
-    candidate counts only votes of voters with the recorded incarnation (rule 15).
+    A server votes even if it is not a voter in its own configuration, which may be out of date (thesis 4.2.2). The
+    candidate counts only votes from voters with the recorded incarnation (rule 15).
     """
     up_to_date = state.log.up_to_date(request.last_log_index, request.last_log_term)
     if request.pre_vote:
@@ -102,7 +102,7 @@ def handle_vote_request(state: State, sender: str, request: VoteRequest) -> None
         term = request.term if granted else state.current_term
         state.send_after_sync(sender, VoteReply(term=term, granted=granted, pre_vote=True))
         return
-    free = state.voted_for in ("", sender)  # grant a repeated request of the same candidate again (rule 6)
+    free = state.voted_for in ("", sender)  # grant a repeated request from the same candidate (rule 6)
     granted = request.term == state.current_term and free and up_to_date
     if granted and state.voted_for != sender:
         state.voted_for = sender

@@ -10,7 +10,7 @@ from raft_zmq.events import CommittedEntryConflict, SyncedEntriesLost
 def follow_leader(state: State, sender: str) -> None:
     """After a message from the leader of this term, follow it and restart the election timer (§5.2)."""
     if state.bootstrap is not None:
-        bootstrap.give_up(state, f"{sender} leads a cluster already")
+        bootstrap.give_up(state, f"{sender} already leads a cluster")
     rules.become_follower(state, state.current_term, sender)
     state.heard_leader_s = state.waiting_since_s = state.now_s
 
@@ -24,13 +24,13 @@ def handle_append_entries(state: State, sender: str, request: AppendEntries) -> 
         if not request.entries:
             _reply(state, sender, request, ok=True)
         return
-    # Skip the entries that are committed here already, and compare the one before the rest.
+    # Skip the entries that are already committed here, and compare the one before the rest.
     skipped = min(max(0, state.commit_index - request.prev_log_index), len(request.entries))
     index = request.prev_log_index + skipped
     term = request.entries[skipped - 1].term if skipped else request.prev_log_term
     own_term = state.log.term_at(index)
     if index > state.commit_index and own_term != term:
-        # Reply where the logs may match, so that the leader can skip many entries (§5.3).
+        # Reply with a hint about where the logs may match, so that the leader can skip many entries (§5.3).
         hint = state.log.last_index_not_above(request.prev_log_index, request.prev_log_term)
         _reply(state, sender, request, ok=False, hint=hint)
     elif own_term not in (None, term):  # None: in a snapshot. Otherwise, the leader lost committed entries.

@@ -80,7 +80,7 @@ class SnapshotWritten(Input, frozen=True):
 
     index: int
     term: int
-    log_bytes: int  # size of the log on disk before the compaction
+    log_bytes: int  # size of the log on disk before compaction
     snapshot_bytes: int = 0  # size of the snapshot
 
 
@@ -98,7 +98,7 @@ class SnapshotInstalled(Input, frozen=True):
 
 
 class SnapshotFailed(Input, frozen=True):
-    """The received snapshot file is damaged. The leader must send it again from the start."""
+    """The received snapshot file is corrupt. The leader must send it again from the start."""
 
     last_index: int
 
@@ -116,7 +116,7 @@ class DiskChanged(Input, frozen=True):
 
 
 class MemoryChanged(Input, frozen=True):
-    """The server's own memory has reached another level."""
+    """The server's memory level has changed."""
 
     level: MemoryLevel
 

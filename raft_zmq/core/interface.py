@@ -27,27 +27,27 @@ class Role(enum.Enum):
 
 
 class Follower(msgspec.Struct, frozen=True, gc=False):
-    """The leader's information about another server. Older versions do not send the fields with a default."""
+    """The leader's view of another server. Older versions omit the fields that have defaults."""
 
     node_id: str
     state: str  # probe, replicate or snapshot: how the leader sends to it
     match_index: int
     next_index: int
-    active: bool  # it replied within the last election timeout
+    active: bool  # replied within the last election timeout
     can_lead: bool = False  # it is active, and a voter with its current incarnation
     disk_full: bool = False
     sync_s: float = 0.0  # duration of its syncs
 
 
 class Status(msgspec.Struct, frozen=True, kw_only=True):
-    """The state of one server at the call of `status`. Fields with a default are optional for an implementation."""
+    """A server's state when `status` was called. Fields with defaults are optional for an implementation."""
 
     role: Role
     term: int
     voted_for: str = ""
     leader_id: str = ""  # "" while unknown
     membership: Membership  # the newest configuration in the log, committed or not (§6)
-    bootstrap_id: str = ""  # identifies the cluster of the log; "" while there is no log
+    bootstrap_id: str = ""  # identifies the log's cluster; "" while there is no log
     without_data: tuple[str, ...] = ()  # the other initial members that have reported an empty disk to a new server
     commit_index: int
     leader_commit_index: int = 0  # the leader's last reported commit index; this server may not have all entries yet

@@ -1,4 +1,4 @@
-"""Handle commands and the replies of followers on the leader (Figure 2, Leaders; §5.3)."""
+"""Handle commands and follower replies on the leader (Figure 2, Leaders; §5.3)."""
 
 from raft_zmq.core import backpressure, configuration, quorum, reads, rules, sending, transfer
 from raft_zmq.core.interface import Role
@@ -18,7 +18,7 @@ def propose(state: State, ticket: int, commands: list[bytes]) -> None:
     elif state.uncommitted_bytes > state.config.uncommitted_bytes_max:
         state.reject(ticket, "busy")
     elif full := _full_disks(state):
-        detail = f"the disk takes no more data on {full}; `raftctl status` shows why"
+        detail = f"the disk cannot accept more data on {full}; `raftctl status` shows why"
         state.reject(ticket, "disk_full", detail)
     else:
         first_index = rules.append(state, EntryKind.COMMAND, commands)
@@ -27,7 +27,7 @@ def propose(state: State, ticket: int, commands: list[bytes]) -> None:
 
 
 def _full_disks(state: State) -> str:
-    """The servers whose full disks prevent commits, as text; "" if there are none."""
+    """The servers whose full disks prevent commits, as a string; "" if there are none."""
     if state.disk_full:
         return f"the leader, {state.config.node_id}"
     return ", ".join(backpressure.needed_full_disks(state))
@@ -43,8 +43,8 @@ def snapshot_gone(state: State, node_id: str) -> None:
 def _record_reply(state: State, sender: str, incarnation: str, read_token: int) -> Progress | None:
     """Record the sender's incarnation, and that it confirms this leader. None if the reply does not count.
 
-    The leader may not track the sender. And a reply with another incarnation may be a late one, which the server sent
-    before it lost its disk. Only the reply to a newer request shows which disk the server has now.
+    The leader may not be tracking the sender. A reply with a different incarnation may also be a late one, sent before
+    the server lost its disk. Only the reply to a newer request shows which disk the server has now.
     """
     progress = state.progress.get(sender)
     if progress is None:
@@ -72,7 +72,7 @@ def _record_reply(state: State, sender: str, incarnation: str, read_token: int) 
 
 
 def handle_append_reply(state: State, sender: str, incarnation: str, reply: AppendReply) -> None:
-    """Update matchIndex, or try an earlier entry after a rejection (§5.3). The reply is of this term (rule 8)."""
+    """Update matchIndex, or try an earlier entry after a rejection (§5.3). The reply is from this term (rule 8)."""
     progress = _record_reply(state, sender, incarnation, reply.read_token)
     if progress is None:
         return
@@ -97,7 +97,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
 
 
 def _record_match(state: State, progress: Progress, match_index: int) -> bool:
-    """Update matchIndex, and the credit of a follower that catches up. Returns whether matchIndex increased."""
+    """Update matchIndex, and the credit of a follower that is catching up. Returns whether matchIndex increased."""
     in_flight_bytes = progress.in_flight_bytes
     moved = progress.matched(match_index)
     if progress.installing:

@@ -21,7 +21,7 @@ class RaftLog:
         self.snapshot_index = snapshot_index
         self.snapshot_term = snapshot_term
         self.stable_index = self.last_index
-        self._written_index = self.last_index  # the last entry that a Ready has included; its sync may not be done yet
+        self._written_index = self.last_index  # last entry included in a Ready; it may not be synced yet
 
     @property
     def last_index(self) -> int:
@@ -46,7 +46,7 @@ class RaftLog:
         return self._entries[start : last - self.first_index + 1]
 
     def batch(self, first: int, bytes_max: int) -> list[Entry]:
-        """Entries from `first` on with a total size of at most `bytes_max`, but at least one entry.
+        """Entries starting at `first`, with a total size of at most `bytes_max`, but at least one entry.
 
         The size includes ENTRY_BYTES for each entry.
         """
@@ -93,7 +93,7 @@ class RaftLog:
         self.compact_up_to(min(keep_from - 1, index))
 
     def compact_up_to(self, index: int) -> None:
-        """Drop the entries up to `index`, which a snapshot on the disk must cover."""
+        """Drop the entries up to `index`, which a snapshot on disk must cover."""
         if index < self.first_index:
             return
         new_start_term = self.term_at(index)

@@ -1,4 +1,4 @@
-"""The configuration of the cluster: voters, learners and, during a change, the old voters (§6, thesis 4).
+"""The cluster configuration: voters, learners and, during a change, the old voters (§6, thesis 4).
 
 A Membership is immutable. While `outgoing` is not empty, the configuration is joint: every decision needs a majority of
 `voters` and a majority of `outgoing`.
@@ -17,7 +17,7 @@ _HOST_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?")
 class Member(msgspec.Struct, frozen=True, array_like=True):
     """One server: its name, its addresses ("host:port") and the incarnation of its data directory.
 
-    `auto_promote`: the leader makes a learner a voter when it has caught up.
+    `auto_promote`: the leader promotes this learner to voter once it has caught up.
     """
 
     node_id: NodeId
@@ -28,13 +28,13 @@ class Member(msgspec.Struct, frozen=True, array_like=True):
 
 
 class Membership(msgspec.Struct, frozen=True, array_like=True):
-    """The members, sorted by node id. A CONFIGURATION entry holds this."""
+    """The members, sorted by node ID, as stored in a CONFIGURATION entry."""
 
     voters: tuple[Member, ...] = ()
     outgoing: tuple[Member, ...] = ()
     learners: tuple[Member, ...] = ()
-    bootstrap_id: BootstrapId = ""  # random id of the cluster; nodes reject messages with another one
-    protocol_version: ProtocolVersion = 1  # that the members use; the leader raises it when all of them support it
+    bootstrap_id: BootstrapId = ""  # random cluster ID; nodes reject messages with a different one
+    protocol_version: ProtocolVersion = 1  # the leader raises it once all members support a newer one
     predecessors: tuple[BootstrapId, ...] = ()  # ids that the cluster had before it was recovered (`--recover`)
 
     @property
@@ -78,7 +78,7 @@ def decode(data: bytes) -> Membership:
 
 
 def is_host(text: str) -> bool:
-    """Whether the text is a valid host: a name or an IP address. An IPv6 address may have brackets."""
+    """Whether the string is a valid host: a hostname or an IP address. An IPv6 address may have brackets."""
     if _HOST_NAME.fullmatch(text):
         return True
     try:

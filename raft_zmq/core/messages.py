@@ -1,7 +1,7 @@
 """Entries, and the messages that servers send each other (Figure 2, Figure 13, thesis 3.10, 4 and 9.6).
 
 Every message contains the sender's `term`. The transport adds the sender's node id and incarnation. Messages are
-encoded as arrays. A new field goes to the end and needs a default, so that older nodes can ignore it.
+encoded as arrays. A new field must be added at the end and needs a default, so that older nodes can ignore it.
 """
 
 import enum
@@ -15,8 +15,8 @@ BootstrapId = Annotated[str, msgspec.Meta(max_length=32)]  # random id of a clus
 ProtocolVersion = Annotated[int, msgspec.Meta(ge=0, le=2**31 - 1)]
 Term = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]
 Index = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]  # the first entry has index 1; 0 is before the first entry
-SyncMs = Annotated[int, msgspec.Meta(ge=0, le=2**31 - 1)]  # duration of the sender's syncs, when it sends no messages
-Token = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]  # number of a round of reads; 0 if there was none
+SyncMs = Annotated[int, msgspec.Meta(ge=0, le=2**31 - 1)]  # how long the sender's syncs block it
+Token = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]  # read round number; 0 if there is none
 
 
 class EntryKind(enum.IntEnum):
@@ -31,8 +31,8 @@ class MemoryLevel(enum.IntEnum):
     """How close a server is to its memory limit (backpressure.py)."""
 
     GOOD = 0
-    FULL = 1  # its data must not grow, but it takes the entries that the leader has accepted
-    EXHAUSTED = 2  # it takes entries only if a majority needs it, as with a full disk
+    FULL = 1  # its data must not grow, but it stores entries that the leader has accepted
+    EXHAUSTED = 2  # it accepts entries only if a majority needs it, as with a full disk
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -93,7 +93,7 @@ class VoteRequest(Message, frozen=True, kw_only=True):
 
 
 class VoteReply(Message, frozen=True, kw_only=True):
-    """From a voter to the candidate. A granted pre-vote has the term of the request, other replies the voter's term."""
+    """From a voter to the candidate. A granted pre-vote carries the request's term; other replies, the voter's."""
 
     granted: bool
     pre_vote: bool
@@ -102,8 +102,8 @@ class VoteReply(Message, frozen=True, kw_only=True):
 class AppendEntries(Message, frozen=True, kw_only=True):
     """From the leader to a follower: append `entries` after the entry (prev_log_index, prev_log_term) (Figure 2, §5.3).
 
-    Reply: AppendReply. A heartbeat has no entries. `read_token` is the newest round of reads. The reply repeats it, and
-    so confirms the leadership for this round and all earlier ones (§8, thesis 6.4).
+    Reply: AppendReply. A heartbeat has no entries. `read_token` is the newest read round. The reply echoes it, which
+    confirms leadership for this round and all earlier ones (§8, thesis 6.4).
     """
 
     prev_log_index: Index
@@ -118,8 +118,8 @@ class AppendReply(Message, frozen=True, kw_only=True):
     """From a follower to the leader, sent after the sync.
 
     If `ok`, the logs match up to `match_index`. Otherwise they differ at `prev_log_index`, and match at (hint_index,
-    hint_term) or earlier (§5.3). `read_token` is that of the request. `disk_full`: the follower has no space for more
-    entries. `installing`: it is restoring its state from a snapshot, and takes no entries until that is done.
+    hint_term) or earlier (§5.3). `read_token` echoes the request's. `disk_full`: the follower has no space for more
+    entries. `installing`: it is restoring its state from a snapshot, and accepts no entries until that is done.
     """
 
     ok: bool

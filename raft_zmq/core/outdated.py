@@ -1,7 +1,7 @@
-"""A node whose cluster was recovered from the data of another node (docs/decisions/0009-a-cluster-starts-once.md).
+"""A node whose cluster was recovered from another node's data (docs/decisions/0009-a-cluster-starts-once.md).
 
-Its data may have writes that the recovered cluster lacks, so the node keeps it. But it must not serve clients or vote:
-together with other such nodes, it would be a second cluster.
+Its data may include writes that the recovered cluster lacks, so the node keeps it. However, it must not vote or serve
+clients, because several such nodes could form a second cluster (split brain).
 """
 
 from collections.abc import Callable
@@ -26,7 +26,7 @@ class OutdatedRaft(Raft):
         super().__init__(config, stored, uniform, now_s)
 
     def step(self, now_s: float, item: inputs.Input) -> None:
-        """Process only inputs from the own disk."""
+        """Process only inputs from the local disk."""
         if isinstance(item, inputs.SnapshotWritten | inputs.DiskChanged):
             super().step(now_s, item)
         elif ticket := getattr(item, "ticket", 0):
@@ -36,7 +36,7 @@ class OutdatedRaft(Raft):
         return float("inf")
 
     def status(self) -> Status:
-        """Name the recovered cluster in the membership, so that other nodes with old data learn of it from this one."""
+        """Report the recovered cluster in the membership, so that other outdated nodes learn of it from this one."""
         status = super().status()
         old = status.membership
         successor = msgspec.structs.replace(

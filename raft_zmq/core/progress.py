@@ -1,4 +1,4 @@
-"""The leader's information about each follower, and the limits for messages without a reply (§5.3, thesis 10.2.1)."""
+"""The leader's per-follower state, and flow control for in-flight messages (§5.3, thesis 10.2.1)."""
 
 import enum
 from collections import deque
@@ -10,12 +10,12 @@ class ProgressState(enum.Enum):
     """How the leader sends to a follower."""
 
     PROBE = "probe"  # find the last matching entry, with one message at a time
-    REPLICATE = "replicate"  # send entries without waiting for the replies to earlier ones
+    REPLICATE = "replicate"  # pipeline entries without waiting for replies
     SNAPSHOT = "snapshot"  # send a snapshot, one chunk at a time
 
 
 class Progress:
-    """nextIndex and matchIndex of one follower (Figure 2), and its messages without a reply."""
+    """nextIndex and matchIndex of one follower (Figure 2), and its in-flight messages."""
 
     def __init__(self, next_index: int, now_s: float) -> None:
         self.state = ProgressState.PROBE
@@ -24,7 +24,7 @@ class Progress:
         self.incarnation = ""  # from its last reply; "" before the first one
         self.incarnation_token = 0  # the newest read token when the incarnation was recorded
         self.last_heard_s = now_s
-        self.waiting = False  # in PROBE and SNAPSHOT: a message has no reply yet
+        self.waiting = False  # in PROBE and SNAPSHOT: a message is in flight
         self.waiting_since_s = 0.0
         self.read_token = 0  # the newest round of reads that it has confirmed
         self.disk_full = False  # from its last reply
@@ -32,7 +32,7 @@ class Progress:
         self.installing = False  # from its last reply
         self.sync_s = 0.0  # duration of its syncs, from its last reply
         self.sent_read_token = 0  # the newest round of reads sent to it
-        self.confirms_reads = True  # whether the leader sends it the next round of reads at once
+        self.confirms_reads = True  # whether the leader sends it the next round of reads immediately
         self.snapshot_index = 0
         self.snapshot_term = 0
         self.snapshot_membership = b""  # the encoded configuration at snapshot_index
@@ -42,7 +42,7 @@ class Progress:
         self.credit_bytes = 0.0  # meanwhile, clients may write this much before it acknowledges more (backpressure.py)
         self.advanced_s = now_s  # when it last made progress in catching up
         self.gap_s = 0.0  # the longest recent time without such progress
-        self._in_flight: deque[tuple[int, int]] = deque()  # (last index, bytes) of each AppendEntries without a reply
+        self._in_flight: deque[tuple[int, int]] = deque()  # (last index, bytes) of each in-flight AppendEntries
         self.in_flight_bytes = 0
 
     @property
@@ -95,7 +95,7 @@ class Progress:
         self.catching_up = True
 
     def first_index_needed(self) -> int:
-        """The first entry to keep for this follower. 0 if there is none, or if it has taken no chunk yet."""
+        """The first entry to keep for this follower. 0 if there is none, or if it has not accepted a chunk yet."""
         if self.state is ProgressState.SNAPSHOT:
             return self.snapshot_index + 1 if self.takes_chunks else 0
         return self.match_index + 1 if self.catching_up else 0

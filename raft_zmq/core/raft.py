@@ -1,4 +1,4 @@
-"""The Raft state machine of one server. The docstring of the package describes its use."""
+"""The Raft state machine of one server. See the package docstring for usage."""
 
 from collections.abc import Callable
 
@@ -39,8 +39,8 @@ from raft_zmq.core.ready import COMMITTED_ENTRIES_MAX, Ready
 from raft_zmq.core.state import State
 from raft_zmq.core.stored import Stored
 
-SYNC_DECAY = 0.9  # factor for the maximum sync time after each sync, so that one slow sync counts only for a while
-SYNC_S_MAX = 3.0  # a longer sync was an outage of the disk, which says nothing about the next sync
+SYNC_DECAY = 0.9  # decay of the maximum sync time, applied at each sync, so that one slow sync fades
+SYNC_S_MAX = 3.0  # a longer sync is a disk outage, which says nothing about the next sync
 
 
 class Raft:
@@ -54,7 +54,7 @@ class Raft:
             rules.report_membership(self.state)
 
     def step(self, now_s: float, item: inputs.Input) -> None:
-        """Process one input. A time before the last one is ignored."""
+        """Process one input. Time never moves backward."""
         state = self.state
         before_s = state.now_s
         state.now_s = max(before_s, now_s)
@@ -82,7 +82,7 @@ class Raft:
             case inputs.SnapshotWritten():
                 self._snapshot_written(item)
             case inputs.SnapshotStored():
-                state.log.compact_up_to(state.last_applied)  # the memory may be too small for them beside the new state
+                state.log.compact_up_to(state.last_applied)  # they may not fit in memory alongside the new state
             case inputs.SnapshotInstalled(last_index):
                 following.snapshot_installed(state, last_index)
             case inputs.SnapshotFailed():
@@ -128,7 +128,7 @@ class Raft:
         if vote_changed:  # every message contains the term, which is not synced yet
             ready.messages_after_sync = ready.messages + ready.messages_after_sync
             ready.messages = []
-        if vote_changed or ready.entries:  # a new commit index alone can wait
+        if vote_changed or ready.entries:  # a commit index change alone need not be synced
             ready.hard_state = state.written_hard_state = state.hard_state()
         entries_max = 0 if state.is_installing else COMMITTED_ENTRIES_MAX
         self._applying_up_to = min(state.commit_index, state.last_applied + entries_max)

@@ -1,9 +1,9 @@
 """Linearizable reads without a log entry: ReadIndex (§8, thesis 6.4) and, optionally, leases (thesis 6.4.1).
 
-The leader sends a token with its messages, and the followers repeat it. When a majority has repeated a token, the
-leader has confirmed its leadership for all reads that arrived before it sent this token. Such a group is a round. The
-leader sends it at once to the followers that completed the last one. The others get it with the next heartbeat or
-entries.
+The leader sends a token with its messages, and the followers echo it. When a majority has echoed a token, the leader
+has confirmed its leadership for all reads that arrived before it sent this token. Such a group of reads is a round. The
+leader sends a new token immediately to the followers that completed the previous round. The others get it with the next
+heartbeat or entries.
 """
 
 from raft_zmq.core import quorum, rules
@@ -16,7 +16,7 @@ ROUNDS_MAX = 2  # further reads wait and share the next round
 
 
 def request(state: State, ticket: int) -> None:
-    """Queue a read on the leader, or reject it. A new leader must first commit an entry of its term (rule 16)."""
+    """Queue a read on the leader, or reject it. A new leader must first commit an entry from its term (rule 16)."""
     if state.role is not Role.LEADER:
         state.reject(ticket, "not_leader")
     elif lease_holds(state):
@@ -64,8 +64,8 @@ def _grant_confirmed(state: State) -> None:
 def _extend_lease(state: State, sent_s: float) -> None:
     """Extend the lease after a confirmed round that was sent at sent_s (rule 19).
 
-    The majority elects no other leader within the minimum election timeout after it. The lease is shorter, as clocks
-    may have different speeds.
+    The majority will not elect another leader within the minimum election timeout after that. The lease is shorter to
+    allow for clock drift.
     """
     if state.config.lease_reads and not state.lease_voided:
         length_s = state.config.election_timeout_s_min * (1 - state.config.clock_drift_max)

@@ -1,4 +1,4 @@
-"""The work that `Raft.ready()` returns. The docstring of the package describes the order of the steps."""
+"""The work that `Raft.ready()` returns. See the package docstring for the order of the steps."""
 
 import msgspec
 
@@ -13,7 +13,8 @@ Outgoing = tuple[str, PeerMessage]  # (the receiver's node id, the message)
 class Accepted(msgspec.Struct, frozen=True, gc=False):
     """The leader appended the commands of a request at first_index, first_index + 1, …, in `term`.
 
-    They are not committed yet. If `Ready.committed` later has an entry of another term at this index, they are lost.
+    They are not committed yet. If `Ready.committed` later contains an entry from another term at this index, they are
+    lost.
     """
 
     ticket: int
@@ -49,7 +50,7 @@ class TransferDone(msgspec.Struct, frozen=True, gc=False):
 class Ready(msgspec.Struct, kw_only=True):
     """One round of work. Process each list in order."""
 
-    messages: list[Outgoing] = []  # to send at once
+    messages: list[Outgoing] = []  # to send immediately
     hard_state: HardState | None = None  # to write
     entries: list[Entry] = []  # to write; they replace the log from entries[0].index on
     snapshot_chunks: list[InstallSnapshot] = []  # to write to a temporary file; install the snapshot after `done`
@@ -64,4 +65,4 @@ class Ready(msgspec.Struct, kw_only=True):
     events: list[CoreEvent] = []
     # Backpressure of a leader, valid until the next Ready (backpressure.py):
     credit_bytes: float | None = None  # propose only while this is positive, and not much more; None: no limit
-    full_memory: list[str] = []  # followers because of which only commands that free memory may be proposed
+    full_memory: list[str] = []  # followers whose full memory restricts proposals to those that free memory

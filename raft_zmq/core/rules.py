@@ -12,7 +12,7 @@ from raft_zmq.core.ready import TransferDone
 from raft_zmq.core.state import SYNCS_IN_A_ROW, State
 from raft_zmq.events import BecameFollower, LeaderElected, LogTruncated, MembershipChanged, SteppedDown
 
-DOUBLINGS_MAX = 3  # of the election timeout, which limits it to 4 seconds with the default settings
+DOUBLINGS_MAX = 3  # limits the election timeout to 4 s with the default settings
 
 
 def become_follower(state: State, term: int, leader_id: str, reason: str = "higher_term") -> None:
@@ -29,7 +29,7 @@ def become_follower(state: State, term: int, leader_id: str, reason: str = "high
         state.votes.clear()
     if changed:
         state.report(BecameFollower(term=state.current_term, leader_id=leader_id))
-    if was_active or (changed and leader_id):  # else a candidate with an old log could prevent all other elections
+    if was_active or (changed and leader_id):  # otherwise a stale candidate could block all other elections
         reset_election_timer(state)
     if leader_id:
         follow(state, leader_id)
@@ -165,7 +165,7 @@ def match_indexes(state: State) -> dict[str, int]:
 
 
 def advance_commit_index(state: State) -> bool:
-    """Commit the entries that a majority has, if the last one is of the current term (§5.4.2, Figure 8).
+    """Commit the entries that a majority has, if the last one is from the current term (§5.4.2, Figure 8).
 
     Returns whether the commit index increased.
     """
@@ -180,7 +180,7 @@ def advance_commit_index(state: State) -> bool:
 
 
 def committed_in_own_term(state: State) -> bool:
-    """Whether the leader has committed an entry of its term, and so knows which entries are committed (§8)."""
+    """Whether the leader has committed an entry from its term, and so knows which entries are committed (§8)."""
     return state.commit_index >= state.term_start_index
 
 

@@ -1,12 +1,13 @@
 """Send entries, heartbeats and snapshots from the leader to its followers (Figure 2, Leaders; §5.3, §7).
 
-`Progress.state` limits the messages without a reply to each follower (thesis 10.2.1):
+`Progress.state` limits the in-flight messages to each follower (thesis 10.2.1):
 
 - PROBE: one message with entries, until the follower's reply shows where the logs match.
 - REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes.
 - SNAPSHOT: one chunk.
 
-Heartbeats do not count. They show that a follower replies again, and only then does the leader repeat a lost message.
+Heartbeats do not count. They show when a follower is responsive again, and only then does the leader retransmit a lost
+message.
 """
 
 from collections.abc import Iterable, Iterator
@@ -61,7 +62,7 @@ def confirm_reads(state: State) -> None:
 
 
 def send_due_heartbeats(state: State) -> None:
-    """Send heartbeats to all followers (Figure 2), and repeat lost messages."""
+    """Send heartbeats to all followers (Figure 2), and retransmit lost messages."""
     interval_s = state.config.heartbeat_interval_s
     if state.config.lease_reads and rules.committed_in_own_term(state):
         reads.begin_round(state)  # to extend the lease
@@ -129,7 +130,7 @@ def _send_next(state: State, node_id: str, progress: Progress, made: dict[int, A
 
 
 def begin_snapshot(state: State, node_id: str, progress: Progress) -> None:
-    """Start to send the newest snapshot to a follower (Figure 13)."""
+    """Start sending the newest snapshot to a follower (Figure 13)."""
     membership = rules.membership_at(state, state.log.snapshot_index)
     progress.become_snapshot(state.log.snapshot_index, state.log.snapshot_term, memberships.encode(membership))
     backpressure.begin_catch_up(state, progress)
@@ -163,11 +164,11 @@ def _send_chunk(state: State, node_id: str, progress: Progress) -> None:
 
 
 def first_index_for_snapshot_receivers(state: State, log_bytes: int, snapshot_bytes: int = 0) -> int:
-    """The first entry to keep for followers that receive a snapshot or catch up after one; last_index + 1 if none.
+    """The first entry to keep for followers receiving a snapshot or catching up after one; last_index + 1 if none.
 
-    A follower that makes progress slows the clients, so the log grows by a part of the snapshot's size at most. One
-    that does not may still return, and gets a smaller allowance unless memory is full. A leader with a full disk keeps
-    no entries for followers, as it cannot accept writes before it has compacted its log.
+    A follower that is making progress throttles the clients, so the log grows by at most a fraction of the snapshot's
+    size. A stalled follower may still return, so it gets a smaller allowance unless memory is full. A leader with a
+    full disk keeps no entries for followers, because it cannot accept writes until it has compacted its log.
     """
     usual_bytes = KEPT_LOGS * state.config.snapshot_log_bytes
 

@@ -1,4 +1,4 @@
-"""The state of a server: the State box of Figure 2, with the additions of the dissertation."""
+"""The state of a server: the State box of Figure 2, plus the additions from the thesis."""
 
 from collections.abc import Callable
 
@@ -15,7 +15,7 @@ from raft_zmq.core.ready import Ready, Rejected
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import CoreEvent
 
-SYNCS_IN_A_ROW = 2  # a message may be delayed by a sync of the sender and one of the receiver
+SYNCS_IN_A_ROW = 2  # a message may be delayed by one sync on the sender and one on the receiver
 
 
 class ReadRound(msgspec.Struct, frozen=True):
@@ -55,7 +55,7 @@ class BootstrapAttempt(msgspec.Struct, frozen=True):
 class SnapshotIn(msgspec.Struct):
     """A snapshot that the server is receiving (Figure 13)."""
 
-    leader_id: str  # the files of two leaders may differ, even for the same snapshot
+    leader_id: str  # two leaders' files may differ, even for the same snapshot
     last_index: int
     last_term: int
     membership: bytes
@@ -145,7 +145,7 @@ class State:
 
     @property
     def election_deadline_s(self) -> float:
-        """Time of the next election, unless a message from a leader arrives before (§5.2)."""
+        """Time of the next election, unless a message from a leader arrives first (§5.2)."""
         return self.waiting_since_s + self.election_timeout_s + self.disk_delay_s
 
     @property
@@ -174,7 +174,7 @@ class State:
         return member.node_id == self.config.node_id
 
     def send(self, to: str, message: PeerMessage) -> None:
-        """Send a message at once. It must not depend on unsynced data."""
+        """Send a message immediately. It must not depend on unsynced data."""
         self.outbox.messages.append((to, message))
 
     def send_after_sync(self, to: str, message: PeerMessage) -> None:

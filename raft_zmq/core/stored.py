@@ -1,4 +1,4 @@
-"""The persistent state that a server reads from its disk when it starts (Figure 2, §7)."""
+"""The persistent state that a server reads from disk at startup (Figure 2, §7)."""
 
 import msgspec
 

@@ -23,7 +23,7 @@ def request(state: State, request_: TransferLeadership) -> None:
         return
     target = request_.target or most_up_to_date(state)
     if not any(member.node_id == target for member in state.membership.voters):
-        found = target or "no other voter that replies"
+        found = target or "no other responsive voter"
         detail = f"expected a voter as the target, found {found}; see `raftctl members`"
         state.reject(request_.ticket, "invalid", detail)
         return
@@ -34,7 +34,7 @@ def request(state: State, request_: TransferLeadership) -> None:
 
 
 def most_up_to_date(state: State) -> str:
-    """The other voter that replies and has the longest log, preferably one that has space."""
+    """Return the responsive voter with the longest log, other than this one, preferring those with free space."""
     active = rules.active(state)
     candidates = [
         (not (progress.disk_full or progress.memory), progress.match_index, member.node_id)
@@ -46,7 +46,7 @@ def most_up_to_date(state: State) -> str:
 
 
 def follower_advanced(state: State, node_id: str) -> None:
-    """Ask the target to start an election when it has all entries of the leader."""
+    """Ask the target to start an election once it has all of the leader's entries."""
     transfer = state.transfer
     if transfer is None or transfer.timeout_now_sent or transfer.target != node_id:
         return
@@ -57,7 +57,7 @@ def follower_advanced(state: State, node_id: str) -> None:
 
 
 def tick(state: State) -> None:
-    """End the transfer after an election timeout, and accept writes again."""
+    """Abort the transfer after an election timeout, and accept writes again."""
     transfer = state.transfer
     if transfer is not None and state.now_s >= transfer.deadline_s:
         state.transfer = None

@@ -167,7 +167,7 @@ class Requests:
     ) -> None:
         """Respond to the requests that waited for these entries, which were committed at `committed_s`.
 
-        Entries of the next leader can arrive before this node reports that its own leadership has ended (rule 22).
+        Entries of the next leader can arrive before this node reports that it has stepped down (rule 22).
         """
         oldest_s = committed_s
         for entry, result in zip(entries, results, strict=True):

@@ -1,7 +1,7 @@
-"""Long polls: requests that the node holds until a key changes or a lock is free, or until their `wait_s` ends.
+"""Long polls: requests that the node holds until a key changes or a lock is free, or until their `wait_s` expires.
 
-A watcher requests the next changes when it has processed the last ones, so the node queues nothing for a slow one.
-Responses to watchers are rate-limited. Beyond the limit they carry more changes each, and writers keep their speed.
+A watcher requests more changes only after processing the previous ones, so the node queues nothing for slow watchers.
+Responses to watchers are rate-limited: above the limit, each response carries more changes, so writers are not slowed.
 """
 
 from collections import deque
@@ -16,20 +16,21 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
 from raft_zmq.wire.commands import Change
 
-RESPONSES_PER_S: Final = 1000  # to all watchers together, and the size of a burst
+RESPONSES_PER_S: Final = 1000  # across all watchers; also the burst size
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
-# While writes wait, they also earn the responses. That limits the watchers' share on a machine of any speed.
+# While writes are pending, responses must also be earned by applied entries. This bounds the watchers' share of the CPU
+# on a machine of any speed.
 ENTRIES_PER_RESPONSE: Final = 16
 COPIES_PER_BYTE: Final = 4
 RESPONSES_IN_TURN: Final = 64
 CHANGES_BYTES_MAX: Final = 1 << 20  # in one response, unless one revision is larger
-FEED_IDLE_S: Final = 10.0  # the index of a prefix is kept for this time after its last request
+FEED_IDLE_S: Final = 10.0  # how long a prefix's index is kept after its last request
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 
 
 class LockWaits:
-    """The clients that wait for locks, by the name of the lock."""
+    """Clients waiting for locks, by lock name."""
 
     def __init__(self, replica: Replica, responses: Responses) -> None:
         self._replica = replica
@@ -61,7 +62,7 @@ class LockWaits:
 
 
 class Watches:
-    """The watchers of one node. `bootstrap_id` returns that of the cluster."""
+    """A node's watchers. `bootstrap_id` returns the cluster's bootstrap ID."""
 
     def __init__(
         self, replica: Replica, responses: Responses, clock: Callable[[], float], bootstrap_id: Callable[[], str]
@@ -105,7 +106,7 @@ class Watches:
         """
         history = self._history
         if history.recorded_bytes >= self._progress_at_bytes:
-            # An idle watcher learns the current revision in time to resume from the history of another node.
+            # An idle watcher learns the current revision in time to resume from another node's history.
             self._progress_at_bytes = history.recorded_bytes + history.bytes_max // 2
             history.changed.update(self._held)
         if history.changed:
@@ -141,7 +142,7 @@ class Watches:
         if writes_waited:
             entries = history.revision - self._refilled_revision
             if not entries:
-                return  # the time counts when the writes are applied
+                return  # this time is credited once the writes are applied
             units = (history.recorded_bytes - self._refilled_bytes) / RESPONSE_UNIT_BYTES
             earned = min(earned, entries / ENTRIES_PER_RESPONSE + COPIES_PER_BYTE * units)
         self._tokens = min(RESPONSES_PER_S, self._tokens + earned)
@@ -169,7 +170,7 @@ class Watches:
 
 
 def _whole_revisions(changes: list[Change]) -> tuple[int, int]:
-    """The number and size of the first changes that fit into a response. It has at least one revision."""
+    """Return the count and size of the leading changes that fit in one response, which is at least one revision."""
     count = whole_bytes = size_bytes = revision = 0
     for number, change in enumerate(changes):
         if change.revision != revision:

@@ -1,4 +1,4 @@
-"""Writes that wait to be proposed."""
+"""Writes waiting to be proposed."""
 
 import itertools
 import math
@@ -19,9 +19,9 @@ from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
 
 
 class Writes:
-    """The writes of one node that are not proposed yet. It accepts only what every member can apply.
+    """A node's queue of unproposed writes. It accepts only commands that every member can apply.
 
-    `protocol_version` returns that of the members. `is_store`: operations are those of the key-value store.
+    `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store.
     """
 
     def __init__(
@@ -38,7 +38,7 @@ class Writes:
         return len(self._waiting)
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
-        """Let a write wait for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
+        """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
         decoded = decode_client_command(command)
         kind: type = type(decoded)
         if self._is_store and type(decoded) is SessionCommand and len(command) <= COMMAND_BYTES_MAX:
@@ -48,7 +48,7 @@ class Writes:
                 self._responses.done_encoded(pending, failed(f"expected an encoded operation, found: {error}"))
                 return
         if decoded is None:
-            self._responses.reject(pending, "invalid", "expected an encoded command of a client")
+            self._responses.reject(pending, "invalid", "expected an encoded client command")
         elif SINCE_VERSION[kind] > 1 and SINCE_VERSION[kind] > self._protocol_version():
             self._responses.not_upgraded(pending, kind.__name__)
         elif len(command) > COMMAND_BYTES_MAX:

@@ -8,8 +8,8 @@ STEPS_PER_TTL = 10
 class ClusterClock:
     """Advances cluster time in steps of a tenth of the shortest time-to-live, while there are sessions or locks.
 
-    Cluster time never runs faster than real time, so nothing expires early. A long gap between two steps, such as a
-    pause of the process or an election, hardly counts, because clients could not renew anything meanwhile.
+    Cluster time never runs faster than real time, so nothing expires early. A long gap, such as a process pause or an
+    election, counts for very little, because clients could not renew anything during it.
     """
 
     def __init__(self, session_ttl_s: float) -> None:
@@ -31,7 +31,7 @@ class ClusterClock:
     ) -> AdvanceClock | None:
         """The command that the leader must propose now, or None.
 
-        `cluster_time_ms`, the number of `sessions` and the shortest `lock_ttl_ms` are those of the applied state.
+        `cluster_time_ms`, the number of `sessions` and the shortest `lock_ttl_ms` come from the applied state.
         """
         interval_ms = min(self._step_ms, (lock_ttl_ms or self._ttl_ms) // STEPS_PER_TTL)
         if now_s < self._stepped_s + interval_ms / 1000:

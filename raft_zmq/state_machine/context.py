@@ -1,4 +1,4 @@
-"""What a key-value store knows about the replica that is calling it.
+"""The replica state that is visible to the key-value store it is calling.
 
 A context variable also reaches a store that a custom state machine wraps, which the replica has no reference to.
 """

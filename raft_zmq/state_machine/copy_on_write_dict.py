@@ -1,4 +1,4 @@
-"""A dict with snapshots that take almost no time, however many keys it has.
+"""A dict with constant-time snapshots, regardless of the number of keys.
 
 Copying a dict of a million keys would block the node for 50 ms or more. The keys are therefore distributed over many
 small dicts, called parts. A snapshot only marks all parts as shared. The first write to a shared part copies it, and
@@ -18,7 +18,7 @@ class CopyOnWriteDict:
 
     def __init__(self) -> None:
         self._parts: list[dict[bytes, bytes]] = [{}] * PARTS
-        self._shared = bytearray(b"\x01" * PARTS)  # 1 for a part that is used elsewhere too; at first all are the same
+        self._shared = bytearray(b"\x01" * PARTS)  # 1 if the part is shared; initially all parts are the same dict
         self._length = 0
 
     def __len__(self) -> int:
@@ -49,7 +49,7 @@ class CopyOnWriteDict:
         return existed
 
     def frozen(self) -> Iterator[tuple[bytes, bytes]]:
-        """All pairs at this call, unaffected by later writes. Another thread may read them."""
+        """Return the current pairs, unaffected by later writes. Another thread may read them."""
         self._shared = bytearray(b"\x01" * PARTS)
         return _pairs(self._parts[::-1])
 

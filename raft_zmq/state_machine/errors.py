@@ -1,4 +1,7 @@
-"""Reasons why a node cannot apply a committed entry. It stops, because skipping the entry would corrupt its state."""
+"""Errors that prevent a node from applying a committed entry.
+
+It stops, because skipping one would corrupt its state.
+"""
 
 import traceback
 
@@ -15,8 +18,8 @@ class UnknownEntryError(StorageError):
 
     def __init__(self, index: int, found: str) -> None:
         super().__init__(
-            f"Cannot apply entry {index}: it has {found[:QUOTED_CHARACTERS_MAX]}. The data is intact. Start the node "
-            "with the version of raft-zmq and the setting state_machine that wrote the entry."
+            f"Cannot apply entry {index}: it contains {found[:QUOTED_CHARACTERS_MAX]}. The data is intact. Start the "
+            "node with the version of raft-zmq and the state_machine setting that wrote the entry."
         )
 
 

@@ -1,4 +1,4 @@
-"""The recent changes of the key-value store, for watches.
+"""Recent changes to the key-value store, for watches.
 
 Every node records them as it applies entries, so a watch can resume at a new leader. They are not part of snapshots.
 """
@@ -10,12 +10,12 @@ from itertools import takewhile
 from raft_zmq.wire.commands import Change
 
 HISTORY_BYTES = 16 << 20
-LIMIT_RATIO = 32  # the history takes at most this part of the memory limit
-CHANGE_BYTES = 200  # memory of a change apart from its key and value
+LIMIT_RATIO = 32  # the history uses at most 1/LIMIT_RATIO of the memory limit
+CHANGE_BYTES = 200  # overhead per change, excluding its key and value
 
 
 class Feed:
-    """The changes of one prefix. It has all changes after the revision `since`."""
+    """All changes under one prefix after the revision `since`."""
 
     __slots__ = ("changes", "since")
 
@@ -31,7 +31,7 @@ class Feed:
 class History:
     """The newest changes up to `bytes_max`, indexed by the prefixes that clients watch.
 
-    `revision` is the index of the last applied entry. `changed` has the watched prefixes with new changes; its reader
+    `revision` is the index of the last applied entry. `changed` holds the watched prefixes with new changes; its reader
     clears it.
     """
 

@@ -17,13 +17,13 @@ from raft_zmq.wire.client_messages import not_upgraded
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX
 
 CHUNK_BYTES = 64 << 10
-SORTED_KEYS_MAX = 1 << 15  # in one call, when a snapshot is restored
-SCAN_BYTES_MAX = (4 << 20) - (64 << 10)  # of several pairs in one response, which clients of version 0.1.0 accept
+SORTED_KEYS_MAX = 1 << 15  # keys per sort when restoring a snapshot
+SCAN_BYTES_MAX = (4 << 20) - (64 << 10)  # limit for a multi-pair response that 0.1.0 clients accept
 PAGE_PAIRS_MAX = 1000
 INTEGER_DIGITS_MAX = 20  # length of "-9223372036854775808"
 INTEGER_MIN, INTEGER_MAX = -(2**63), 2**63 - 1
 
-ERROR_CHARACTERS_MAX = 300  # outcomes are stored, and an error text of msgspec may quote the whole request
+ERROR_CHARACTERS_MAX = 300  # outcomes are stored, and a msgspec error may quote the whole request
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_query: Final = msgspec.msgpack.Decoder(commands.Query).decode
@@ -91,11 +91,11 @@ class KeyValueStore:
         return self._handlers[type(decoded)](decoded)
 
     def snapshot(self) -> Iterator[bytes]:
-        """The state at this call, as chunks. Each chunk is a MessagePack array [key, value, key, value, …]."""
+        """Return the current state as chunks. Each chunk is a MessagePack array [key, value, key, value, …]."""
         return _chunks(self._values.frozen())
 
     def restore(self, chunks: Iterable[bytes]) -> None:
-        """Replace the state with that of the chunks. Raises StorageError if they are invalid."""
+        """Replace the state with the chunks' contents. Raises StorageError if they are invalid."""
         self._values, self._keys = CopyOnWriteDict(), SortedList()  # free the old state before reading the new one
         for number, chunk in enumerate(chunks):
             try:
@@ -188,13 +188,13 @@ class KeyValueStore:
         pairs, is_cut = self._pairs(query.prefix, query.after, query.limit)
         if is_cut:
             return failed(
-                f"scan: expected at most {SCAN_BYTES_MAX} bytes of pairs, found more in the first "
-                f"{len(pairs) + 1}; ask with a smaller limit"
+                f"scan: expected at most {SCAN_BYTES_MAX} bytes of pairs, found more in the first {len(pairs) + 1}; "
+                "use a smaller limit"
             )
         return _encode(commands.Outcome(pairs))
 
     def _pairs(self, prefix: bytes, after: bytes, limit: int) -> tuple[list[tuple[bytes, bytes]], bool]:
-        """The first pairs after a key, and whether their size rather than `limit` ended the list."""
+        """Return the first pairs after a key, and whether the list was cut short by size rather than by `limit`."""
         pairs: list[tuple[bytes, bytes]] = []
         size_bytes = 0
         for key in islice(self._keys.irange(max(prefix, after), inclusive=(prefix > after, True)), limit):

@@ -1,4 +1,4 @@
-"""Create the state machine that the setting `state_machine` names."""
+"""Create the state machine specified by the `state_machine` setting."""
 
 import importlib
 import importlib.util
@@ -27,8 +27,8 @@ def new_machine(setting: str) -> StateMachine:
         machine: StateMachine = getattr(module, name)()
     except Exception as error:
         raise SettingsError(
-            f"state_machine: cannot create {setting}: {type(error).__name__}: {error}. "
-            "Check the name, and that the class needs no arguments."
+            f"state_machine: cannot create {setting}: {type(error).__name__}: {error}. Check the name, and that the "
+            "class takes no arguments."
         ) from error
     return checked(machine)
 
@@ -46,13 +46,13 @@ def checked(machine: StateMachine) -> StateMachine:
 
 
 def absolute(setting: str) -> str:
-    """The setting for a process with another working directory."""
+    """Make the setting's path absolute, for a process with a different working directory."""
     place, _, name = setting.rpartition(":")
     return f"{Path(place).resolve()}:{name}" if place.endswith(".py") else setting
 
 
 def _run_file(file: Path) -> ModuleType:
-    """Import a file. Like a script, it can import the modules beside it."""
+    """Import a file. Like a script, it can import modules in the same directory."""
     file = file.resolve()
     name = f"_state_machine_{file.stem}" if file.stem in {*sys.modules, *sys.stdlib_module_names} else file.stem
     spec = importlib.util.spec_from_file_location(name, file)

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-CLAIMS_MAX = 10_000  # of holders and waiters together; a constant, because all nodes must decide alike
+CLAIMS_MAX = 10_000  # holders plus waiters; a constant, because all nodes must make the same decision
 
 
 class Claim(msgspec.Struct, array_like=True):
@@ -22,7 +22,7 @@ class Claim(msgspec.Struct, array_like=True):
 
 
 class Locks:
-    """All claims. `changed` has the names of the locks that lost a claim; its reader clears it."""
+    """All claims. `changed` holds the names of the locks that lost a claim; its reader clears it."""
 
     def __init__(self, claims: Iterable[Claim] = ()) -> None:
         self._queues: dict[bytes, dict[bytes, Claim]] = {}  # by name and owner, oldest first

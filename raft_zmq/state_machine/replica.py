@@ -29,13 +29,13 @@ from raft_zmq.wire.commands import SINCE_VERSION, UNREADABLE, Outcome, SessionCo
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, batches
 
 SNAPSHOT_FORMAT: Final = 1
-COPY_FORMAT: Final = 2  # of a snapshot with entries that the state does not contain yet
-LOCKS_FORMAT: Final = 3  # of every snapshot from protocol version 3 on, which older versions must reject
+COPY_FORMAT: Final = 2  # snapshots that include entries not yet applied to the state
+LOCKS_FORMAT: Final = 3  # all snapshots since protocol version 3; older versions must reject them
 CHUNK_BYTES: Final = 64 << 10
 SESSION_BYTES: Final = 64  # approximate size of a session without its outcomes
 
-# From this protocol version on, the leader only proposes what all members understand. Earlier logs may contain any
-# bytes of a client, which all versions treat as an operation that fails.
+# From this protocol version on, the leader only proposes what all members understand. Earlier logs may contain
+# arbitrary client bytes, which all versions treat as a failed operation.
 CHECKED_VERSION: Final = 3
 
 
@@ -69,7 +69,7 @@ class Replica:
     """A state machine with client sessions (thesis 6.3), locks and a digest of all applied entries.
 
     `apply` adds an event to `checkpoints` at every index that is a power of two. The reader clears the list.
-    `survives_errors`: an exception of a custom state machine becomes the outcome of its operation.
+    `survives_errors`: an exception in a custom state machine becomes the outcome of its operation.
     """
 
     def __init__(self, machine: StateMachine, *, survives_errors: bool = False) -> None:
@@ -131,7 +131,7 @@ class Replica:
         return results
 
     def query(self, query: bytes) -> bytes:
-        """Read the state. A query changes nothing, so an exception only concerns its client."""
+        """Read the state. A query changes nothing, so an exception affects only its client."""
         token = CALLING_REPLICA.set(self)
         try:
             return _as_bytes(self.machine.query(query))
@@ -141,7 +141,7 @@ class Replica:
             CALLING_REPLICA.reset(token)
 
     def snapshot(self, later: Sequence[Entry] = ()) -> Iterator[bytes]:
-        """The applied state at this call, as chunks. Any thread may iterate over them.
+        """Return the current applied state as chunks. Any thread may iterate over them.
 
         `restore` also applies the `later` entries, which this replica has not applied.
         """
@@ -162,7 +162,7 @@ class Replica:
         return _chunks(header, sessions, claims, later, self.machine.snapshot())
 
     def restore(self, chunks: Iterable[bytes], membership: Membership = NO_MEMBERS) -> None:
-        """Replace the state with that of a snapshot, given its configuration.
+        """Replace the state with a snapshot, given its configuration.
 
         Raises StorageError for invalid chunks, which stops the node.
         """
@@ -171,8 +171,8 @@ class Replica:
             header = msgspec.msgpack.decode(next(remaining, b""), type=_Header)
             if header.snapshot_format > LOCKS_FORMAT:
                 raise StorageError(
-                    f"The snapshot has the newer format {header.snapshot_format}; expected {LOCKS_FORMAT}. "
-                    "Use the version of raft-zmq that wrote it."
+                    f"The snapshot uses the newer format {header.snapshot_format}; expected {LOCKS_FORMAT}. Use the "
+                    "version of raft-zmq that wrote it."
                 )
             sessions: list[Session] = []
             while len(sessions) < header.sessions:
@@ -184,11 +184,10 @@ class Replica:
             while len(later) < header.later_entries:
                 later += msgspec.msgpack.decode(next(remaining, b""), type=list[Entry])
             if any(entry.index != index for index, entry in enumerate(later, start=header.last_applied + 1)):
-                raise StorageError("The entries in the snapshot do not follow its state. Use another one.")
+                raise StorageError("The entries in the snapshot do not continue from its state. Use another snapshot.")
         except (*UNREADABLE, RecursionError) as error:
             raise StorageError(
-                f"Cannot read the header and sessions of the snapshot: {error}. "
-                "Use the version of raft-zmq that wrote it."
+                f"Cannot read the snapshot's header and sessions: {error}. Use the version of raft-zmq that wrote it."
             ) from error
         self._sessions = Sessions(header.cluster_time_ms, sessions)
         self.locks = Locks(claims)
@@ -272,7 +271,7 @@ class Replica:
         try:
             return _as_bytes(self._apply_operation(operation))
         except Exception as error:
-            if self._survives_errors and not isinstance(error, MemoryError):  # which other nodes may not have
+            if self._survives_errors and not isinstance(error, MemoryError):  # MemoryError is not deterministic
                 return exception_outcome(error)
             raise apply_error(self.machine, self.last_applied, operation, error) from error
 

@@ -1,4 +1,4 @@
-"""Client sessions, by which a node applies every command of a client exactly once (thesis 6.3).
+"""Client sessions, which let a node apply each client command exactly once (thesis 6.3).
 
 The sessions depend only on the log, so every node has the same sessions after the same entry. For the same reason, the
 limits are constants: a setting could differ between nodes.
@@ -40,8 +40,8 @@ class Session(msgspec.Struct, array_like=True):
 class Sessions:
     """The open sessions and the cluster time by which they expire.
 
-    With `evicts`, a new session replaces the least recently used one when there is no room. Its client opens another
-    one. Before protocol version 3, the new session is rejected instead.
+    With `evicts`, a new session replaces the least recently used one when the table is full, and the evicted client
+    opens another. Before protocol version 3, the new session is rejected instead.
     """
 
     def __init__(self, cluster_time_ms: int = 0, sessions: Iterable[Session] = ()) -> None:
@@ -64,7 +64,7 @@ class Sessions:
             if len(self._by_id) >= SESSIONS_MAX:
                 return f"open session: expected fewer than {SESSIONS_MAX} live sessions; try again when some have ended"
             session = Session(id_of(nonce, index), nonce, self.cluster_time_ms)
-            if session.session_id in self._by_id:  # a hostile client can search for two such nonces
+            if session.session_id in self._by_id:  # a hostile client can search for a collision
                 return "open session: expected an id of its own, found another's; try again"
             self._by_id[session.session_id] = self._by_nonce[nonce] = session
         self.use(session.session_id)

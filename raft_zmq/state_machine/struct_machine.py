@@ -12,7 +12,7 @@ CHUNK_BYTES = 64 << 10
 class StructMachine(msgspec.Struct):
     """A `StateMachine` whose state is its annotated fields. Give each a default, and define `apply`.
 
-    The node stalls while it encodes the fields for a snapshot, so keep them below some tens of megabytes.
+    The node stalls while it encodes the fields for a snapshot, so keep them below a few tens of megabytes.
     """
 
     def query(self, query: bytes) -> bytes:  # noqa: ARG002  # for subclasses

@@ -1,8 +1,8 @@
-"""The limit for values while the cluster uses version 1 of the protocol between nodes.
+"""The value size limit that applies while the cluster uses node protocol version 1.
 
-Nodes of version 0.1.0 do not execute an operation that would store a larger value. All nodes must have the same state.
-Newer nodes therefore follow this rule until all members are upgraded, and when they apply entries from that time again.
-The first release, whose clusters have no bootstrap ID, had no such rule.
+Version 0.1.0 nodes skip any operation that would store a larger value. Because all nodes must reach the same state,
+newer nodes follow the same rule until all members are upgraded, and whenever they replay entries from that period. The
+first release, whose clusters have no bootstrap ID, had no such rule.
 """
 
 import msgspec
@@ -19,15 +19,15 @@ _decode_outcome = msgspec.msgpack.Decoder(Outcome).decode
 
 
 def limits_values(membership: Membership) -> bool:
-    """Whether the rule is valid under this configuration."""
+    """Whether the rule applies under this configuration."""
     return membership.bootstrap_id != "" and membership.protocol_version == 1
 
 
 def spoken_version(membership: Membership) -> int:
-    """The version of the protocol between the members.
+    """Return the protocol version that the members speak.
 
-    The rule is not valid in a cluster of the first release. Nodes of version 0.1.0 would have other data there, so the
-    members do not communicate with them.
+    The rule does not apply in a cluster created by the first release. Version 0.1.0 nodes would diverge there, so the
+    members refuse to communicate with them.
     """
     is_of_first_release = membership.node_ids() and not membership.bootstrap_id
     return max(2 if is_of_first_release else 1, membership.protocol_version)
