@@ -107,7 +107,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         return await engine.run(engine.store.transact(require, expect, put, delete, self._timeout_s(timeout_s)))
 
     async def watch(self, prefix: bytes = b"", *, after: int | None = None) -> AsyncIterator[Change]:
-        """Yield each change under the prefix once and in order, after a revision or from the first iteration on.
+        """Yield each change under the prefix once, in order, starting after a revision or when iteration begins.
 
         Raises CompactedError if the next changes have been compacted away.
         """

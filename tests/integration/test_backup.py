@@ -43,7 +43,7 @@ def test_client_without_the_role_learns_which_one_helps(start_cluster, tmp_path)
     def asked():
         return cluster.raftctl(f"--config={tmp_path}/reader.yaml", "--timeout-s=2", "backup", str(tmp_path / "b"))
 
-    wait_until(lambda: "needs the role admin, and the client reader has read-only" in asked().stderr, "the role")
+    wait_until(lambda: "requires the admin role, but client reader has the read-only" in asked().stderr, "the role")
 
 
 @pytest.mark.mount

@@ -64,7 +64,7 @@ def test_a_revoked_client_loses_its_session_alone(start_cluster):
     def learns_the_reason() -> bool:
         with pytest.raises((OutcomeUnknownError, NotDoneError)) as failed:
             app.put(b"key", b"after its revocation", timeout_s=1.0)
-        return "The key of this client was revoked" in str(failed.value)
+        return "This client's key has been revoked" in str(failed.value)
 
     cluster = start_cluster(3, **FIXED_LEADER)  # the client could not connect to a new leader
     write(cluster, "clients.yaml", ADMIN + APP)

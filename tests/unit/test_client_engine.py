@@ -241,8 +241,8 @@ def test_what_no_node_takes_is_not_sent(node, connect, operation, name):
         ("cas", (b"color", "blue", b"red"), "expected: expected bytes such as b'text', found str"),
         ("get", ("color",), "key: expected bytes such as b'text', found str"),
         ("scan", ("co",), "prefix: expected bytes such as b'text', found str"),
-        ("incr", (b"visits", 1.5), "amount: expected an integer within 64 bits, found 1.5"),
-        ("incr", (b"visits", 2**70), f"amount: expected an integer within 64 bits, found {2**70}"),
+        ("incr", (b"visits", 1.5), "amount: expected a signed 64-bit integer, found 1.5"),
+        ("incr", (b"visits", 2**70), f"amount: expected a signed 64-bit integer, found {2**70}"),
     ],
 )
 def test_argument_of_another_type_is_not_sent(node, connect, method, arguments, problem):

@@ -49,5 +49,5 @@ def test_node_is_found_by_id_or_address(nodes, connect):
     client = connect(nodes[0])
     assert client.address_of("b", timeout_s=TIMEOUT_S) == nodes[1].address
     assert client.address_of("10.0.0.1:99") == "10.0.0.1:99"
-    with pytest.raises(SettingsError, match=r"There is no node 'z'. Use host:port or one of a, b, c"):
+    with pytest.raises(SettingsError, match=r"Unknown node 'z'. Use host:port or one of a, b, c"):
         client.address_of("z", timeout_s=TIMEOUT_S)

@@ -46,8 +46,8 @@ def test_folder_of_another_user_is_named(run_command, foreign):
     denied = PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(foreign))
     code, out, err = run_command(command(denied))
     assert (code, out, err.count("\n")) == (2, "", 1)
-    assert err.startswith(f"{PROBLEM.format(foreign)} It belongs to the user ")
-    assert "Choose another folder" in err
+    assert err.startswith(f"{PROBLEM.format(foreign)} It is owned by ")
+    assert "Choose another directory" in err
 
 
 @pytest.mark.parametrize("number", [errno.EACCES, errno.ENOSPC, errno.EROFS])

@@ -30,7 +30,7 @@ def replica(request):
 
 def test_transaction_fails_before_the_upgrade_as_on_older_nodes(replica):
     log = AppliedLog(2, replica)
-    assert "Transact needs this version" in str(log.write(Transact((), (), WRITES)).error)
+    assert "Transact requires this version" in str(log.write(Transact((), (), WRITES)).error)
     assert log.query(Get(b"a")) is None
     log.configure(3)
     assert log.write(Transact((), (), WRITES)).output is True

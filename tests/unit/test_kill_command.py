@@ -35,7 +35,7 @@ def test_own_lab_is_the_default_context(install_kubectl, tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("stderr", "error"),
     [
-        ("raftctl: fault_injection is off on this node.", "value raft.fault_injection to true"),
+        ("raftctl: fault_injection is disabled on this node.", "value raft.fault_injection to true"),
         ('Error from server (NotFound): pods "raft-9" not found', 'pods "raft-9" not found'),
     ],
 )

@@ -60,8 +60,8 @@ def test_each_kind_of_entry_has_its_protocol_version():
 @pytest.mark.parametrize(
     ("command", "version", "is_store", "response"),
     [
-        (SessionCommand(1, 1, 0, encode(TRANSACTION)), 2, True, "Transact needs this version of raft-zmq on all"),
-        (CLAIM, 2, False, "ClaimLock needs this version"),
+        (SessionCommand(1, 1, 0, encode(TRANSACTION)), 2, True, "Transact requires this version of raft-zmq on all"),
+        (CLAIM, 2, False, "ClaimLock requires this version"),
         (SessionCommand(1, 1, 0, encode(PURGE)), 3, True, "expected an encoded operation"),
         (SessionCommand(1, 1, 0, encode(PURGE)), 3, False, None),
         (SessionCommand(1, 1, 0, encode(TRANSACTION)), 3, True, None),

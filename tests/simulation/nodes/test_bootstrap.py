@@ -46,7 +46,7 @@ def test_init_never_replaces_a_cluster_without_majority(simulate):
     cluster.kill("n3")
     cluster.wipe("n1", "n2")
     cluster.start(*cluster.nodes)
-    assert cluster.raftctl("init", "--yes").failed(3, "n3 holds the data of a cluster")
+    assert cluster.raftctl("init", "--yes").failed(3, "n3 holds data from a cluster")
     cluster.scheduler.at(0.5, cluster.kill, "n3")  # after it has responded
     with pytest.raises(NotDoneError):
         bootstrap(cluster.client(), 5.0)
@@ -60,9 +60,9 @@ def test_init_with_all_nodes_waits_for_the_last_one(simulate):
     cluster.wipe("n1", "n2")
     cluster.start("n1", "n2")
     init = ("init", "--yes", "--all-nodes")
-    assert cluster.raftctl(*init).failed(3, "Start n3: a node that does not respond may have")
+    assert cluster.raftctl(*init).failed(3, "Start n3: a node that does not respond may hold")
     cluster.start("n3")
-    assert cluster.raftctl(*init).failed(3, "n3 holds the data of a cluster")
+    assert cluster.raftctl(*init).failed(3, "n3 holds data from a cluster")
     assert cluster["n1"].status.voters == cluster["n2"].status.voters == ()
     cluster.wipe("n3")
     cluster.start("n3")
@@ -112,7 +112,7 @@ def test_node_with_an_address_joins_by_itself(simulate):
     new.settings["address"] = new.ip
     cluster.start("n4")
     cluster.wait_for_voters("n1", "n2", "n3", "n4")
-    assert "In no cluster." in new.logged(events.Message)[0].text
+    assert "Not a member of any cluster." in new.logged(events.Message)[0].text
 
 
 def test_clusters_of_the_same_name_do_not_mix(simulate):

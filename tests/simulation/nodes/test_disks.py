@@ -112,7 +112,7 @@ def test_full_disks_reject_writes_and_serve_reads(simulate):
     for node in cluster:
         node.disk.fill()
     write(client, 15, VALUE)  # half a segment is there without a new one
-    with pytest.raises(RejectedError, match="the disk takes no more data on") as rejected:
+    with pytest.raises(RejectedError, match="the disk cannot accept more data on") as rejected:
         write(client, 2, VALUE)
     assert rejected.value.kind == "disk_full"
     assert client.get(b"first") == b"before"

@@ -44,7 +44,8 @@ def test_removed_node_can_return_with_its_disk(simulate):
     removed.start()
     cluster.run_for(1.0)
     assert (
-        removed.logged(events.Message)[-1].text == "In no cluster. Waits for `raftctl init` or `raftctl members add`."
+        removed.logged(events.Message)[-1].text
+        == "Not a member of any cluster. Waiting for `raftctl init` or `raftctl members add`."
     )
     cluster.put(b"key", b"without it")
     cluster.succeed("members", "add", removed.member)

@@ -62,7 +62,7 @@ def test_leader_accepts_only_deletes_if_a_majority_needs_the_full_follower(simul
     cluster.run_for(1.0)
     count = fill(cluster)
     with cluster.client() as client:
-        with pytest.raises(RejectedError, match=f"the memory of {follower.name} is full"):
+        with pytest.raises(RejectedError, match=f"memory is full on {follower.name}"):
             client.put(b"more", VALUE)
         delete(cluster, count)
         cluster.run_until(lambda: follower.status.memory == "good")

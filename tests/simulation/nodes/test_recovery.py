@@ -60,7 +60,7 @@ def test_nodes_with_old_data_stop_after_a_recovery(simulate):
 def test_a_cluster_continues_with_the_newest_data(simulate, tmp_path):
     """n1 was down for the last write. n3 has it, and the disks of the others are lost."""
     cluster = simulate(5)
-    assert cluster.raftctl("recover", "--yes").failed(2, "needs no recovery")
+    assert cluster.raftctl("recover", "--yes").failed(2, "does not need recovery")
     cluster.kill("n1")
     cluster.put(b"k", b"new")
     cluster.wait_until_equal("n2", "n3", "n4", "n5")
@@ -79,7 +79,7 @@ def test_a_cluster_continues_with_the_newest_data(simulate, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("command", "error"), [(("recover", "--yes"), "needs no recovery"), (("restore", "-"), "n1 has data")]
+    ("command", "error"), [(("recover", "--yes"), "does not need recovery"), (("restore", "-"), "n1 has data")]
 )
 def test_slow_node_does_not_count_as_lost(simulate, command, error):
     """`recover` and `restore` wait for it as long as `--timeout-s` allows."""
