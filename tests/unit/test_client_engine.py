@@ -116,7 +116,7 @@ def test_unsent_write_is_reported_as_not_applied(nodes, connect):
     with pytest.raises(NotDoneError) as raised:
         connect(a, b).put(b"k", b"v", timeout_s=1.0)
     assert re.match(r"No response from a leader within (1|0\.\d+) s \(", str(raised.value))  # the time that was left
-    assert "follower of term 1, leader unknown" in str(raised.value)
+    assert "follower in term 1, leader unknown" in str(raised.value)
     assert raised.value.exit_code == 3
 
 
