@@ -1,8 +1,8 @@
-"""The rules that the lab checks. Each one is here once, with all texts about it.
+"""The rules that the lab checks. Each rule is defined once, here, together with all of its messages.
 
-To check a rule after every step of a simulated server, write a function in raftlab/simulator/invariants.py, and call it
-in raftlab/simulator/checker.py. To find it in the logs of nodes, write one in raftlab/checker/checks, and add it to
-raftlab/checker/check.py.
+To check a rule after every step of a simulated server, add a function to raftlab/simulator/invariants.py and call it
+from raftlab/simulator/checker.py. To check it against node logs, add a function to raftlab/checker/checks and register
+it in raftlab/checker/check.py.
 """
 
 import msgspec
@@ -11,14 +11,14 @@ from raftlab.texts import Text
 
 
 class Rule(msgspec.Struct, frozen=True):
-    """A property of a correct run. Several rules may be parts of one property, which `title` names.
+    """A property of a correct run. Several rules may share a `title` if they are parts of the same property.
 
-    `section` says where the Raft paper (extended version) or Ongaro's thesis states it. If a student's class can break
-    it, the `hint` helps, and `decided` is the attribute of the class that shows the decision. `failure` says what
-    happened if it is broken, after "Failed: ".
+    `section` cites the Raft paper (extended version) or Ongaro's thesis. If a student's class can violate the rule,
+    `hint` suggests a fix and `decided` names the class attribute that records the faulty decision. `failure` describes
+    a violation and is printed after "Failed: ".
     """
 
-    id: str  # also in files and for the page
+    id: str  # also used in files and by the web page
     title: str
     section: str
     claim: str
@@ -39,7 +39,7 @@ ELECTION_SAFETY = Rule(
     "Election Safety",
     "Figure 3, §5.2",
     "At most one leader can be elected in a term.",
-    "Count the votes by sender, and only those of the current term.",
+    "Count each sender's vote once, and only in the current term.",
     "role",
     failure="two leaders were elected in the same term",
 )
@@ -48,7 +48,7 @@ ONE_VOTE_PER_TERM = Rule(
     "One vote per term",
     "Figure 2, §5.2",
     "Each server votes for at most one candidate in a term, even if it crashes.",
-    "Save voted_for, and forget it only when a new term begins.",
+    "Persist voted_for, and clear it only when a new term begins.",
     "voted_for",
     failure="a server voted for two candidates in one term",
 )
@@ -63,19 +63,19 @@ VOTE_NEVER_CHANGES = Rule(
 )
 WON_BY_A_MAJORITY = Rule(
     "won_by_a_majority",
-    "Votes of a majority",
+    "Majority vote",
     "§5.2, §6",
-    "A leader has the votes of a majority, and of both majorities in a joint configuration.",
-    "A majority is more than half of all members, with the server itself.",
+    "A leader needs votes from a majority, or from both majorities in a joint configuration.",
+    "A majority is more than half of all members, including the server itself.",
     "role",
     failure="a candidate became the leader without a majority",
 )
 MAJORITY_MAKES_A_LEADER = Rule(
     "majority_makes_a_leader",
-    "Votes of a majority",
+    "Majority vote",
     "Figure 2, Candidates",
-    "A server that receives the votes of a majority in its term becomes the leader.",
-    "Count each vote of the current term as soon as it arrives.",
+    "A candidate that receives votes from a majority in its term becomes the leader.",
+    "Count each vote for the current term as soon as it arrives.",
     "role",
     failure="a candidate with a majority did not become the leader",
 )
@@ -84,7 +84,7 @@ TERM_NEVER_GOES_BACK = Rule(
     "Terms never decrease",
     "§5.1",
     "The current term never decreases.",
-    "Ignore messages of older terms, and keep voted_for within a term.",
+    "Ignore messages from older terms, and do not clear voted_for within a term.",
     "current_term",
     failure="a server went back to an earlier term",
 )
@@ -92,8 +92,8 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "durable_term_never_goes_back",
     "Terms never decrease",
     "§5.1, Figure 2",
-    "The synced term never decreases, even across restarts.",
-    "Start with the current_term that __init__ gets.",
+    "The persisted term never decreases, even across restarts.",
+    "Start with the current_term that is passed to __init__.",
     "current_term",
     failure="a server's persisted term decreased",
 )
@@ -101,7 +101,7 @@ PRE_VOTE_CHANGES_NOTHING = Rule(
     "pre_vote_changes_nothing",
     "Pre-votes change nothing",
     "Thesis 9.6",
-    "A request for a pre-vote does not change the receiver's (term, vote).",
+    "A pre-vote request does not change the receiver's term or vote.",
     failure="a pre-vote request changed a server's term or vote",
 )
 
@@ -112,7 +112,7 @@ LEADER_APPEND_ONLY = Rule(
     "Leader Append-Only",
     "Figure 3, §5.3",
     "A leader only appends to its log and never overwrites or deletes entries.",
-    "A leader only appends. It ignores AppendEntries of older terms.",
+    "A leader only appends, and ignores AppendEntries from older terms.",
     "log",
     failure="a leader deleted or overwrote its own entries",
 )
@@ -120,7 +120,7 @@ LOG_MATCHING = Rule(
     "log_matching",
     "Log Matching",
     "Figure 3, §5.3",
-    "Two logs with an entry of the same index and term are equal up to that entry.",
+    "If two logs contain an entry with the same index and term, they are identical up to that entry.",
     "Check prev_log_index and prev_log_term before you append entries.",
     "log",
     failure="two logs differ before an entry with the same index and term",
@@ -129,17 +129,17 @@ TRUNCATES_ONLY_A_CONFLICT = Rule(
     "truncates_only_a_conflict",
     "Only conflicting entries are deleted",
     "§5.3",
-    "A follower replaces entries only if the terms differ. A late, shorter request removes nothing.",
-    "Delete entries only if a new entry has the same index and another term.",
+    "A follower overwrites entries only if their terms differ. A delayed, shorter request deletes nothing.",
+    "Delete entries only if a new entry has the same index but a different term.",
     "log",
-    failure="a follower deleted entries that had no conflict",
+    failure="a follower deleted entries that did not conflict",
 )
 COMMITTED_ENTRIES_STAY = Rule(
     "committed_entries_stay",
     "Committed entries stay",
     "§5.4",
-    "No server replaces an entry that it knows to be committed.",
-    "Delete entries only if a new entry has the same index and another term.",
+    "No server overwrites an entry that it knows to be committed.",
+    "Delete entries only if a new entry has the same index but a different term.",
     "log",
     failure="a server deleted a committed entry",
 )
@@ -148,23 +148,23 @@ SNAPSHOT_KEEPS_WHAT_MATCHES = Rule(
     "Snapshots keep matching entries",
     "Figure 13, step 6",
     "A log that contains the snapshot's last entry keeps the entries after it.",
-    "Keep the entries after the last one of the snapshot, if it matches.",
+    "If your log contains the snapshot's last entry, keep the entries that follow it.",
     "log",
     failure="a server discarded entries that follow a matching snapshot",
 )
 COMPACTION_IS_BOUNDED = Rule(
     "compaction_is_bounded",
-    "The log stays short",
+    "Bounded log size",
     "§7",
     "Compaction removes the entries before a snapshot, except for a limited number that followers may need.",
     failure="a server did not compact its log after a snapshot",
 )
 MEMORY_EQUALS_DISK = Rule(
     "memory_equals_disk",
-    "The disk has the log",
+    "The log is persisted",
     "Figure 2, persistent state",
-    "The log in memory and the written log end with the same (index, term).",
-    "Call node.save() after each change of the log.",
+    "The in-memory log and the on-disk log end with the same (index, term).",
+    "Call node.save() after every change to the log.",
     "log",
     failure="a server's log in memory differs from its log on disk",
 )
@@ -172,8 +172,8 @@ COUNTS_ONLY_WHAT_IS_SYNCED = Rule(
     "counts_only_what_is_synced",
     "Only synced entries count",
     "Thesis 10.2.1",
-    "A server counts its own copy of an entry only after the sync of this entry.",
-    "Call node.save() after each change of the log.",
+    "A server counts its own replica of an entry only after syncing it.",
+    "Call node.save() after every change to the log.",
     "log",
     failure="a server counted its own replica of an entry before syncing it",
 )
@@ -184,8 +184,8 @@ COMMIT_INDEX_NEVER_GOES_BACK = Rule(
     "commit_index_never_goes_back",
     "Committed entries stay",
     "Figure 2, volatile state",
-    "The value of commitIndex never decreases, and never exceeds the last index.",
-    "Change commit_index only to a higher index in the log.",
+    "commitIndex never decreases and never exceeds the last log index.",
+    "Only increase commit_index, and never past the end of the log.",
     "commit_index",
     failure="a server's commit index decreased or passed the end of its log",
 )
@@ -193,8 +193,8 @@ LEADER_COMMITS_ITS_OWN_TERM = Rule(
     "leader_commits_its_own_term",
     "Leaders count only entries of their own term",
     "§5.4.2, Figure 8",
-    "A leader counts replicas only of entries of its own term, which commits all earlier entries.",
-    "Compare the term of the entry with current_term.",
+    "A leader counts replicas only for entries from its own term. Earlier entries are committed indirectly.",
+    "Compare the entry's term with current_term.",
     "commit_index",
     failure="a leader committed an entry from an earlier term",
 )
@@ -202,7 +202,7 @@ COMMITS_WHAT_WAS_COMMITTED = Rule(
     "commits_what_was_committed",
     "Followers commit only verified entries",
     "§5.3, AppendEntries step 5",
-    "The last entry that a server regards as committed is the committed one.",
+    "The entry at a server's commit index matches the entry that was committed at that index.",
     "A follower commits only entries that this request has verified.",
     "commit_index",
     failure="a server committed an entry that differs from the committed one",
@@ -212,16 +212,16 @@ ONLY_LEADERS_COMMIT_FIRST = Rule(
     "Leaders commit first",
     "§5.3",
     "The leader commits an entry before any follower does.",
-    "A follower commits at most up to leader_commit.",
+    "A follower never commits past leader_commit.",
     "commit_index",
     failure="a follower committed an entry before the leader did",
 )
 COMMITTED_IS_DURABLE = Rule(
     "committed_is_durable",
-    "A majority has each committed entry",
+    "Committed entries are on a majority",
     "§5.3, §6, thesis 10.2.1",
-    "A committed entry is synced on a majority, and on both in a joint configuration.",
-    "Count the servers that have saved the entry: more than half of all.",
+    "A committed entry is synced on a majority, or on both majorities in a joint configuration.",
+    "Count the servers that have persisted the entry: they must form a majority.",
     "commit_index",
     failure="an entry was committed before a majority had synced it",
 )
@@ -229,10 +229,10 @@ LEADER_COMPLETENESS = Rule(
     "leader_completeness",
     "Leader Completeness",
     "Figure 3, §5.4",
-    "The leaders of all higher terms have every committed entry.",
+    "A committed entry is present in the log of every leader of a later term.",
     "Vote only for candidates whose log is at least as up-to-date (§5.4.1).",
     "role",
-    failure="a server became the leader without a committed entry",
+    failure="a newly elected leader is missing a committed entry",
 )
 
 # -- the state machine and its clients ---------------------------------------------------------------------------------
@@ -241,8 +241,8 @@ STATE_MACHINE_SAFETY = Rule(
     "state_machine_safety",
     "State Machine Safety",
     "Figure 3, §5.4.3",
-    "All servers apply the same entry at an index, in order and without gaps.",
-    "Commit only entries that a majority has.",
+    "All servers apply the same entry at each index, in order and without gaps.",
+    "Commit only entries that are stored on a majority.",
     "commit_index",
     failure="servers applied different sequences of entries",
 )
@@ -257,8 +257,8 @@ READ_IS_FRESH = Rule(
     "read_is_fresh",
     "Linearizable reads",
     "§8, thesis 6.4",
-    "A read returns every write that was committed before the request.",
-    "Before you respond to a read, let a majority confirm that this server still leads.",
+    "A read reflects every write that was committed before the request.",
+    "Before serving a read, confirm with a majority that this server is still the leader.",
     "response",
     failure="a read returned a stale value",
 )
@@ -266,7 +266,7 @@ LINEARIZABILITY = Rule(
     "linearizability",
     "Linearizability",
     "§8",
-    "Each operation takes effect at one moment between its call and its response.",
+    "Each operation takes effect atomically at some point between its invocation and its response.",
     failure="the history is not linearizable",
 )
 ACKNOWLEDGED_WRITES = Rule(
@@ -283,8 +283,8 @@ PROMISE_IS_DURABLE = Rule(
     "promise_is_durable",
     "Sync before reply",
     "Figure 2, §5.2, thesis 3.8",
-    "A server syncs terms, votes and entries before it sends a message about them.",
-    "Call node.save() before node.send(), and acknowledge only entries of the log.",
+    "A server persists its term, vote and entries before sending any message that depends on them.",
+    "Call node.save() before node.send(), and acknowledge only entries that are in your log.",
     "sent",
     failure="a server sent a message before syncing the state that it reports",
 )
@@ -302,7 +302,7 @@ MAJORITIES_OVERLAP = Rule(
     "majorities_overlap",
     "Majorities overlap",
     "§6, thesis 4.1 and 4.3",
-    "A step changes at most one voter or uses a joint configuration, so majorities overlap.",
+    "Each change affects at most one voter or uses a joint configuration, so majorities overlap.",
     failure="a membership change allowed two disjoint majorities",
 )
 LATEST_MEMBERSHIP_COUNTS = Rule(
@@ -319,8 +319,8 @@ NODE_LOGS = Rule(
     "node_logs",
     "Node logs",
     "inputs",
-    "The complete log of every member exists, and all its events are valid.",
-    failure="the log of a node is incomplete",
+    "Every member's log is complete, and all of its events are valid.",
+    failure="a node's log is incomplete",
 )
 CLIENT_SCENARIO = Rule(
     "client_scenario",
@@ -333,15 +333,15 @@ SIMULATOR = Rule(
     "simulator",
     "Simulator",
     "inputs",
-    "The simulator checked the rules after every step of a node, and stopped at the first violation.",
+    "The simulator checks the rules after every step of every node and stops at the first violation.",
     failure="the simulator stopped at an error",
 )
 EXPECTATION = Rule(
     "expectation",
     "Expectation",
     "experiment file",
-    "The run did what the experiment expected.",
-    failure="the run did not meet an expectation of the experiment",
+    "The run met the experiment's expectations.",
+    failure="the run did not meet the experiment's expectations",
 )
 
 RULES = tuple(rule for rule in list(globals().values()) if isinstance(rule, Rule))

@@ -8,7 +8,7 @@
         cluster.wait_for_voters(within_s=60)
         cluster.check()
 
-Time passes only while the caller waits: in a method of the cluster, or in a request of one of its clients.
+Time passes only while the caller is waiting, either in a cluster method or in a client request.
 """
 
 import itertools
@@ -35,21 +35,21 @@ from raftlab.node_simulator.processes import Scheduler
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
 from raftlab.simulator.simulation import TooSlowError
 
-WAIT_S = 10.0  # default limit of all waits: 20 maximum election timeouts
-CHECK_S = 0.01  # between two checks of a condition
-RETRY_S = 0.05  # before the next step of a client after an error
-CLIENTS = "clients"  # name of their machine
+WAIT_S = 10.0  # default timeout for all waits: 20 maximum election timeouts
+CHECK_S = 0.01  # polling interval for conditions
+RETRY_S = 0.05  # delay before a client's next step after an error
+CLIENTS = "clients"  # name of the clients' machine
 
 _T = TypeVar("_T")
 _W = TypeVar("_W", bound=Workload)
 
 
 class SimulatedCluster:
-    """Nodes n1, n2, … with these `settings` and otherwise the defaults. Equal calls with an equal seed replay exactly.
+    """Nodes n1, n2, … with `settings` overriding the defaults. The same calls with the same seed replay exactly.
 
-    Unless `start` is False, the nodes run and have formed a cluster. `disk_bytes` and `memory_limit_bytes` apply to
-    each node. Every wait raises InvariantError as soon as a node breaks a safety rule or exceeds its memory limit, and
-    passes on any other exception of a node.
+    Unless `start` is False, the nodes are running and have formed a cluster. `disk_bytes` and `memory_limit_bytes`
+    apply to each node. Every wait raises InvariantError as soon as a node violates a safety rule or exceeds its memory
+    limit, and propagates any other exception from a node.
     """
 
     def __init__(
@@ -76,7 +76,7 @@ class SimulatedCluster:
         self._ips = (f"127.0.1.{number}" for number in itertools.count(1))  # loopback, in case a real client gets one
         self._client_machine = Machine(CLIENTS)
         self.client_hosts: list[SimulatedHost] = []
-        self.client_errors: Counter[str] = Counter()  # of the workloads, by the name of the class
+        self.client_errors: Counter[str] = Counter()  # workload errors, by class name
         self._workloads: list[Workload] = []
         self._working: list[SimulatedHost] = []
         self._stopping = False
@@ -100,7 +100,7 @@ class SimulatedCluster:
         return iter(self.nodes.values())
 
     def close(self) -> None:
-        """End all threads, which frees their memory."""
+        """Terminate all threads to free their memory."""
         for host in [*self.client_hosts, *(node.host for node in self if node.host is not None)]:
             host.kill()
 
@@ -131,7 +131,7 @@ class SimulatedCluster:
     # -- nodes ---------------------------------------------------------------------------------------------------------
 
     def add_node(self, name: str) -> SimulatedNode:
-        """Add a machine with the settings of the others. Its node does not run yet, and is not a member."""
+        """Add a machine with the same settings as the others. Its node is not yet running or a member."""
         node = SimulatedNode(name, next(self._ips), self.network, self.random(name), self._settings, self._machine)
         node.disk.capacity_bytes, node.disk.bytes_per_s, node.memory_limit_bytes = self._hardware
         node.observers.append(self._invariants.observe)
@@ -139,14 +139,14 @@ class SimulatedCluster:
         return node
 
     def form(self) -> None:
-        """Start all nodes, do what `raftctl init` does, and wait until each node has a vote."""
+        """Start all nodes, bootstrap them like `raftctl init`, and wait until every node is a voter."""
         self.start(*self.nodes)
         with self.client() as client:
             bootstrap(client, WAIT_S)
         self.wait_for_voters()
 
     def start(self, *names: str) -> None:
-        """Start these nodes, and wait until each has read its data or has failed."""
+        """Start these nodes, and wait until each has loaded its data or failed."""
         nodes = [self[name] for name in names]
         for node in nodes:
             node.start()
@@ -164,33 +164,33 @@ class SimulatedCluster:
         node.ip = new
 
     def partition(self, *groups: Iterable[str]) -> None:
-        """Block all traffic between machines of different groups. The machine of all clients is CLIENTS."""
+        """Block all traffic between machines in different groups. All clients run on the machine CLIENTS."""
         for group, other in itertools.permutations([list(group) for group in groups], 2):
             self.network.blocked.update(itertools.product(group, other))
 
     def heal(self) -> None:
-        """End all partitions."""
+        """Heal all partitions."""
         self.network.blocked.clear()
 
     # -- clients -------------------------------------------------------------------------------------------------------
 
     def client_host(self) -> SimulatedHost:
-        """A new process for a client. `host.start_thread` runs code in it, and `host.kill` ends it."""
+        """A new client process. `host.start_thread` runs code in it, and `host.kill` terminates it."""
         host = SimulatedHost(self.network, self._client_machine, self.random(f"client {len(self.client_hosts)}"))
         self.client_hosts.append(host)
         return host
 
     def client_config(self, *names: str) -> ClientConfig:
-        """The configuration with the addresses of these nodes, by default of all."""
+        """A client configuration with the addresses of these nodes (default: all)."""
         endpoints = tuple(Endpoint(name, self[name].address) for name in names or self.nodes)
         return ClientConfig(cluster_id=self._settings.get("cluster_id", "raft"), endpoints=endpoints, keys=None)
 
     def client(self, *names: str, timeout_s: float = DEFAULT_TIMEOUT_S) -> RaftClient:
-        """A real client in a process of its own, which knows these nodes, by default all."""
+        """A real client in its own process, configured with these nodes (default: all)."""
         return RaftClient(self.client_config(*names), timeout_s=timeout_s, host=self.client_host())
 
     def start_workload(self, workload: _W) -> _W:
-        """Run its clients in the background until `stop_workloads` or `check`."""
+        """Run the workload's clients in the background until `stop_workloads` or `check`."""
         self._workloads.append(workload)
         for number in range(1, workload.clients + 1):
             host = self.client_host()
@@ -228,7 +228,7 @@ class SimulatedCluster:
         return {node.name: node.status for node in self if node.is_up}
 
     def current_leader(self) -> str:
-        """The node that is up and leads in the highest term; "" if there is none."""
+        """The running leader with the highest term, or "" if there is none."""
         leaders = [(status.term, name) for name, status in self.statuses().items() if status.role == "leader"]
         return max(leaders, default=(0, ""))[1]
 
@@ -241,7 +241,7 @@ class SimulatedCluster:
         return [name for name in self.nodes if name != leader]
 
     def committed_members(self) -> Membership | None:
-        """The leader's configuration; None without a leader, or while it has entries of earlier terms or a change."""
+        """The leader's configuration, or None if there is no leader or it has uncommitted old entries or changes."""
         leader = self.current_leader()
         core = self[leader].core if leader else None
         if core is None:
@@ -268,7 +268,7 @@ class SimulatedCluster:
         self.run_until(partial(self.are_voters, *names), f"the voters {', '.join(names or self.nodes)}", within_s)
 
     def wait_until_equal(self, *names: str, within_s: float = WAIT_S) -> None:
-        """Wait until these nodes (default: all) have applied the whole log of the leader."""
+        """Wait until these nodes (default: all) have applied the leader's entire log."""
         names = names or tuple(self.nodes)
 
         def are_equal() -> bool:
@@ -293,7 +293,7 @@ class SimulatedCluster:
                 workload.check(client)
 
     def describe(self) -> str:
-        """One line about each node."""
+        """One status line per node."""
         return "\n".join(f"{node.name}: {_describe(node)}" for node in self)
 
 

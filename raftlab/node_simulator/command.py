@@ -15,24 +15,25 @@ from raftlab.simulator.trace import as_text
 
 LAST_EVENTS = 40  # printed for a failed seed
 FAILURES_SHOWN = 3
-LARGE_BATCH = 500  # with this many seeds, every fault and situation must occur
+LARGE_BATCH = 500  # in a batch of this size, every fault and situation must occur
 COLUMNS = 80
 
 
 @click.command()
 @click.option("--seeds", type=click.IntRange(min=1), default=200, help="Number of seeds.")
 @click.option("--first-seed", type=int, default=1, help="First seed.")
-@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of processes.")
+@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of worker processes.")
 @click.option("--core", is_flag=True, help="Simulate only the Raft core, and check its rules after every step.")
 @click.pass_context
 def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, core: bool) -> None:
     """Run simulated clusters with random faults.
 
-    Real nodes and clients run on simulated clocks, disks and networks, so a seed always gives the same run. The
-    command prints how often each fault and situation occurred, and how to replay a failed seed. With `--seeds 1`, it
-    prints every event.
+    Real nodes and clients run on simulated clocks, disks and networks, so a given seed always produces the same run.
+    The command prints how often each fault and situation occurred, and how to replay a failed seed. With `--seeds 1`,
+    it prints every event.
 
-    Exit code 1: a seed failed, or a fault or situation never occurred in 500 seeds or more (2,000 with --core).
+    Exits with code 1 if a seed failed, or if a fault or situation never occurred in a batch of at least 500 seeds
+    (2,000 with --core).
     """
     if core:
         context.invoke(core_command.simulate, seeds=seeds, first_seed=first_seed, jobs=jobs)
@@ -49,7 +50,7 @@ def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, cor
     click.echo(f"\n{len(failed)} of {seeds} seeds failed. {simulated_s:,.0f} simulated seconds took {real_s:.1f} s.")
     is_inconclusive = bool(missing) and seeds >= LARGE_BATCH
     if is_inconclusive:
-        click.echo(textwrap.fill(f"Inconclusive, because this never occurred: {'; '.join(missing)}.", COLUMNS))
+        click.echo(textwrap.fill(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))
     if failed or is_inconclusive:
         raise SystemExit(1)
 
@@ -68,7 +69,7 @@ def _replay(seed: int) -> list[Result]:
 
 
 def _show_counts(counts: Counter[str]) -> list[str]:
-    """Print the counts, and return what never occurred."""
+    """Print the counts, and return the faults and situations that never occurred."""
     tables = {
         "Faults": {kind: counts[f"fault {kind}"] for kind in KINDS},
         "Situations": {situation: counts[situation] for situation in SITUATIONS},

@@ -1,7 +1,8 @@
 """A disk with a page cache, limited space and speed, and torn writes after a power failure.
 
-It promises no more than POSIX does. A write is durable after the sync of its file, and a name after the sync of its
-directory. Of the rest, a power failure keeps any sectors, and the changes of names up to some point.
+It guarantees no more than POSIX does: a write is durable once its file is synced, and a file name once its directory is
+synced. After a power failure, any subset of the unsynced sectors survives, along with a prefix of the unsynced
+directory changes.
 """
 
 import copy
@@ -17,9 +18,9 @@ from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.record import SECTOR_BYTES
 from raftlab.node_simulator.processes import Process
 
-# Shorter reads and syncs of the directory take no time: storage/snapshots.py holds a real lock meanwhile.
+# Shorter reads and directory syncs take no time, because storage/snapshots.py holds a real lock during them.
 TIMED_READ_BYTES = 16 << 10
-_FIRST_DESCRIPTOR = 1 << 20  # no real file has it
+_FIRST_DESCRIPTOR = 1 << 20  # higher than any real file descriptor
 
 
 def os_error(number: int) -> OSError:
@@ -27,7 +28,7 @@ def os_error(number: int) -> OSError:
 
 
 class File:
-    """The content of a file in the page cache and on the disk. Zeros at the end are not stored."""
+    """A file's contents in the page cache and on disk. Trailing zeros are not stored."""
 
     def __init__(self) -> None:
         self.cached = bytearray()
@@ -71,17 +72,17 @@ def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
 
 
 class SimulatedDisk:
-    """The disk of one machine, with one directory.
+    """One machine's disk, which holds a single directory.
 
-    The functions in `before_call` receive the name and the path of each call that changes the disk. They may raise
-    OSError, or kill the process.
+    The hooks in `before_call` receive the name and path of each call that modifies the disk. They may raise OSError or
+    kill the process.
     """
 
     def __init__(self, rng: Random, capacity_bytes: float = math.inf, bytes_per_s: float = 200 << 20) -> None:
         self.rng = rng
         self.capacity_bytes = capacity_bytes
         self.bytes_per_s = bytes_per_s
-        self.sync_s = (0.0005, 0.002)  # minimum and maximum duration of a sync, without the time for its data
+        self.sync_s = (0.0005, 0.002)  # minimum and maximum sync latency, excluding transfer time
         self.extra_sync_s = 0.0
         self.before_call: list[Callable[[str, Path], None]] = []
         self.is_filled = False
@@ -102,7 +103,7 @@ class SimulatedDisk:
         return any(file.dirty for path, file in self.files.items() if path.suffix == ".log")
 
     def fill(self) -> None:
-        """Let another program take all free space, including what the node frees later, until `make_room`."""
+        """Simulate another program that takes all free space, even space freed later, until `make_room`."""
         self.is_filled = True
 
     def make_room(self) -> None:
@@ -127,7 +128,7 @@ class SimulatedDisk:
 
 
 class Mount(Disk):
-    """The disk as one process uses it. After the process is killed, every call ends the calling thread."""
+    """One process's view of the disk. Once the process is killed, any call terminates the calling thread."""
 
     def __init__(self, disk: SimulatedDisk, process: Process, on_read: Callable[[], object]) -> None:
         self._disk = disk
@@ -180,7 +181,7 @@ class Mount(Disk):
         file.size_bytes = max(file.size_bytes, size_bytes)
 
     def fdatasync(self, descriptor: int) -> None:
-        """After a failed sync, the data stays in the page cache, but no later sync writes it (rule 25)."""
+        """After a failed sync, the data stays in the page cache but is never written (rule 25 in docs/raft.md)."""
         file, _ = self._alive().opened[descriptor]
         try:
             self._begin_on("fdatasync", descriptor)

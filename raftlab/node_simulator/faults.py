@@ -1,6 +1,6 @@
-"""Random faults for a simulated cluster. They overlap, and each one ends by itself.
+"""Random faults for a simulated cluster. They can overlap, and each one clears automatically.
 
-A fault is a generator that yields the seconds for which it lasts. Together they never destroy committed data, so the
+A fault is a generator that yields how many seconds to wait. No combination of faults destroys committed data, so the
 cluster must survive all of them.
 """
 
@@ -20,9 +20,9 @@ from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
 from raftlab.simulator.simulation import Steps
 
-DURATION_S = (0.05, 2.0)  # of a fault: a part of an election timeout, or several
-SUPERVISE_S = 0.2  # between two attempts to start a node that has exited
-# Half of the faults wait for one of these events, and then hit its node.
+DURATION_S = (0.05, 2.0)  # from a fraction of an election timeout to several timeouts
+SUPERVISE_S = 0.2  # interval between attempts to restart a node that has exited
+# Half of the faults wait for one of these events and then target the node that logged it.
 TRIGGERS = (events.BecameLeader, events.VoteGranted, events.NodeStarted, events.SnapshotSendStarted, events.DiskFull)
 
 Fault = Callable[["Faults", SimulatedNode], Steps]
@@ -35,14 +35,14 @@ def _fault(function: Fault) -> Fault:
 
 
 class Faults:
-    """Injects faults, and starts nodes again that have exited for a good reason, as Kubernetes does."""
+    """Injects faults and, like Kubernetes, restarts nodes that have exited for a legitimate reason."""
 
     def __init__(self, cluster: SimulatedCluster) -> None:
         self.cluster = cluster
         self.rng = cluster.random("faults")
         self.active = 0
-        self._waiting: list[str] = []  # for a trigger
-        self._failed_syncs: set[str] = set()  # nodes that must exit because of one
+        self._waiting: list[str] = []  # faults waiting for a trigger
+        self._failed_syncs: set[str] = set()  # nodes that are expected to exit after a failed sync
         self._removing = False
         for node in cluster:
             node.observers.append(self._observe)
@@ -73,7 +73,7 @@ class Faults:
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
         if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):
-            raise InvariantError(f"{node.name} lacks entries that were acknowledged: {event}")
+            raise InvariantError(f"{node.name} is missing acknowledged entries: {event}")
         if self._waiting and isinstance(event, TRIGGERS):
             self.cluster.scheduler.at(self.rng.choice((0.0, 0.003, 0.05)), self.begin, self._waiting.pop(), node)
 
@@ -97,7 +97,7 @@ class Faults:
         return self.rng.uniform(*DURATION_S)
 
     def _as_administrator(self, request: Callable[[RaftClient], object]) -> Steps:
-        """Send a request from a client of its own, and wait until it has ended or failed."""
+        """Send a request from a separate client, and wait until it completes or fails."""
         client, host = self.cluster.client(timeout_s=2.0), self.cluster.client_hosts[-1]
 
         def send() -> None:
@@ -109,7 +109,7 @@ class Faults:
             yield 0.05
 
     def _has_spare_disk(self) -> bool:
-        """Whether one disk may be lost. Two disks in a row may hold the only copies of a write."""
+        """Whether it is safe to lose a disk. Two disks lost in a row could hold the only replicas of a write."""
         return len(self.cluster.nodes) > 2 and not self._removing and self.cluster.are_voters()
 
     # -- processes -----------------------------------------------------------------------------------------------------
@@ -139,10 +139,10 @@ class Faults:
 
     @_fault
     def crash_at_disk_call(self, node: SimulatedNode) -> Steps:
-        """Crash between any two steps of writing, or during a sync."""
-        first = self.rng.choice(("wal-", "wal.spare", "snapshot", "received"))  # the calls count from this file on
+        """Crash between any two disk operations, or during a sync."""
+        first = self.rng.choice(("wal-", "wal.spare", "snapshot", "received"))  # start counting calls at this file
         calls, calls_max = 0, self.rng.randint(1, 8)
-        if first == "received":  # it gets a snapshot if it falls behind
+        if first == "received":  # the node is sent a snapshot if it falls behind
             yield from self._crash([node], SimulatedNode.kill, DURATION_S[1])
         how = self.rng.choice((SimulatedNode.kill, SimulatedNode.cut_power, SimulatedNode.cut_power))
 
@@ -200,7 +200,7 @@ class Faults:
 
     @_fault
     def failed_sync(self, node: SimulatedNode) -> Steps:
-        """One sync fails. Its data stays in the page cache, until a power failure takes it."""
+        """Fail one sync. Its data stays in the page cache until it is lost in a power failure."""
         failed: list[Path] = []
 
         def fail(call: str, path: Path) -> None:
@@ -222,7 +222,7 @@ class Faults:
 
     @_fault
     def isolate(self, node: SimulatedNode) -> Steps:
-        """Clients still reach the node."""
+        """Clients can still reach the node."""
         others = [name for name in self.cluster.nodes if name != node.name]
         return self._block({(node.name, name) for name in others} | {(name, node.name) for name in others})
 
@@ -239,7 +239,7 @@ class Faults:
 
     @_fault
     def unreliable_messages(self, node: SimulatedNode) -> Steps:
-        """TCP keeps the order of messages, so the node itself drops, delays or duplicates them."""
+        """TCP delivers messages in order, so the node itself has to drop, delay or duplicate them."""
         kind, duration_s = self.rng.choice(("drop", "delay", "duplicate")), self._duration_s()
         yield from self._as_administrator(
             lambda client: client.fault(node.address, kind, share=0.3, seconds=0.2, duration_s=duration_s)
@@ -258,7 +258,7 @@ class Faults:
 
     @_fault
     def remove_member(self, node: SimulatedNode) -> Steps:
-        """Remove the node, and add it again with its disk."""
+        """Remove the node, then add it back with its data intact."""
         if not self._has_spare_disk():
             return
         self._removing = True

@@ -43,7 +43,7 @@ class SimulatedHost(NodeHost):
         self._clock_rate = clock_rate
 
     def kill(self) -> None:
-        """End the process. The kernel closes its connections."""
+        """Kill the process. The kernel closes its connections."""
         self.sockets.term()
         self.process.kill()
 
@@ -93,7 +93,7 @@ class SimulatedHost(NodeHost):
 
 
 class _EventList(EventLog):
-    """Passes the events on as objects, and writes no lines."""
+    """Forwards events as objects instead of writing log lines."""
 
     def __init__(self, settings: Settings, on_event: Callable[[Event], None]) -> None:
         super().__init__(settings.node_id)

@@ -1,4 +1,4 @@
-"""The safety rules that a simulated cluster checks at each log event of a node."""
+"""The safety rules that a simulated cluster checks whenever a node logs an event."""
 
 from raft_zmq import events
 from raft_zmq.errors import InvariantError
@@ -6,7 +6,7 @@ from raftlab.node_simulator.node import SimulatedNode
 
 
 class Invariants:
-    """Raises InvariantError. A recovered cluster has a new bootstrap ID, and so its own terms and entries."""
+    """Raises InvariantError. A recovered cluster has a new bootstrap ID, and therefore its own terms and entries."""
 
     def __init__(self) -> None:
         self._leaders: dict[tuple[str, int], str] = {}  # by bootstrap ID and term
@@ -22,7 +22,9 @@ class Invariants:
             case events.BecameLeader():
                 other = self._leaders.setdefault((_cluster_of(node), event.term), node.name)
                 if other != node.name:
-                    raise InvariantError(f"Election Safety: {other} and {node.name} both lead in term {event.term}")
+                    raise InvariantError(
+                        f"Election Safety: {other} and {node.name} are both leaders in term {event.term}"
+                    )
             case events.BecameCandidate():
                 self._voted(node, event.term, node.name)
             case events.VoteGranted():
@@ -33,7 +35,9 @@ class Invariants:
     def applied(self, node: SimulatedNode, index: int, digest: str) -> None:
         first, other = self._digests.setdefault((_cluster_of(node), index), (digest, node.name))
         if first != digest:
-            raise InvariantError(f"State Machine Safety: {other} and {node.name} applied other entries up to {index}")
+            raise InvariantError(
+                f"State Machine Safety: {other} and {node.name} applied different entries up to index {index}"
+            )
 
     def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
         incarnation = self._incarnations[node.name]
@@ -43,7 +47,7 @@ class Invariants:
         self._last_votes[incarnation] = term, candidate
 
     def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
-        """A node logs a vote after its sync, so no crash may undo it (Figure 2)."""
+        """A node logs a vote only after syncing it, so the vote must survive any crash (Figure 2)."""
         if node.core is None:
             return
         status, (term, candidate) = node.core.status(), self._last_votes.get(incarnation, (0, ""))

@@ -1,4 +1,4 @@
-"""The memory of a simulated node: the data that its objects really hold, without the interpreter."""
+"""A simulated node's memory usage: the data that its objects hold, excluding the interpreter."""
 
 import gc
 from collections import deque
@@ -11,15 +11,15 @@ import msgspec
 from raft_zmq.errors import InvariantError
 from raft_zmq.node.memory_gauge import MemoryGauge
 
-OBJECT_BYTES = 48  # of a string of bytes, in addition to its content
-MEASURE_S = 1.0  # a measurement is slow, so it is repeated only after this time …
-MEASURE_SHARE = 0.02  # … or after the node has received or read this share of its limit
+OBJECT_BYTES = 48  # overhead per byte string
+MEASURE_S = 1.0  # measuring is slow, so it is repeated only after this long …
+MEASURE_SHARE = 0.02  # … or after the node has received or read this fraction of its limit
 
 _CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial)
 
 
 class SimulatedMemory(MemoryGauge):
-    """The memory of one process. `roots` returns its objects, and `input_bytes` all that it has received and read."""
+    """One process's memory. `roots` returns its objects, and `input_bytes` the total bytes received and read."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class SimulatedMemory(MemoryGauge):
             self.peak_bytes = max(self.peak_bytes, self._used_bytes)
             if self._used_bytes > limit_bytes:
                 raise InvariantError(
-                    f"{self._name} is out of memory: it uses {self._used_bytes} of {limit_bytes} bytes"
+                    f"{self._name} is out of memory: it is using {self._used_bytes} of {limit_bytes} bytes"
                 )
         return self._used_bytes
 
@@ -64,7 +64,7 @@ class SimulatedMemory(MemoryGauge):
 
 
 def held_bytes(roots: Iterable[object]) -> int:
-    """The size of all strings of bytes that these objects refer to, through containers and objects of the engine."""
+    """The total size of all byte strings reachable from these objects through containers and engine objects."""
     seen: dict[int, object] = {}
     total_bytes = 0
     found = list(roots)

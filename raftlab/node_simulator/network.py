@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from raftlab.node_simulator.processes import Scheduler
 
-RETRANSMIT_S = 0.2  # between two attempts to deliver data through a partition
-GIVE_UP_S = 5.0  # then the connection is closed, as by TCP_MAXRT in raft_zmq/transport/sockets.py
+RETRANSMIT_S = 0.2  # retransmission interval during a partition
+GIVE_UP_S = 5.0  # after this long the connection is closed, like TCP_MAXRT in raft_zmq/transport/sockets.py
 KERNEL_BUFFER_BYTES = 256 << 10
 
 Message = list[bytes]  # frames
@@ -24,7 +24,7 @@ class Machine:
 
 
 class Network:
-    """Each ordered pair of machines has a link of `bytes_per_s`. `routes` leads from an IP address to a machine."""
+    """Each ordered pair of machines has a link with bandwidth `bytes_per_s`. `routes` maps IP addresses to machines."""
 
     def __init__(self, scheduler: Scheduler, rng: Random, bytes_per_s: float) -> None:
         self.scheduler = scheduler
@@ -41,7 +41,7 @@ class Network:
         return sender.powered and receiver.powered and (sender.name, receiver.name) not in self.blocked
 
     def connect(self, machine: Machine, address: str) -> "Stream | None":
-        """Open a connection to "ip:port". Returns the stream to the other side, or None if it does not accept."""
+        """Connect to "ip:port". Returns the outgoing stream, or None if the connection fails."""
         ip, _, port = address.rpartition(":")
         other = self.routes.get(ip)
         if other is None or not (self.passes(machine, other) and self.passes(other, machine)):
@@ -55,7 +55,7 @@ class Network:
         return there
 
     def reset_connections(self, name: str) -> None:
-        """Close the connections of this machine at once, as a firewall does. Data in flight is lost."""
+        """Reset this machine's connections, as a firewall might. Data in flight is lost."""
         for stream in [stream for stream in self.streams if stream.link[0] == name]:
             stream.reset()
 
@@ -68,7 +68,7 @@ class _Packet(NamedTuple):
 
 
 class Stream:
-    """One direction of a connection. Its sender sets `on_receive` for messages of `reverse`, and `on_close`."""
+    """One direction of a connection. The sender sets `on_close`, and `on_receive` for messages from `reverse`."""
 
     reverse: "Stream"
     on_receive: Callable[[Message], None]
@@ -99,7 +99,7 @@ class Stream:
             network.scheduler.at(self._queue[0].arrives_s - now_s, self._deliver)
 
     def close(self) -> None:
-        """Close the sender's end. What has not left the machine yet is lost, and without power everything."""
+        """Close the sender's end. Data that has not left the machine is lost; after a power failure, all data is."""
         if not self.is_open:
             return
         self._end()

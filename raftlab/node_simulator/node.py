@@ -1,4 +1,4 @@
-"""A machine that runs a real node, and the faults of that machine."""
+"""A machine that runs a real node, and the faults that can be injected into it."""
 
 from collections.abc import Callable, Iterator
 from functools import partial
@@ -25,16 +25,17 @@ from raftlab.node_simulator.memory import SimulatedMemory
 from raftlab.node_simulator.network import Machine, Network
 
 CLIENT_PORT, PEER_PORT = 6000, 6001
-RESTART_S = 0.3  # that a node needs to start its program again
+RESTART_S = 0.3  # how long a node takes to restart itself
 
 _E = TypeVar("_E", bound=events.Event)
 
 
 class SimulatedNode:
-    """A machine with a disk, on which a node can be started again and again.
+    """A machine with a disk, on which a node can be started repeatedly.
 
-    `settings` apply from the next start on, and `memory_limit_bytes` (0: none) within a second. `error` is the reason
-    why the last process has ended by itself. `observers` receive each log event, and `before_start` each start.
+    Changes to `settings` take effect at the next start, and changes to `memory_limit_bytes` (0: no limit) within a
+    second. `error` is the reason the last process exited on its own. `observers` are called for each log event, and
+    `before_start` hooks before each start.
     """
 
     def __init__(
@@ -53,14 +54,12 @@ class SimulatedNode:
         self.disk = SimulatedDisk(rng)
         self.memory_limit_bytes = 0
         self.clock_rate = 1.0
-        self.core_constants: dict[
-            str, Any
-        ] = {}  # fields of the core's Config that are not settings, for a smaller scale
+        self.core_constants: dict[str, Any] = {}  # overrides for core Config fields that are not settings
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
         self.host: SimulatedHost | None = None  # of the running process
-        self.node: Node | None = None  # after the process has read its data
+        self.node: Node | None = None  # set once the process has loaded its data
         self.core: RaftCore | None = None  # a node with outdated data has none
         self.state_machine = new_machine()
         self._events: list[events.Event] = []
@@ -68,7 +67,7 @@ class SimulatedNode:
         self._rng = rng
         self._new_machine = new_machine
 
-    # -- what it shows -------------------------------------------------------------------------------------------------
+    # -- observable state ----------------------------------------------------------------------------------------------
 
     @property
     def address(self) -> str:
@@ -77,27 +76,27 @@ class SimulatedNode:
 
     @property
     def member(self) -> str:
-        """The node as the setting `members` and `raftctl members add` name it."""
+        """The node in the syntax of the `members` setting and `raftctl members add`."""
         return f"{self.name}={self.ip}:{PEER_PORT}:{CLIENT_PORT}"
 
     @property
     def is_up(self) -> bool:
-        """Whether the node has read its data, and is not paused."""
+        """Whether the node has loaded its data and is not paused."""
         return self.node is not None and self.host is not None and not self.host.process.paused
 
     @property
     def status(self) -> NodeStatus:
-        assert self.node is not None, f"{self.name} does not run: {self.error}"
+        assert self.node is not None, f"{self.name} is not running: {self.error}"
         return self.node.status()
 
     def logged(self, kind: type[_E]) -> list[_E]:
-        """The log events of this kind, of all processes so far."""
+        """All log events of this kind so far, across restarts."""
         return [event for event in self._events if isinstance(event, kind)]
 
-    # -- its process ---------------------------------------------------------------------------------------------------
+    # -- process control -----------------------------------------------------------------------------------------------
 
     def start(self, *, recovers: bool = False, after_s: float = 0.0) -> None:
-        """Start `raft-node`, unless it runs. With `recovers`, run `raft-node --recover` first."""
+        """Start `raft-node` unless it is already running. With `recovers`, run `raft-node --recover` first."""
         if self.host is not None:
             return
         for inspect in self.before_start:
@@ -125,11 +124,11 @@ class SimulatedNode:
             self.node.stop("SIGTERM")
 
     def kill(self) -> None:
-        """Send SIGKILL. The page cache keeps what was not synced."""
+        """Send SIGKILL. Unsynced data survives in the page cache."""
         self._end("is killed")
 
     def cut_power(self) -> None:
-        """Lose any part of what was not synced. Peers notice nothing until their timeouts."""
+        """Lose an arbitrary part of the unsynced data. Peers notice nothing until they time out."""
         self.machine.powered = False
         self._end("loses power")
         self.disk.lose_power()
@@ -181,7 +180,7 @@ class SimulatedNode:
         self.disk.opened.clear()
 
     def _objects(self, host: SimulatedHost) -> Iterator[object]:
-        """Everything that takes memory in the process."""
+        """Everything that occupies memory in the process."""
         yield from (self.node, self.core, self.state_machine, *host.process.threads.values())
         yield from (socket.inbox for socket in host.sockets.sockets)
 

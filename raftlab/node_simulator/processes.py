@@ -1,7 +1,7 @@
 """Processes and threads in simulated time.
 
-Each thread is a greenlet. It runs until it waits, and the scheduler then continues the thread that is due next. So
-blocking code runs unchanged, and in an order that depends only on the seed.
+Each thread is a greenlet that runs until it blocks, at which point the scheduler resumes the thread that is due next.
+Blocking code therefore runs unchanged, in an order that depends only on the seed.
 """
 
 import math
@@ -19,10 +19,10 @@ class Scheduler(Simulation):
     def __init__(self) -> None:
         super().__init__()
         self.main = getcurrent()
-        self.failure: Exception | None = None  # that a thread did not catch
+        self.failure: Exception | None = None  # an uncaught exception from a thread
 
     def run(self, until: Callable[[], Any] | None = None, until_s: float = math.inf, limit_s: float = 30.0) -> Any:
-        """Raise the error of a thread, and again in each later call: a client that waits may have caught it."""
+        """Raise a thread's error, and raise it again on every later call, since a waiting client may have caught it."""
         if self.failure is not None:
             raise self.failure
         try:
@@ -33,7 +33,7 @@ class Scheduler(Simulation):
 
 
 class Wakeup:
-    """The end of one wait of the current thread."""
+    """A handle that wakes the current thread from one wait."""
 
     __slots__ = ("done", "thread")
 
@@ -49,7 +49,7 @@ class Process:
         self.scheduler = scheduler
         self.alive = True
         self.paused = False
-        self.threads: dict[greenlet, Callable[[], object]] = {}  # with the work of each
+        self.threads: dict[greenlet, Callable[[], object]] = {}  # each with its function
         self._due: list[Wakeup] = []  # during a pause
 
     def start_thread(self, work: Callable[[], object], delay_s: float = 0.0) -> None:
@@ -81,7 +81,7 @@ class Process:
         self.wait(Wakeup(), seconds)
 
     def check_alive(self) -> None:
-        """End the current thread if its process was killed. Its `finally` blocks then change nothing outside."""
+        """Terminate the current thread if its process was killed, so that `finally` blocks have no outside effect."""
         if not self.alive:
             raise GreenletExit
 
@@ -91,7 +91,7 @@ class Process:
             self.wake(self._due.pop(0))
 
     def kill(self) -> None:
-        """End all threads. If the current one belongs to this process, it ends at its next `check_alive`."""
+        """Terminate all threads. If the current thread is one of them, it exits at its next `check_alive`."""
         self.alive = False
         current = getcurrent()
         for thread in [thread for thread in self.threads if thread is not current]:

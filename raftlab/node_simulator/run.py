@@ -1,4 +1,4 @@
-"""Run one seed: inject faults while clients work, end the faults, and check liveness and the clients' results."""
+"""Run one seed: inject faults under client load, clear them, then check liveness and the clients' results."""
 
 import traceback
 from collections import Counter
@@ -18,35 +18,35 @@ from raftlab.simulator.trace import Line
 
 KIB, MIB = 1 << 10, 1 << 20
 FAULTS_S = 6.0  # duration of the faults
-CATCH_UP_S = 2 * WAIT_S  # after the faults; a node waits up to 10 s after a snapshot has found no space
-CLOCK_DRIFT_MAX = 0.02  # two clocks then differ by less than leases allow
+CATCH_UP_S = 2 * WAIT_S  # after the faults; a node backs off up to 10 s when a snapshot runs out of space
+CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB  # an eighth of 128 MiB …
-INFLIGHT_BYTES_MAX = 2 * MIB  # … and of what may wait in the socket of a stalled follower
+INFLIGHT_BYTES_MAX = 2 * MIB  # … and of the data that may queue up for a stalled follower
 
 
 class Plan(msgspec.Struct, frozen=True):
-    """What a seed has chosen. `load` is one of:
+    """The parameters generated from a seed. `load` is one of:
 
     - light: small writes, on tiny segments and snapshots;
     - large: also enough data for snapshots of several chunks;
     - heavy: also writes that saturate the network;
-    - filling: also more data than fits into the memory limit;
+    - filling: also more data than the memory limit allows;
     - store: locks, transactions and watches instead.
     """
 
     seed: int
     nodes: int
     load: str
-    faults: tuple[str, ...]  # the kinds; each seed leaves some out, so that the others meet more often
+    faults: tuple[str, ...]  # the kinds; each seed omits some, so that the rest coincide more often
     fault_interval_s: float
     client_timeout_s: float
     settings: dict[str, Any]
 
 
 class Result(msgspec.Struct):
-    """The result of a seed. `failure` is "" if it has passed."""
+    """The result of a seed. `failure` is "" if it passed."""
 
     seed: int
     failure: str = ""
@@ -77,7 +77,7 @@ def run_seed(seed: int) -> Result:
 
 
 def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
-    """Run the plan until its end or its first failure. Returns the result and all events."""
+    """Run the plan to completion or to its first failure. Returns the result and all events."""
     limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
     options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
     result = Result(plan.seed)
@@ -87,7 +87,7 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
             _run(plan, cluster)
         except (InvariantError, TooSlowError) as error:
             result.failure = f"{type(error).__name__}: {error}"
-        except Exception as error:  # noqa: BLE001  # every exception of a node or client is a failure of the run
+        except Exception as error:  # noqa: BLE001  # any exception in a node or client fails the run
             frame = traceback.extract_tb(error.__traceback__)[-1]
             result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
         faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
@@ -112,7 +112,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     if plan.load == "heavy" and plan.nodes > 1:
         faults.begin("lose_disk", cluster[cluster.followers()[0]])
         _check_catch_up(cluster)
-    if plan.load != "filling":  # where a full memory may reject all writes
+    if plan.load != "filling":  # a node that is out of memory may reject all writes
         for workload in workloads:
             cluster.wait_for_steps(workload, 5)
     cluster.check()
@@ -135,7 +135,7 @@ def _workloads(plan: Plan) -> list[Workload]:
 
 
 def _check_catch_up(cluster: SimulatedCluster) -> None:
-    """While the writes continue, every node becomes a voter and applies all that is committed by now."""
+    """While writes continue, every node must become a voter and apply everything committed so far."""
     committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
 
     def have_caught_up() -> bool:

@@ -1,4 +1,4 @@
-"""Count the situations that a run has reached. A pass says nothing about a situation that never happened."""
+"""Count the situations that a run reached. A pass says nothing about a situation that never occurred."""
 
 from collections import Counter
 
@@ -9,20 +9,20 @@ from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.node import SimulatedNode
 
 SITUATIONS = (
-    TORN_RECORD := "a torn record cut at a restart",
+    TORN_RECORD := "a torn record truncated on restart",
     FULL_RESTART := "a restart on a full disk",
-    CRASH_WRITING := "a crash while a snapshot is written",
-    CRASH_RECEIVING := "a crash while a snapshot is received",
-    CRASH_INSTALLING := "a crash between a received snapshot and the new log",
+    CRASH_WRITING := "a crash while writing a snapshot",
+    CRASH_RECEIVING := "a crash while receiving a snapshot",
+    CRASH_INSTALLING := "a crash between snapshot install and log reset",
     CHUNKS := "a snapshot installed from several chunks",
     INTERRUPTED := "a snapshot transfer interrupted by an election",
     TRUNCATED := "conflicting entries deleted",
-    NEW_DISK := "a member back with an empty disk",
+    NEW_DISK := "a member rejoining with an empty disk",
     FULL_DISK := "a full disk",
-    DISK_TRANSFER := "leadership transferred to a better disk",
+    DISK_TRANSFER := "leadership transferred to a node with a healthier disk",
     FAILED_SYNC := "a node stopped by a failed sync",
     FULL_MEMORY := "memory at its limit",
-    REPEATED := "a retried write twice in the log",
+    REPEATED := "a retried write logged twice",
     UNKNOWN := "a write with an unknown outcome",
 )
 _BY_EVENT: dict[type[events.Event], str] = {

@@ -20,16 +20,16 @@ TTL_S = 1.0
 
 BANK = b"bank/"
 ACCOUNTS = (b"bank/a", b"bank/b", b"bank/y", b"bank/z")
-SEQUENCE = b"bank/transfers"  # their number
+SEQUENCE = b"bank/transfers"  # number of transfers
 BALANCE = 100
-# Keys between the accounts, so that a read of the bank takes two pages.
+# Keys between the accounts, so that reading the whole bank takes two pages.
 PADDING = {b"bank/m%d" % number: b"" for number in range(PAGE_PAIRS_MAX)}
 
 logging.getLogger("raft_zmq.client").addHandler(logging.NullHandler())  # outages are expected here
 
 
 class LockHolders(Workload):
-    """Clients take turns with a lock and write under it. Some freeze just before a write, and some never release it."""
+    """Clients contend for a lock and write under it. Some stall just before writing, and some never release it."""
 
     def __init__(self) -> None:
         self._newest: Lock | None = None
@@ -54,22 +54,22 @@ class LockHolders(Workload):
         try:
             run(store.engine, locking.acquire(lock, store, 5 * TTL_S, self.timeout_s))
         except LockBusyError as error:
-            raise InvariantError("a lock that nobody renews does not expire") from error
+            raise InvariantError("an abandoned lock does not expire") from error
         self._acquired(lock)
 
     def _acquired(self, lock: Lock) -> None:
         before, self._newest = self._newest, lock
         if before is not None and before.held:
-            raise InvariantError(f"two clients hold the lock, with the tokens {before.token} and {lock.token}")
+            raise InvariantError(f"two clients hold the lock, with tokens {before.token} and {lock.token}")
         if before is not None and before.token >= lock.token:
-            raise InvariantError(f"the fencing token {lock.token} follows {before.token}")
+            raise InvariantError(f"fencing token {lock.token} was issued after {before.token}")
 
     def _write(self, client: RaftClient, lock: Lock) -> None:
-        """Skip the client's own check, as a process does that freezes right after it."""
+        """Bypass the client-side check, like a process that stalls right after passing it."""
         has_passed_on = self._newest is not lock
         output = client.write(Transact(((LOCK, lock.token),), (), ((b"job/token", b"%d" % lock.token),)))
         if output is True and has_passed_on:
-            raise InvariantError(f"a write with the token {lock.token} was applied after the lock had passed on")
+            raise InvariantError(f"a write with token {lock.token} was applied after the lock changed hands")
 
 
 class Transfers(Workload):
@@ -97,7 +97,7 @@ class Transfers(Workload):
 
 
 class Watchers(Workload):
-    """Clients keep a copy of the accounts of `Transfers`. Some are slow, so that nodes lose their next changes."""
+    """Clients mirror the accounts of `Transfers`. Some are so slow that nodes compact changes they still need."""
 
     clients = 2
 
@@ -145,4 +145,4 @@ def _apply_transfer(values: Values, revision: int, changes: list[Change]) -> Non
 def _check_total(values: Values, where: str) -> None:
     total = sum(int(values.get(account, 0)) for account in ACCOUNTS)
     if total != BALANCE * len(ACCOUNTS):
-        raise InvariantError(f"{where} shows half a transaction: a total of {total} at revision {values.revision}")
+        raise InvariantError(f"{where} shows a partial transaction: a total of {total} at revision {values.revision}")

@@ -1,6 +1,6 @@
-"""What simulated clients do, and how their results are checked.
+"""Workloads for simulated clients, and the checks on their results.
 
-For a new workload, write a subclass of `Workload`, and add it to `WORKLOADS`: every seed then runs and checks it.
+To add a workload, subclass `Workload` and add it to `WORKLOADS`. Every seed then runs and checks it.
 """
 
 import itertools
@@ -22,7 +22,7 @@ CLIENT_ERRORS = (NotDoneError, OutcomeUnknownError, RejectedError, OperationErro
 
 
 class Workload:
-    """`clients` clients repeat `step`, each with a real RaftClient in a thread of its own.
+    """Each of `clients` clients repeats `step`, using a real RaftClient in its own thread.
 
     Write ordinary blocking code. `client.host.now_s()` and `client.host.sleep()` use simulated time, which is the same
     for all clients. Take random numbers only from `rng`.
@@ -31,10 +31,10 @@ class Workload:
     clients = 3
     pause_s = 0.1  # average time between two steps of a client
     timeout_s = 5.0
-    steps = 0  # that have succeeded, of all clients
+    steps = 0  # successful steps, across all clients
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:
-        """Do one operation. It may raise the errors of the client, or InvariantError for a wrong result."""
+        """Perform one operation. May raise client errors, or InvariantError for an incorrect result."""
         raise NotImplementedError
 
     def check(self, client: RaftClient) -> None:
@@ -86,8 +86,8 @@ class Writes(Workload):
         self.pause_s = pause_s
         self._value_bytes = value_bytes
         self._keys_per_client = max(1, keys // clients)
-        self._numbers: dict[str, int] = {}  # of the last write, by client
-        self._acknowledged: dict[bytes, int] = {}  # the number of the last such write, by key
+        self._numbers: dict[str, int] = {}  # number of the last write, by client
+        self._acknowledged: dict[bytes, int] = {}  # number of the last acknowledged write, by key
         self._unknown: dict[bytes, list[int]] = {}  # writes that may still take effect
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002

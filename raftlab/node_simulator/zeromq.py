@@ -12,8 +12,8 @@ import zmq
 from raftlab.node_simulator.network import Machine, Message, Network, Stream
 from raftlab.node_simulator.processes import Process, Wakeup
 
-POLL_S = 20e-6  # minimum duration of a poll, so that time passes for a loop that always has work
-RECONNECT_S = (0.02, 0.1)  # between two attempts to connect
+POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a busy loop
+RECONNECT_S = (0.02, 0.1)  # delay between connection attempts
 
 _EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
 _MONITOR_EVENT = struct.Struct("=Hi")
@@ -27,7 +27,7 @@ class Context:
         self.machine = machine
         self.process = process
         self.sockets: dict[Socket, None] = {}  # the open ones, in order
-        self.monitored: dict[str, Dealer] = {}  # by the address of the monitor, until a socket connects to it
+        self.monitored: dict[str, Dealer] = {}  # by monitor address, until a socket connects to it
         self.received_bytes = 0
 
     def socket(self, kind: int) -> "Socket":
@@ -56,7 +56,7 @@ class Frame(NamedTuple):
 
 
 class Pollable:
-    """Something with frames to read."""
+    """An object that a Poller can wait on."""
 
     def __init__(self) -> None:
         self.inbox: deque[Frame] = deque()
@@ -170,7 +170,7 @@ class Socket(Pollable):
 
 
 class Router(Socket):
-    """Accepts connections, and puts the ID of the connection in front of each message."""
+    """Accepts connections and prefixes each message with the connection's ID."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)
@@ -207,7 +207,7 @@ class Router(Socket):
 
 
 class Dealer(Socket):
-    """Connects to one address, and again after each loss. Without IMMEDIATE, messages wait for the connection."""
+    """Connects to one address and reconnects automatically. Without IMMEDIATE, messages queue until it connects."""
 
     def __init__(self, context: Context) -> None:
         super().__init__(context)

@@ -26,7 +26,7 @@ Memberships = list[tuple[int, Membership]]  # (index it was appended at, members
 
 
 class CheckedServer(Protocol):
-    """What the checker reads of a server."""
+    """The server attributes that the checker reads."""
 
     node_id: str
     config: Options
@@ -36,7 +36,7 @@ class CheckedServer(Protocol):
 
 
 def view_of(server: CheckedServer) -> View:
-    """Return what the invariants need to know of a server."""
+    """Return the part of a server's state that the invariants check."""
     status = server.core.status()
     return View(
         server.node_id,
@@ -49,7 +49,7 @@ def view_of(server: CheckedServer) -> View:
 
 
 class ViolationError(InvariantError):
-    """A run broke a rule. The caller adds the time, and the reasons from the trace."""
+    """A run violated a rule. The caller adds the time and the causes, which it finds in the trace."""
 
     def __init__(self, rule: Rule, violation: Violation) -> None:
         super().__init__(violation.what)
@@ -62,11 +62,11 @@ class InvariantChecker:
 
     def __init__(self) -> None:
         self.seen = Seen()
-        self.ignored: frozenset[str] = frozenset()  # rules, by their id
-        self.counts_votes_at_once = True  # False: a server may become the leader some time after the last vote
+        self.ignored: frozenset[str] = frozenset()  # rule IDs
+        self.counts_votes_at_once = True  # False: a server may become leader some time after the deciding vote
         self.durable: dict[tuple[str, str], Log] = {}  # (node id, incarnation) -> synced log, wiped ones included
         self._views: dict[str, View] = {}
-        self.memberships: dict[str, Memberships] = {}  # by node id: those that it has used since its last start
+        self.memberships: dict[str, Memberships] = {}  # by node id: configurations used since the node last started
         self._term_at_start: dict[str, int] = {}  # a server forgets the votes for this term when it restarts
         self._votes: dict[tuple[str, str, int], set[str]] = {}  # (candidate, its incarnation, term) -> its voters
         self._reads: dict[tuple[str, int], int] = {}  # (node id, ticket) -> commit index at the request
@@ -82,7 +82,7 @@ class InvariantChecker:
         self.memberships[after.node_id] = stored.memberships()
 
     def stepped(self, server: CheckedServer, item: Input, before: Status) -> None:
-        """Called after each input. `before` is the status before it."""
+        """Called after each input. `before` is the server's status before the input."""
         message = item.message if isinstance(item, Received) else None
         if isinstance(message, VoteRequest) and message.pre_vote:
             votes = [(status.term, status.voted_for) for status in (before, server.core.status())]
@@ -104,13 +104,13 @@ class InvariantChecker:
             self._check(invariants.majority_makes_a_leader, self.seen, after, membership, votes)
 
     def read_asked(self, node_id: str, ticket: int) -> None:
-        """Called when a client requests a read, which must return everything committed before."""
+        """Called when a client requests a read, which must reflect everything committed so far."""
         self._reads[node_id, ticket] = self.seen.commit_index
 
     # -- rounds --------------------------------------------------------------------------------------------------------
 
     def round(self, server: CheckedServer, ready: Ready) -> None:
-        """Called after `ready`, before its work is done."""
+        """Called after `ready()`, before the server acts on the result."""
         after, seen = view_of(server), self.seen
         before = self._views[after.node_id]
         memory, disk = server.core.log, server.disk
@@ -194,10 +194,10 @@ class InvariantChecker:
             self._check(invariants.durable_term_never_goes_back, server.node_id, disk.hard_state, ready.hard_state)
 
     def synced(self, server: CheckedServer, ready: Ready) -> None:
-        """Called when the writes of a round are synced.
+        """Called when the writes of a round have been synced.
 
-        A cluster of one server elects it before the new term is synced. After a crash, it may lead the same term again,
-        with other entries.
+        In a single-server cluster, the server becomes leader before its new term is synced. After a crash, it may
+        therefore lead the same term again with different entries.
         """
         disk = server.disk
         self._check(invariants.one_vote_per_term, self.seen, server.node_id, disk.incarnation, disk.hard_state)
@@ -210,7 +210,7 @@ class InvariantChecker:
         self._check(invariants.promise_is_durable, node_id, to, message, disk.hard_state, disk.log)
 
     def disk_restored(self, node_id: str, disk: Disk) -> None:
-        """Called when an old copy replaced a disk. The server may repeat votes, which `Faults.old_copy` allows."""
+        """Called when a disk is restored from an old copy. The server may then vote again (see `Faults.old_copy`)."""
         self.durable[node_id, disk.incarnation] = disk.log
         for key in [key for key in self.seen.votes if key[:2] == (node_id, disk.incarnation)]:
             del self.seen.votes[key]
@@ -227,7 +227,7 @@ class InvariantChecker:
         self._check(invariants.equal_states, self.seen.digests, server.node_id, replica.last_applied, replica.digest)
 
     def snapshot(self, node_id: str, snapshot: Snapshot) -> None:
-        """Called when a server has written its whole state."""
+        """Called when a server has written a snapshot."""
         state = hashlib.sha256(snapshot.data).hexdigest()
         self._check(invariants.equal_states, self.seen.snapshots, node_id, snapshot.index, state)
 
@@ -239,6 +239,6 @@ class InvariantChecker:
             rule = invariants.RULES[invariant]
             if rule.id in self.ignored:
                 continue
-            view = next((one for one in reversed(arguments) if isinstance(one, View)), None)
-            node = view.node_id if view else next(str(one) for one in arguments if isinstance(one, str))
+            view = next((each for each in reversed(arguments) if isinstance(each, View)), None)
+            node = view.node_id if view else next(each for each in arguments if isinstance(each, str))
             raise ViolationError(rule, Violation(node=node, term=view.term if view else 0, what=what))

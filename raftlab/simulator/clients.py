@@ -13,13 +13,13 @@ from raftlab.history import Operation, begin
 from raftlab.simulator.cluster import Cluster
 
 POLL_S = 0.001  # interval at which a client checks for a response
-ATTEMPT_S = 0.4  # timeout of a request, before the client tries another server
+ATTEMPT_S = 0.4  # request timeout, after which the client tries another server
 STRAY = 0.15  # probability of sending a request to a random server instead of the leader
-OPERATION_S = 3.0  # timeout of an operation, whose outcome is then unknown
+OPERATION_S = 3.0  # operation timeout, after which the outcome is unknown
 OPERATIONS: tuple[OperationName, ...] = ("get", "get", "put", "append", "cas", "cas", "incr", "delete")
 
 Returned = TypeVar("Returned")
-Steps = Generator[float, None, Returned]  # yields the seconds for which it waits
+Steps = Generator[float, None, Returned]  # yields how many seconds to wait
 
 _encode = msgspec.msgpack.Encoder().encode
 _decode_outcome = msgspec.msgpack.Decoder(Outcome).decode
@@ -92,14 +92,14 @@ class Client:
         if is_read and result == "ok":
             self._known[begun.key] = output if isinstance(output, str) else None
         if result == "unknown":
-            self._session_id = 0  # a new session, as the write may still arrive after the next one
+            self._session_id = 0  # open a new session, because the write may still arrive after the next one
         else:
             begun = msgspec.structs.replace(begun, result=result, output=output, return_=round(1e9 * self.world.now_s))
             self.history[-1] = begun
         self.world.note(self.client_id, result, begun.id, begun.op, begun.key, begun.value, output)
 
     def _request(self, payload: bytes, is_read: bool) -> Steps[tuple[Result, str | int | None]]:
-        """Repeat a request until a server has executed it, or until the time is over. Returns its result and output."""
+        """Retry a request until a server executes it or the timeout expires. Returns the result and the output."""
         self.idle = False
         deadline_s = self.world.now_s + OPERATION_S
         may_have_happened = False
@@ -116,7 +116,7 @@ class Client:
                 self.idle = True
                 outcome = _decode_outcome(response.body)
                 assert outcome.error is None, f"{self.client_id} got the error {outcome.error!r}"
-                assert isinstance(outcome.output, bytes | int | None), "the clients scan no keys"
+                assert isinstance(outcome.output, bytes | int | None), "simulated clients never scan keys"
                 return "ok", outcome.output.decode() if isinstance(outcome.output, bytes) else outcome.output
             if isinstance(response, wire.Rejected) and response.kind == "session_expired":
                 self._session_id = 0

@@ -1,8 +1,8 @@
-"""The monotonic clock of a simulated server, with its own offset and speed. It can jump ahead and stop."""
+"""A simulated server's monotonic clock, with its own offset and rate. It can jump forward and freeze."""
 
 
 class Clock:
-    """Converts between world time and local time. Like CLOCK_MONOTONIC, it never goes back."""
+    """Converts between world time and local time. Like CLOCK_MONOTONIC, it never goes backward."""
 
     def __init__(self, offset_s: float = 0.0, rate: float = 1.0) -> None:
         self._world_s = 0.0
@@ -18,7 +18,7 @@ class Clock:
         return self._world_s + (local_s - self._local_s) / self._rate
 
     def jump(self, world_s: float, seconds: float) -> None:
-        """Jump ahead, as after a pause of a virtual machine during which its clock went on."""
+        """Jump forward, as when a virtual machine resumes after its clock kept running."""
         self.thaw(world_s)
         self._local_s += seconds
 
@@ -28,11 +28,11 @@ class Clock:
         self._world_s += seconds
 
     def drift(self, world_s: float, rate: float) -> None:
-        """Change the speed; 1.0 is exact."""
+        """Change the rate; 1.0 means no drift."""
         self.thaw(world_s)
         self._rate = rate
 
     def thaw(self, world_s: float) -> None:
-        """End a freeze early, as each other change does."""
+        """End a freeze early. Any other change to the clock does the same."""
         self._local_s = self.local_s(world_s)
         self._world_s = world_s

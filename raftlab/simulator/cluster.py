@@ -1,4 +1,4 @@
-"""A simulated cluster without clients: its servers, and what a scenario can do to them."""
+"""A simulated cluster without clients: the servers and the operations that scenarios use to control them."""
 
 import random
 from collections.abc import Callable, Sequence
@@ -10,13 +10,13 @@ from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.membership import Member
 from raftlab.simulator import network
 from raftlab.simulator.options import Options
-from raftlab.simulator.server import Server, Surroundings
+from raftlab.simulator.server import Environment, Server
 from raftlab.simulator.service import Respond
 
 CLIENT_DELAY_S = (0.001, 0.004)
 
 
-class Cluster(Surroundings):
+class Cluster(Environment):
     """The servers, and the network between them."""
 
     def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory) -> None:
@@ -26,7 +26,7 @@ class Cluster(Surroundings):
         self.servers: dict[str, Server] = {}
 
     def add_server(self) -> Server:
-        """Start another server with an empty disk. It is in no configuration yet."""
+        """Start another server with an empty disk. It is not part of any configuration yet."""
         server = Server(self, f"n{len(self.servers) + 1}")
         self.servers[server.node_id] = server
         server.start()
@@ -35,7 +35,7 @@ class Cluster(Surroundings):
     # -- state ---------------------------------------------------------------------------------------------------------
 
     def leader(self) -> Server | None:
-        """The running leader of the highest term, or None."""
+        """The running leader with the highest term, or None."""
         leaders = [server for server in self.servers.values() if server.up and server.core.status().role is Role.LEADER]
         return max(leaders, key=lambda leader: leader.core.status().term, default=None)
 
@@ -49,7 +49,7 @@ class Cluster(Surroundings):
             return False
         term, membership = leader.core.status().term, leader.core.status().membership
         if not membership.is_voter(leader.node_id, leader.disk.incarnation) or membership.joint:
-            return False  # a leader that was removed still leads, or a change is in progress
+            return False  # a removed server is still the leader, or a change is in progress
         if any(member.auto_promote for member in membership.learners):
             return False
         members = [self.servers[node_id] for node_id in membership.node_ids()]
@@ -79,13 +79,13 @@ class Cluster(Surroundings):
             self.servers[node_id].start()
 
     def wipe(self, node_id: str) -> None:
-        """Give a server that is down an empty disk."""
+        """Replace a stopped server's disk with an empty one."""
         server = self.servers[node_id]
         server.replace_disk()
         self.note(node_id, "disk_replaced", server.disk.incarnation)
 
     def propose(self, *commands: bytes, to: str = "") -> None:
-        """Propose commands at a server (default: the leader). They need no client session."""
+        """Propose commands on a server (default: the leader), without a client session."""
         server = self.servers[to] if to else self.leader()
         assert server is not None, "there is no leader to propose to"
         server.deliver(Propose(0, list(commands)))

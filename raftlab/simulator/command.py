@@ -15,19 +15,19 @@ from raftlab.simulator.trace import as_text
 
 LAST_EVENTS = 60  # number of trace lines printed for a failed seed
 FAILURES_SHOWN = 5
-LARGE_BATCH = 2000  # with this many seeds, every kind of fault must happen
+LARGE_BATCH = 2000  # in a batch of this size, every kind of fault must occur
 
 
 @click.command()
 @click.option("--seeds", type=click.IntRange(min=1), default=200, help="Number of seeds.")
 @click.option("--first-seed", type=int, default=1, help="First seed.")
-@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of processes.")
+@click.option("--jobs", type=click.IntRange(min=1), default=2, help="Number of worker processes.")
 def simulate(seeds: int, first_seed: int, jobs: int) -> None:
     """Run the Raft core in simulated clusters with random faults.
 
-    The same seed gives the same run. The command prints the number of faults of each kind and, for a failed seed, the
-    command to replay it. With `--seeds 1`, it prints every event and, for a failure, the shortest plan that also fails.
-    Exit code 1: a seed failed, or a kind of fault never happened.
+    A given seed always produces the same run. The command prints how often each kind of fault occurred and how to
+    replay each failed seed. With `--seeds 1`, it prints every event and minimizes the plan of a failed run. It exits
+    with code 1 if a seed failed or a kind of fault never occurred.
     """
     began_s = time.monotonic()
     all_seeds = range(first_seed, first_seed + seeds)
@@ -38,10 +38,10 @@ def simulate(seeds: int, first_seed: int, jobs: int) -> None:
             results = pool.map(run_seed, all_seeds, chunksize=4)
     failed = [result for result in results if result.failure]
     counts = sum((result.counts for result in results), Counter[str]())
-    click.echo("faults, operations, events and messages that happened:")
+    click.echo("counts of faults, operations, events and messages:")
     for kind in sorted({*KINDS, *CONSEQUENCES, *counts}):
         click.echo(f"  {kind:<24} {counts[kind]:>9,}")
-    click.echo(f"{len(failed)} of {seeds} seeds failed. This took {time.monotonic() - began_s:.1f} s.")
+    click.echo(f"{len(failed)} of {seeds} seeds failed in {time.monotonic() - began_s:.1f} s.")
     if seeds == 1:
         click.echo("\n".join(as_text(run_plan(draw(first_seed))[1].trace)))
     for result in failed[:FAILURES_SHOWN]:
@@ -50,7 +50,7 @@ def simulate(seeds: int, first_seed: int, jobs: int) -> None:
         click.echo(f"\nfailed seeds: {' '.join(str(result.seed) for result in failed)}")
     missing = [kind for kind in (*KINDS, *CONSEQUENCES) if not counts[kind]] if seeds >= LARGE_BATCH else []
     if missing:
-        click.echo(f"\nInconclusive, because this never occurred in {seeds} seeds: {', '.join(missing)}")
+        click.echo(f"\nInconclusive. Never occurred in {seeds} seeds: {', '.join(missing)}")
     if failed or missing:
         raise SystemExit(1)
 
@@ -62,7 +62,7 @@ def _explain(result: Result, only_seed: bool) -> None:
     plan = draw(result.seed)
     if only_seed:
         plan = shrink(plan)
-        click.echo("the shortest plan found with the same failure:")
+        click.echo("minimized plan with the same failure:")
         click.echo("\n".join(map(str, [*plan.faults, plan.options])))
     click.echo(f"the last {LAST_EVENTS} events:")
     click.echo("\n".join(as_text(run_plan(plan)[1].trace[-LAST_EVENTS:])))

@@ -17,11 +17,11 @@ from raft_zmq.errors import StorageError
 
 
 class CorruptionError(StorageError):
-    """A synced record or snapshot is damaged. The server must not start."""
+    """A synced record or snapshot is corrupt. The server must not start."""
 
 
 class Snapshot(msgspec.Struct, frozen=True):
-    """A snapshot file. `seal` made its bytes."""
+    """A snapshot file, encoded by `seal`."""
 
     index: int
     term: int
@@ -30,7 +30,7 @@ class Snapshot(msgspec.Struct, frozen=True):
 
 
 def seal(chunks: Iterable[bytes]) -> bytes:
-    """The bytes of a snapshot file: a checksum, then the chunks of the state machine."""
+    """Encode a snapshot file: a checksum followed by the state machine's chunks."""
     body = msgspec.msgpack.encode(list(chunks))
     return zlib.crc32(body).to_bytes(4) + body
 
@@ -67,11 +67,11 @@ class Log:
         return self.start_term if position == -1 else None
 
     def has(self, index: int, term: int | None) -> bool:
-        """Whether the server has this entry, in the log or in the snapshot before it."""
+        """Whether this entry is in the log or covered by the snapshot."""
         return index <= self.last_index and (index < self.first_index or self.term_at(index) == term)
 
     def put(self, entries: Sequence[Entry]) -> None:
-        """Replace everything from entries[0].index on."""
+        """Overwrite the log, starting at entries[0].index."""
         assert entries[0].index <= self.last_index + 1, f"gap: {entries[0].index} after {self.last_index}"
         self.entries[max(0, entries[0].index - self.first_index) :] = entries
 
@@ -90,18 +90,18 @@ class Log:
 
 
 class Disk:
-    """The data directory of one server under one incarnation."""
+    """The data directory of one incarnation of a server."""
 
     def __init__(self, incarnation: str) -> None:
         self.incarnation = incarnation
         self.hard_state = HardState()
         self.log = Log()
-        self.snapshot = Snapshot(0, 0, Membership(), b"")  # until the first one, it has only the initial members
+        self.snapshot = Snapshot(0, 0, Membership(), b"")  # initially contains only the initial members
         self.full = False
         self.failing_sync = False
         self.flips_next_chunk = False
-        self.damage = ""  # the reason why a server cannot start from this disk
-        self.outdated = False  # an old copy, as the server may find out from its leader
+        self.damage = ""  # why a server cannot start from this disk
+        self.outdated = False  # restored from an old copy, which the server may learn from its leader
         self._unsynced: Ready | None = None
         self._received = bytearray()  # an incomplete snapshot from a leader
 
@@ -114,7 +114,7 @@ class Disk:
         self._unsynced = record
 
     def sync(self) -> None:
-        """Make the record durable. Raises StorageError for a failed sync."""
+        """Make the record durable. Raises StorageError if the sync fails."""
         if self.failing_sync:
             raise StorageError("fdatasync failed")
         if self._unsynced is not None:
@@ -159,7 +159,7 @@ class Disk:
     # -- crashes and damage --------------------------------------------------------------------------------------------
 
     def crash(self, rng: random.Random) -> str:
-        """Drop unsynced data. Returns the result for the write: "", "kept_write", "lost_write" or "torn_write"."""
+        """Drop unsynced data. Returns the write's fate: "kept_write", "lost_write", "torn_write", or "" if none."""
         record, self._unsynced = self._unsynced, None
         self._received.clear()
         self.failing_sync = False
@@ -173,8 +173,8 @@ class Disk:
     def load(self) -> Stored:
         """Read the state for a starting server. Raises CorruptionError.
 
-        After a crash between the installation of a snapshot and the reset of the log, the log does not match the
-        snapshot. Such a log is dropped (Figure 13, step 7).
+        If the server crashed after installing a snapshot but before resetting its log, the log does not match the
+        snapshot and is discarded (Figure 13, step 7).
         """
         if self.damage:
             raise CorruptionError(self.damage)

@@ -1,4 +1,4 @@
-"""Explain why a simulated run broke a rule, from the events before it."""
+"""Explain a violation in a simulated run from the events that led up to it."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -15,14 +15,14 @@ from raftlab.texts import Text
 
 ELECTIONS = ("became_candidate", "vote_granted", "became_leader")
 CHANGES = ("crashed", "stepped_down", "log_truncated")
-EVENTS_MAX = 7  # shown for one violation: the latest ones
+EVENTS_MAX = 7  # only the latest events are shown for a violation
 
 
 def explain(found: Violation, world: World) -> Violation:
     """Return the violation with its time and the events that led to it.
 
-    These are the events of the same server, and the elections of the leader of the same term. The votes of other
-    servers are left out, because the event of the leader names them.
+    These are the events of the offending server and the elections won in the same term. Other servers' votes are
+    omitted, because the became_leader event lists them.
     """
     if found.why:
         return found
@@ -47,7 +47,7 @@ def explain(found: Violation, world: World) -> Violation:
 
 
 def sentence(what: str, details: Sequence[Any]) -> Text:
-    """Describe an event of the trace, without the name of its server."""
+    """Describe a trace event, without the server name."""
     if what == "crashed":
         return Text("crashed")
     event: Mapping[str, Any] = details[0]

@@ -1,7 +1,7 @@
-"""The faults and operations of the simulator, one function for each kind.
+"""The simulator's faults and administrative operations, one function per kind.
 
-A function raises ImpossibleError if the fault is not possible, for example because there is no leader. Such faults are
-not counted. A function that waits yields the number of seconds. `Fault.seconds` is the duration of such a fault.
+A function raises ImpossibleError if its fault cannot be injected, for example because there is no leader. Such faults
+are not counted. To wait, a function yields a number of seconds. `Fault.seconds` is the fault's duration.
 """
 
 import random
@@ -33,7 +33,7 @@ ADDRESSES = "move move_all replace_machine swap_addresses"
 ALL = f"{NETWORK} {PROCESSES} {CLOCKS} {DISKS} {OPERATIONS} {MEMBERSHIP}"
 KINDS = [*ALL.split(), *ADDRESSES.split()]
 
-# Events that these faults cause. In a large batch, each of them must happen.
+# Events caused by these faults. Each must occur at least once in a large batch.
 EVENTS = """
     message_lost message_duplicated message_delayed message_cut
     kept_write lost_write torn_write start_refused disk_replaced old_copy_used lost_entries_found snapshot_rejected
@@ -57,7 +57,7 @@ class Fault(msgspec.Struct, frozen=True):
 
 
 class ImpossibleError(Exception):
-    """A fault is not possible now."""
+    """The fault cannot be injected in the current state."""
 
 
 def require(condition: object) -> None:
@@ -67,15 +67,15 @@ def require(condition: object) -> None:
 
 
 class Faults:
-    """Injects faults into a simulated cluster, but only those that it can tolerate, and restarts crashed servers."""
+    """Injects only those faults that the simulated cluster can tolerate, and restarts crashed servers."""
 
     def __init__(self, world: World, faults: Iterable[Fault]) -> None:
         self.world = world
-        self.rng = random.Random(0)  # of the current fault
+        self.rng = random.Random(0)  # for the current fault
         self.seconds = 0.0  # duration of the current fault
-        self.over = False  # no more faults; crashed servers restart at once
+        self.over = False  # no more faults; crashed servers restart immediately
         self.retired: set[str] = set()  # servers that do not restart
-        self.routes: Routes | None = None  # once a fault affects the addresses
+        self.routes: Routes | None = None  # created by the first address fault
         world.on_crash = self._crashed
         for fault in faults:
             world.at(fault.at_s, self._inject, fault)
@@ -94,7 +94,7 @@ class Faults:
         self.world.at(0.05 if self.over else self.seconds * self.rng.random(), self.restart, server)
 
     def restart(self, server: Server) -> None:
-        """Start a server that is down. If its disk is damaged, it gets an empty one."""
+        """Start a server that is down, replacing its disk with an empty one if it is corrupt."""
         if server.up or server.node_id in self.retired:
             return
         self.world.counts["restart"] += 1
@@ -113,7 +113,7 @@ class Faults:
             self.world.crash(node_id)
 
     def end(self) -> None:
-        """End all faults: heal the network, free the full disks and start the crashed servers."""
+        """Clear all faults: heal the network, free disk space and restart crashed servers."""
         self.over = True
         world = self.world
         world.heal()
@@ -134,7 +134,7 @@ class Faults:
         return leader
 
     def _some_server(self) -> Server:
-        """A random running server, with a higher probability for the leader."""
+        """A random running server, biased toward the leader."""
         leader = self.world.leader()
         if leader is not None and self.rng.random() < 0.4:
             return leader
@@ -148,13 +148,14 @@ class Faults:
         self.rng.shuffle(names)
         return names
 
-    # -- the limits of the cluster -------------------------------------------------------------------------------------
+    # -- fault tolerance limits ----------------------------------------------------------------------------------------
 
     def may_lose_disk(self, node_id: str, *older: Membership, others: Callable[[Disk], bool] = bool) -> bool:
         """Whether every group of voters keeps a majority with intact disks if this server loses its disk.
 
-        `others` is a condition for the disks of this majority (default: none), and `older` are configurations that
-        count too. Before the first commit, nobody knows the voters, so this allows a minority of initial members.
+        `others` is an extra condition on that majority's disks (default: none), and `older` lists additional
+        configurations to consider. Before the first commit the voters are unknown, so only a minority of the initial
+        members may lose their disks.
         """
         minority = (len(self.world.first_members) - 1) // 2
         lost = self.world.counts["disk_replaced"] + len(self.retired)
@@ -165,7 +166,7 @@ class Faults:
     def _voter_groups(self, older: Iterable[Membership]) -> Iterator[Sequence[Member]]:
         """The voters of all configurations that a server uses or may use soon.
 
-        A voter whose incarnation the configuration does not name yet counts for nothing, like one without a disk.
+        A voter whose incarnation is not yet recorded in the configuration is treated like one without a disk.
         """
         for membership in (*older, *self._memberships_in_use()):
             soon = [(*membership.voters, learner) for learner in membership.learners if learner.auto_promote]
@@ -173,7 +174,7 @@ class Faults:
                 yield [msgspec.structs.replace(one, incarnation=one.incarnation or "unknown") for one in group]
 
     def _memberships_in_use(self) -> Iterator[Membership]:
-        """The requested configurations, and those in the logs of all servers from the last committed one on."""
+        """The requested configurations, plus those in each server's log, starting with the last committed one."""
         for name, server in self.world.servers.items():
             if server.up:
                 yield from (membership for _, membership in server.service.requested.values())
@@ -209,7 +210,7 @@ class Faults:
         self.cut(network.isolate(self._some_server().node_id, self._members()))
 
     def lonely_leader(self) -> None:
-        """Isolate the leader and send it requests, whose entries the next leader will replace."""
+        """Isolate the leader and send it requests, creating entries that the next leader will overwrite."""
         leader = self._leader()
         self.cut(network.isolate(leader.node_id, self._members()))
         commands = [noop_command(f"{self.world.now_s}/{number}") for number in range(self.rng.randint(1, 10))]
@@ -261,25 +262,25 @@ class Faults:
         return self.routes
 
     def move(self) -> None:
-        """Start a server again at a new address. The others must learn it from this server."""
+        """Restart a server at a new address, which the other servers must learn from it."""
         server = self._some_server()
         server.crash("moved")
         self._routes().move([server.node_id], informed=server.node_id)
 
     def move_all(self) -> None:
-        """Start all servers again at new addresses, which only the settings of one member name."""
+        """Restart all servers at new addresses, which are listed only in one member's settings."""
         members = sorted({*(self._members_in_use() or self.world.first_members)} - self.retired)
         self.crash_all()
         self._routes().move(list(self.world.servers), informed=self.rng.choice(members))
 
     def replace_machine(self) -> Steps:
-        """Replace a server by one with an empty disk and a new address."""
+        """Move a server to a new machine, with an empty disk and a new address."""
         server = self._some_server()
         if (yield from self._wipe(server)):
             self._routes().move([server.node_id], informed=server.node_id)
 
     def swap_addresses(self) -> Steps:
-        """Let the addresses of two servers lead to each other for a moment, like names in an outdated DNS cache."""
+        """Briefly swap the addresses of two servers, as a stale DNS cache might."""
         names = self._members()[:2]
         require(len(names) == 2)
         self._routes().swap(*names)
@@ -370,7 +371,7 @@ class Faults:
 
     def flip_entry(self) -> None:
         disk = self._disk_to_damage()
-        require(len(disk.log.entries) > 1)  # in the last record, the damage looks like a torn write
+        require(len(disk.log.entries) > 1)  # corruption in the last record looks like a torn write
         disk.damage = "a log entry does not match its checksum"
 
     def flip_snapshot(self) -> None:
@@ -383,9 +384,9 @@ class Faults:
             server.disk.flips_next_chunk = True
 
     def old_copy(self) -> Steps:
-        """Copy the disk of a server, and put the copy back later, as after restoring a backup.
+        """Copy a server's disk and later restore the copy, as if from a backup.
 
-        This waits until the disk has newer data, and the other servers have all that the copy lacks.
+        The restore waits until the disk has newer data and the other servers hold everything that the copy lacks.
         """
         server = self._some_server()
         old, (_, membership) = deepcopy(server.disk), self.world.checker.memberships[server.node_id][-1]
@@ -393,7 +394,7 @@ class Faults:
         yield self.seconds
         while not self.over and server.disk.incarnation == old.incarnation:
             newer = server.disk.log.last_index > old.log.last_index
-            if newer and self.may_lose_disk(server.node_id, membership, others=partial(_has_all, server)):
+            if newer and self.may_lose_disk(server.node_id, membership, others=partial(_covers, server)):
                 server.crash("with an old copy of its disk")
                 server.disk, old.outdated = old, True
                 self.world.checker.disk_restored(server.node_id, old)
@@ -402,11 +403,11 @@ class Faults:
             yield POLL_S
 
     def wipe(self) -> Steps:
-        """Replace the disk of a server by an empty one, as soon as the cluster can tolerate it."""
+        """Replace a server's disk with an empty one, as soon as the cluster can tolerate it."""
         return self._wipe(self._some_server())
 
     def _wipe(self, server: Server) -> Generator[float, None, bool]:
-        """Wait until the cluster can tolerate the loss. Returns whether the server has lost its disk."""
+        """Wipe the disk once the cluster can tolerate the loss. Returns whether the disk was wiped."""
         while not self.over and server.node_id not in self.retired:
             if server.up and self.may_lose_disk(server.node_id):
                 server.crash("with its disk")
@@ -476,7 +477,7 @@ class Faults:
         self._change("leader_removed", [leader])
 
     def retire(self) -> None:
-        """Stop a server for good if it is in no configuration any more, and no change or growth may add it."""
+        """Permanently stop a server that is no longer in any configuration and cannot be added back."""
         require(not self.world.options.grow_to)
         in_use = self._members_in_use() or self.world.first_members
         running = [name for name, server in self.world.servers.items() if server.up and name not in in_use]
@@ -485,10 +486,10 @@ class Faults:
         self.world.servers[running[0]].crash("retired")
 
 
-def _has_all(server: Server, other: Disk) -> bool:
-    """Whether another disk has the whole log of a server, and cannot vote for others in the server's term any more.
+def _covers(server: Server, other: Disk) -> bool:
+    """Whether another disk holds the server's entire log and can no longer vote for anyone else in its term.
 
-    Until a leader detects an old copy, the server's votes count. It may also vote a second time in its term.
+    Until a leader detects the old copy, the server's votes still count, and it may vote twice in its term.
     """
     log, term, state = server.disk.log, server.disk.hard_state.current_term, other.hard_state
     voted = state.current_term > term or (state.current_term == term and state.voted_for not in ("", server.node_id))

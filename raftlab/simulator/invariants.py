@@ -1,4 +1,4 @@
-"""The invariants of Raft. Each function checks a rule of raftlab/rules.py, and yields its violation as text.
+"""Raft's invariants. Each function checks one rule from raftlab/rules.py and yields a message for each violation.
 
 The functions read plain values: a `View` of one server after a round, the entries it wrote and the messages it sent.
 `Seen` stores facts about the whole run, such as the leader of each term. The cost of a check therefore depends on the
@@ -25,7 +25,7 @@ RULES: dict[Callable[..., Iterator[str]], Rule] = {}  # what each function check
 
 
 def checks(rule: Rule) -> Callable[[Invariant], Invariant]:
-    """Note which rule a function checks."""
+    """Register the rule that the decorated function checks."""
 
     def note(invariant: Invariant) -> Invariant:
         RULES[invariant] = rule
@@ -34,7 +34,7 @@ def checks(rule: Rule) -> Callable[[Invariant], Invariant]:
     return note
 
 
-LogView = Log | interface.LogView  # the synced log, or the one in memory
+LogView = Log | interface.LogView  # the synced log or the in-memory log
 
 
 class View(msgspec.Struct, frozen=True, gc=False):
@@ -72,7 +72,7 @@ class Seen:
         return len(self.committed)
 
 
-def _leads_on(before: View, after: View) -> bool:
+def _remains_leader(before: View, after: View) -> bool:
     return before.role == after.role == LEADER and before.term == after.term
 
 
@@ -104,22 +104,27 @@ def won_by_a_majority(node_id: str, term: int, membership: Membership, votes: It
         count = sum(member.node_id in given for member in group)
         if 2 * count <= len(group):
             yield Text(
-                "{0} leads term {1} with {2} of {3} votes ({4}).", node_id, term, count, len(group), sorted(given)
+                "{0} became leader in term {1} with {2} of {3} votes ({4}).",
+                node_id,
+                term,
+                count,
+                len(group),
+                sorted(given),
             )
 
 
 @checks(rules.MAJORITY_MAKES_A_LEADER)
 def majority_makes_a_leader(seen: Seen, after: View, membership: Membership, votes: Iterable[str]) -> Iterator[str]:
-    """`votes` are the voters that granted theirs in `after.term`, also after the election timeout."""
+    """`votes` are the voters that granted a vote in `after.term`, including after the election timeout."""
     won = membership.voters and not any(won_by_a_majority(after.node_id, after.term, membership, votes))
     if won and after.role != LEADER and after.term not in seen.leaders:
-        yield Text("{0} received the votes of a majority in term {1}, but does not lead.", after.node_id, after.term)
+        yield Text("{0} won a majority of the votes in term {1} but did not become leader.", after.node_id, after.term)
 
 
 @checks(rules.TERM_NEVER_GOES_BACK)
 def term_never_goes_back(before: View, after: View) -> Iterator[str]:
     if after.term < before.term:
-        yield Text("{0} went back from term {1} to {2}.", after.node_id, before.term, after.term)
+        yield Text("{0}'s term decreased from {1} to {2}.", after.node_id, before.term, after.term)
 
 
 @checks(rules.VOTE_NEVER_CHANGES)
@@ -134,13 +139,13 @@ def vote_never_changes(before: View, after: View) -> Iterator[str]:
 @checks(rules.DURABLE_TERM_NEVER_GOES_BACK)
 def durable_term_never_goes_back(node_id: str, before: HardState, after: HardState) -> Iterator[str]:
     if after.current_term < before.current_term:
-        yield Text("The disk of {0} went back from term {1} to {2}.", node_id, before.current_term, after.current_term)
+        yield Text("{0}'s persisted term decreased from {1} to {2}.", node_id, before.current_term, after.current_term)
 
 
 @checks(rules.PRE_VOTE_CHANGES_NOTHING)
 def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple[int, str]) -> Iterator[str]:
     if before != after:
-        yield Text("A request for a pre-vote changed the (term, vote) of {0} from {1} to {2}.", node_id, before, after)
+        yield Text("A pre-vote request changed {0}'s (term, vote) from {1} to {2}.", node_id, before, after)
 
 
 # -- the log -----------------------------------------------------------------------------------------------------------
@@ -149,15 +154,18 @@ def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple
 @checks(rules.LEADER_APPEND_ONLY)
 def leader_append_only(before: View, after: View, written: Sequence[Entry]) -> Iterator[str]:
     overwrites = after.last_index < before.last_index or (written and written[0].index != before.last_index + 1)
-    if overwrites and _leads_on(before, after):
+    if overwrites and _remains_leader(before, after):
         yield Text(
-            "{0}, leader of term {1}, changed its log at or below {2}.", after.node_id, after.term, before.last_index
+            "{0}, the leader in term {1}, modified its log at or before index {2}.",
+            after.node_id,
+            after.term,
+            before.last_index,
         )
 
 
 @checks(rules.LOG_MATCHING)
 def log_matching(seen: Seen, node_id: str, previous_term: int | None, written: Sequence[Entry]) -> Iterator[str]:
-    """Proof by induction: an (index, term) has the same content and the same predecessor in all logs."""
+    """By induction: an (index, term) pair has the same content and the same predecessor in every log."""
     entries = seen.entries
     if previous_term is None:
         yield Text("{0} left a gap before entry {1}.", node_id, written[0].index)
@@ -165,26 +173,32 @@ def log_matching(seen: Seen, node_id: str, previous_term: int | None, written: S
     for entry in written:
         slot = (previous_term, int(entry.kind), entry.data)
         if entries.setdefault((entry.index, entry.term), slot) != slot:
-            problem = "{0} has an entry at {1} of term {2} that differs from another server's."
+            problem = "{0}'s entry at index {1} from term {2} differs from another server's."
             yield Text(problem, node_id, entry.index, entry.term)
         if entry.term < previous_term:
-            yield Text("{0} has term {1} at {2} after term {3}.", node_id, entry.term, entry.index, previous_term)
+            yield Text(
+                "{0} has an entry from term {1} at index {2}, after an entry from term {3}.",
+                node_id,
+                entry.term,
+                entry.index,
+                previous_term,
+            )
         previous_term = entry.term
 
 
 @checks(rules.TRUNCATES_ONLY_A_CONFLICT)
 def truncates_only_a_conflict(node_id: str, log: LogView, written: Sequence[Entry]) -> Iterator[str]:
-    """`log` is the log before `written` replaces it from written[0].index on."""
+    """`log` is the log before `written` overwrites it, starting at written[0].index."""
     first = written[0]
     if log.term_at(first.index) == first.term:
-        problem = "{0} replaced entry {1} of term {2} by itself, and dropped the entries after it."
+        problem = "{0} overwrote entry {1} from term {2} with an identical entry and dropped the entries after it."
         yield Text(problem, node_id, first.index, first.term)
 
 
 @checks(rules.COMMITTED_ENTRIES_STAY)
 def committed_entries_stay(before: View, written: Sequence[Entry]) -> Iterator[str]:
     if written[0].index <= before.commit_index:
-        problem = "{0} replaced entry {1}, though its commit index is {2}."
+        problem = "{0} overwrote entry {1}, although its commit index is {2}."
         yield Text(problem, before.node_id, written[0].index, before.commit_index)
 
 
@@ -192,7 +206,7 @@ def committed_entries_stay(before: View, written: Sequence[Entry]) -> Iterator[s
 def snapshot_keeps_what_matches(node_id: str, log: LogView, reset_to: tuple[int, int]) -> Iterator[str]:
     index, term = reset_to
     if log.first_index <= index < log.last_index and log.term_at(index) == term:
-        problem = "{0} installed a snapshot up to entry {1} of term {2}, and dropped the matching entries up to {3}."
+        problem = "{0} installed a snapshot up to entry {1} (term {2}) and dropped the matching entries up to {3}."
         yield Text(problem, node_id, index, term, log.last_index)
 
 
@@ -200,7 +214,7 @@ def snapshot_keeps_what_matches(node_id: str, log: LogView, reset_to: tuple[int,
 def compaction_is_bounded(node_id: str, below: Sequence[Entry], trailing_entries: int, bytes_max: int) -> Iterator[str]:
     size_bytes = sum(len(entry.data) for entry in below)
     if len(below) > trailing_entries and size_bytes > bytes_max:
-        problem = "{0} keeps {1} bytes ({2} entries) before its snapshot; the limit is {3}."
+        problem = "{0} retains {1} bytes ({2} entries) that its snapshot covers; the limit is {3}."
         yield Text(problem, node_id, size_bytes, len(below), bytes_max)
 
 
@@ -209,18 +223,16 @@ def memory_equals_disk(
     node_id: str, in_memory: tuple[int, int | None], written: tuple[int, int | None]
 ) -> Iterator[str]:
     if in_memory != written:
-        yield Text(
-            "The log of {0} ends at (index, term) {1} in memory, but at {2} on its disk.", node_id, in_memory, written
-        )
+        yield Text("{0}'s log ends at (index, term) {1} in memory, but at {2} on disk.", node_id, in_memory, written)
 
 
 @checks(rules.COUNTS_ONLY_WHAT_IS_SYNCED)
 def counts_only_what_is_synced(
     node_id: str, stable_index: int, in_memory: int | None, synced: int | None
 ) -> Iterator[str]:
-    """`in_memory` and `synced` are the terms at `stable_index` in the log in memory and on the disk."""
+    """`in_memory` and `synced` are the terms at `stable_index` in memory and on disk."""
     if in_memory != synced or in_memory is None:
-        problem = "{0} counts entry {1} as synced: term {2} in memory, {3} on its disk."
+        problem = "{0} treats entry {1} as synced, but its term is {2} in memory and {3} on disk."
         yield Text(problem, node_id, stable_index, in_memory, synced)
 
 
@@ -231,17 +243,22 @@ def counts_only_what_is_synced(
 def commit_index_never_goes_back(before: View, after: View) -> Iterator[str]:
     if after.commit_index < before.commit_index:
         yield Text(
-            "{0} moved its commit index back from {1} to {2}.", after.node_id, before.commit_index, after.commit_index
+            "{0}'s commit index decreased from {1} to {2}.", after.node_id, before.commit_index, after.commit_index
         )
     if after.commit_index > after.last_index:
-        yield Text("{0} committed {1}, but its log ends at {2}.", after.node_id, after.commit_index, after.last_index)
+        yield Text(
+            "{0} committed entry {1}, but its log ends at entry {2}.",
+            after.node_id,
+            after.commit_index,
+            after.last_index,
+        )
 
 
 @checks(rules.LEADER_COMMITS_ITS_OWN_TERM)
 def leader_commits_its_own_term(before: View, after: View, log: LogView) -> Iterator[str]:
     term = log.term_at(after.commit_index)
-    if after.commit_index > before.commit_index and term != after.term and _leads_on(before, after):
-        problem = "{0}, leader of term {1}, committed entry {2} of term {3} by counting copies."
+    if after.commit_index > before.commit_index and term != after.term and _remains_leader(before, after):
+        problem = "{0}, the leader in term {1}, committed entry {2} from term {3} by counting replicas."
         yield Text(problem, after.node_id, after.term, after.commit_index, term)
 
 
@@ -250,29 +267,31 @@ def commits_what_was_committed(seen: Seen, after: View, log: LogView) -> Iterato
     index = after.commit_index
     known = max(1, log.first_index - 1) <= index <= seen.commit_index
     if known and (term := log.term_at(index)) != (committed_term := seen.committed[index - 1].entry_term):
-        problem = "{0} regards entry {1} of term {2} as committed; the committed entry has term {3}."
+        problem = "{0} considers entry {1} from term {2} committed, but the committed entry is from term {3}."
         yield Text(problem, after.node_id, index, term, committed_term)
 
 
 @checks(rules.ONLY_LEADERS_COMMIT_FIRST)
 def only_leaders_commit_first(seen: Seen, before: View, after: View) -> Iterator[str]:
     if after.commit_index > seen.commit_index and LEADER not in (before.role, after.role):
-        yield Text("{0}, a {1}, committed {2} before any leader did.", after.node_id, after.role, after.commit_index)
+        yield Text(
+            "{0}, a {1}, committed entry {2} before any leader did.", after.node_id, after.role, after.commit_index
+        )
 
 
 @checks(rules.COMMITTED_IS_DURABLE)
 def committed_is_durable(
     node_id: str, index: int, term: int | None, membership: Membership, durable: Mapping[tuple[str, str], Log]
 ) -> Iterator[str]:
-    """`durable` maps (node id, incarnation) to the synced log. An initial member that was absent at the start has no
-    incarnation in the old voters. It counts there as soon as the new voters name its incarnation (decision 9).
+    """`durable` maps (node id, incarnation) to the synced log. An initial member that was absent at bootstrap has no
+    incarnation among the old voters. It counts there once the new voters record its incarnation (decision 9).
     """
     named = {member.node_id: member.incarnation for member in membership.voters}
     for group in filter(None, (membership.voters, membership.outgoing)):
         disks = [(member.node_id, member.incarnation or named.get(member.node_id, "")) for member in group]
         count = sum(disk in durable and durable[disk].has(index, term) for disk in disks)
         if 2 * count <= len(group):
-            problem = "{0} committed entry {1} of term {2}, but only {3} of {4} voters have synced it."
+            problem = "{0} committed entry {1} from term {2}, but only {3} of {4} voters have synced it."
             yield Text(problem, node_id, index, term, count, len(group))
 
 
@@ -294,7 +313,7 @@ def leader_completeness(seen: Seen, leader: View, log: LogView) -> Iterator[str]
         return
     term = seen.committed[index - 1].entry_term
     if log.last_index < index or log.term_at(index) != term:
-        problem = "{0} leads term {1} but does not have the committed entry {2} of term {3}."
+        problem = "{0} became leader in term {1} without committed entry {2} from term {3}."
         yield Text(problem, leader.node_id, leader.term, index, term)
 
 
@@ -310,7 +329,7 @@ def state_machine_safety(seen: Seen, node_id: str, last_applied: int, applied: S
         if entry.index > seen.commit_index:
             yield Text("{0} applied entry {1}, which no server has committed.", node_id, entry.index)
         if entry.term != seen.committed[entry.index - 1].entry_term:
-            problem = "{0} applied an entry of term {1} at {2}, which is not the committed one."
+            problem = "{0} applied an entry from term {1} at index {2}, but a different entry was committed there."
             yield Text(problem, node_id, entry.term, entry.index)
         known = seen.entries.get((entry.index, entry.term))
         if known is not None and known[1:] != (int(entry.kind), entry.data):
@@ -321,7 +340,7 @@ def state_machine_safety(seen: Seen, node_id: str, last_applied: int, applied: S
 def equal_states(known: dict[int, str], node_id: str, last_applied: int, state: str) -> Iterator[str]:
     """`known` is `Seen.digests` or `Seen.snapshots`, and `state` the corresponding hash."""
     if known.setdefault(last_applied, state) != state:
-        yield Text("The state of {0} after entry {1} differs from another server's.", node_id, last_applied)
+        yield Text("{0}'s state after entry {1} differs from another server's.", node_id, last_applied)
 
 
 @checks(rules.READ_IS_FRESH)
@@ -329,7 +348,7 @@ def read_is_fresh(seen: Seen, server: View, log: LogView, read_index: int, commi
     if read_index >= committed_before:
         return
     problem = Text(
-        "{0} served a read at index {1} as {2} of term {3}, though entry {4} was already committed",
+        "{0} served a read at index {1} as {2} in term {3}, although entry {4} had already been committed",
         server.node_id,
         read_index,
         server.role,
@@ -340,7 +359,7 @@ def read_is_fresh(seen: Seen, server: View, log: LogView, read_index: int, commi
     if newer_term > server.term:
         yield Text("{0} by the leader of term {1}.", problem, newer_term)
     elif log.term_at(server.commit_index) != server.term:
-        yield Text("{0}. {1} had not committed an entry of term {2} yet.", problem, server.node_id, server.term)
+        yield Text("{0}. {1} had not yet committed an entry from term {2}.", problem, server.node_id, server.term)
     else:
         yield Text("{0}.", problem)
 
@@ -371,11 +390,13 @@ def promise_is_durable(sender: str, to: str, message: PeerMessage, synced: HardS
 def one_change_at_a_time(after: View, log: LogView, previous_index: int, entry: Entry) -> Iterator[str]:
     """The leader must also have committed an entry of its own term."""
     if previous_index > after.commit_index:
-        problem = "{0} appended configuration {1} before the one at {2} was committed."
+        problem = "{0} appended a configuration at index {1} before the one at index {2} was committed."
         yield Text(problem, after.node_id, entry.index, previous_index)
     if log.term_at(after.commit_index) != after.term:
         yield Text(
-            "{0} changed the configuration before it committed an entry of its term {1}.", after.node_id, after.term
+            "{0} changed the configuration before committing an entry from its own term ({1}).",
+            after.node_id,
+            after.term,
         )
 
 
@@ -389,14 +410,14 @@ def majorities_overlap(node_id: str, old: Membership, new: Membership) -> Iterat
     else:
         wrong = len(old_voters ^ new_voters) > 1
     if wrong:
-        yield Text("{0} changed the configuration unsafely from {1} to {2}.", node_id, _show(old), _show(new))
+        yield Text("{0} made an unsafe configuration change from {1} to {2}.", node_id, _show(old), _show(new))
 
 
 @checks(rules.LATEST_MEMBERSHIP_COUNTS)
 def latest_membership_counts(after: View, in_use: Membership, latest: Membership) -> Iterator[str]:
     if in_use != latest:
         yield Text(
-            "{0} uses the configuration {1}; the latest in its log is {2}.", after.node_id, _show(in_use), _show(latest)
+            "{0} uses configuration {1}, but the latest in its log is {2}.", after.node_id, _show(in_use), _show(latest)
         )
 
 

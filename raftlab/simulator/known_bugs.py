@@ -1,9 +1,9 @@
-"""Well-known bugs of Raft implementations, injected to test that the simulator finds them.
+"""Well-known bugs in Raft implementations, injected to verify that the simulator catches them.
 
 `python -m raftlab.simulator.known_bugs` updates their table in docs/known-bugs.md.
 
-A bug replaces one function of the core, or of the code that responds to clients, while a seed runs. To find a rare bug
-sooner, it may change the options of the plan or limit the kinds of faults.
+While a seed runs, a bug replaces one function in the core or in the request handling code. To trigger sooner, a rare
+bug may override the plan's options or restrict the kinds of faults.
 """
 
 import math
@@ -34,24 +34,24 @@ from raftlab.simulator.run import run_plan
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World, noop_command
 
-CAUGHT = "InvariantError: "  # prefix of a failure that an invariant or the check of the history found
+CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
 DOCUMENT = Path(__file__).parents[2] / "docs" / "known-bugs.md"
-HEADER = "| rule | bug | seeds | reported for |\n|---:|---|---:|---|\n"  # of the table in DOCUMENT
+HEADER = "| rule | bug | seeds | reported in |\n|---:|---|---:|---|\n"  # of the table in DOCUMENT
 
 
 class Bug(msgspec.Struct, frozen=True):
-    """A broken rule. `rule` is its number in docs/raft.md, "Rules that are easy to get wrong"."""
+    """An injectable bug. `rule` is its number in docs/raft.md, "Rules that are easy to get wrong"."""
 
     name: str
     description: str
-    replaces: str  # full name of the sound function
+    replaces: str  # qualified name of the correct function
     broken_function: Any
     rule: int
     seeds: int  # maximum number of seeds needed to find it
-    options: dict[str, Any] = {}  # replace options of the plan
+    options: dict[str, Any] = {}  # overrides for the plan's options
     faults: tuple[str, ...] = ()  # allowed kinds of faults; (): as drawn from the seed
-    scenario: Callable[[int], None] | None = None  # run this instead of a plan, for bugs that random faults rarely show
-    reports: tuple[str, ...] = ()  # where it was found in a real system: project and number, as on GitHub
+    scenario: Callable[[int], None] | None = None  # runs instead of a plan, for bugs that random faults rarely trigger
+    reports: tuple[str, ...] = ()  # reports of this bug in real systems, as GitHub references
 
     def planted(self) -> AbstractContextManager[Any]:
         """Replace the function inside the `with` block."""
@@ -82,7 +82,7 @@ class Bug(msgspec.Struct, frozen=True):
 @contextmanager
 def _replaced(owner: Any, name: str, value: Any) -> Iterator[None]:
     """Replace an attribute. unittest.mock would add half a megabyte to the web page."""
-    own = vars(owner).get(name)  # None if a class or a module provides it
+    own = vars(owner).get(name)  # None if the attribute is inherited
     setattr(owner, name, value)
     try:
         yield
@@ -97,17 +97,17 @@ BUGS: list[Bug] = []
 
 
 def known_bug(replaces: str, **fields: Any) -> Callable[[Callable[..., Any]], None]:
-    """Add the decorated function to `BUGS`. Its first argument is the sound function `replaces`.
+    """Add the decorated function to `BUGS`. Its first argument is the original function that it `replaces`.
 
     The docstring describes the bug. `fields` are the other fields of `Bug`.
     """
-    sound = pkgutil.resolve_name(replaces)
+    original = pkgutil.resolve_name(replaces)
 
     def add(function: Callable[..., Any]) -> None:
         def broken(*arguments: Any, **named: Any) -> Any:
-            return function(sound, *arguments, **named)
+            return function(original, *arguments, **named)
 
-        broken_function = property(broken) if isinstance(sound, property) else broken
+        broken_function = property(broken) if isinstance(original, property) else broken
         description = (function.__doc__ or "").removesuffix(".")
         BUGS.append(Bug(function.__name__, description, replaces, broken_function, **fields))
 
@@ -115,7 +115,7 @@ def known_bug(replaces: str, **fields: Any) -> Callable[[Callable[..., Any]], No
 
 
 def find(bug: Bug) -> tuple[int, str]:
-    """Inject the bug and run it with one seed after the other. Returns the first seed that fails, and its failure."""
+    """Inject the bug and try seeds in order. Returns the first failing seed and its failure."""
     with bug.planted():
         for seed in range(1, bug.seeds + 1):
             if failure := bug.run(seed):
@@ -123,7 +123,7 @@ def find(bug: Bug) -> tuple[int, str]:
     raise LookupError(f"{bug.name}: not found within {bug.seeds} seeds")
 
 
-# -- scenarios for bugs that random faults rarely show -----------------------------------------------------------------
+# -- scenarios for bugs that random faults rarely trigger --------------------------------------------------------------
 
 
 def late_replies_to_an_old_leader(seed: int) -> None:
@@ -142,7 +142,7 @@ def late_replies_to_an_old_leader(seed: int) -> None:
 
 
 def read_during_a_transfer(seed: int) -> None:
-    """A leader asks another server to start an election, and loses its connections. The new leader commits an entry.
+    """A leader tells another server to start an election and is then partitioned. The new leader commits an entry.
 
     Then a client reads from the old leader, whose last lease would still be valid.
     """
@@ -154,7 +154,7 @@ def read_during_a_transfer(seed: int) -> None:
 
 
 def _read_from_replaced(world: World, old: Server) -> None:
-    """Isolate a leader, and read from it after the next one has committed an entry."""
+    """Isolate a leader, and read from it after its successor has committed an entry."""
     world.network.cut(isolate(old.node_id, list(world.servers)), keep_in_flight=True)
     committed = world.checker.seen.commit_index
     world.run(until=lambda: world.checker.seen.commit_index > committed)
@@ -163,7 +163,7 @@ def _read_from_replaced(world: World, old: Server) -> None:
 
 
 def entries_of_the_next_leader(seed: int) -> None:
-    """An isolated leader accepts two writes. The next leader commits other entries at their indexes.
+    """An isolated leader accepts two writes. The next leader commits different entries at those indexes.
 
     The old leader receives these entries during a slow sync. It then steps down, truncates its log, appends the new
     entries and commits them in one step.
@@ -183,15 +183,15 @@ def entries_of_the_next_leader(seed: int) -> None:
     world.client_asks(old.node_id, noop_command("four"), is_read=False, respond=lost.append)
     world.run_for(0.1)
     world.network.cut([])
-    new.deliver(ReportUnreachable(old.node_id))  # makes it send the entries again before a heartbeat
+    new.deliver(ReportUnreachable(old.node_id))  # forces a retransmission before the next heartbeat
     world.client_asks(new.node_id, noop_command("four"), is_read=False, respond=replaced.append)
     world.run_for(2.0)
     if any(isinstance(response, Done) for response in lost):
-        raise InvariantError("A write was acknowledged, though no log contains it.")
+        raise InvariantError("A write was acknowledged, although no log contains it.")
 
 
 def elected_again_after_a_transfer(seed: int) -> None:
-    """A leader loses its connections during a leadership transfer. Later, it leads again, and a client writes."""
+    """A leader is partitioned during a leadership transfer. It is later reelected, and a client writes."""
     world = World.cluster(3, seed=seed)
     first = world.run(until=world.leader)
     world.run_for(1.0)
@@ -206,7 +206,7 @@ def elected_again_after_a_transfer(seed: int) -> None:
     world.client_asks(first.node_id, noop_command("one"), is_read=False, respond=responses.append)
     world.run_for(2.0)
     if not any(isinstance(response, Done) for response in responses):
-        raise InvariantError("The leader rejects a write, though all servers are connected.")
+        raise InvariantError("The leader rejects a write, although all servers are connected.")
 
 
 # -- the bugs ----------------------------------------------------------------------------------------------------------
@@ -218,15 +218,15 @@ NO_CHECK_QUORUM: dict[str, Any] = {"check_quorum": False, "lease_reads": False} 
 @known_bug(
     "raft_zmq.core.rules.advance_commit_index", rule=1, seeds=30, reports=("logcabin/logcabin#44", "canonical/raft#220")
 )
-def commits_an_earlier_term_by_counting(sound: Any, state: State) -> Any:
-    """An entry of an earlier term is committed by counting copies (Figure 8)."""
+def commits_an_earlier_term_by_counting(original: Any, state: State) -> Any:
+    """A leader commits an entry from an earlier term by counting replicas (Figure 8)."""
     with _replaced(state.log, "term_at", lambda _: state.current_term):
-        return sound(state)
+        return original(state)
 
 
 @known_bug("raft_zmq.core.state.State.send_after_sync", rule=2, seeds=5)
-def replies_before_the_sync(sound: Any, state: State, to: str, message: Any) -> None:
-    """A server sends votes and append replies before it has synced the vote or the entries."""
+def replies_before_the_sync(original: Any, state: State, to: str, message: Any) -> None:
+    """A server sends votes and AppendEntries replies before syncing the vote or the entries."""
     state.send(to, message)
 
 
@@ -236,14 +236,14 @@ def replies_before_the_sync(sound: Any, state: State, to: str, message: Any) -> 
     seeds=10,
     options={"servers": 1, "overlap": True, "sync_s": (0.001, 0.02), **BUSY},
 )
-def leader_counts_what_it_has_not_synced(sound: Any, state: State) -> dict[str, int]:
-    """The leader counts its own copy of an entry before it is synced."""
-    return {**sound(state), state.config.node_id: state.log.last_index}
+def leader_counts_what_it_has_not_synced(original: Any, state: State) -> dict[str, int]:
+    """The leader counts its own replica of an entry before syncing it."""
+    return {**original(state), state.config.node_id: state.log.last_index}
 
 
 @known_bug("raft_zmq.core.following._store", rule=3, seeds=5, reports=("hashicorp/raft#113",))
-def truncates_without_a_conflict(sound: Any, state: State, entries: Any) -> None:
-    """A follower replaces its log from a request's first entry on, even if a late request has no new entries."""
+def truncates_without_a_conflict(original: Any, state: State, entries: Any) -> None:
+    """A follower truncates its log at a request's first entry, even for a stale request with no new entries."""
     if entries:
         if entries[0].index <= state.log.last_index:
             rules.truncate(state, entries[0].index)
@@ -254,10 +254,10 @@ def truncates_without_a_conflict(sound: Any, state: State, entries: Any) -> None
 @known_bug(
     "raft_zmq.core.following._reply_up_to", rule=4, seeds=20, reports=("scylladb/scylladb#9965", "atomix/copycat#265")
 )
-def commits_beyond_what_was_verified(sound: Any, state: State, sender: str, request: Any, match_index: int) -> None:
-    """A follower commits min(leaderCommit, its last index), though its last entries may differ."""
+def commits_beyond_what_was_verified(original: Any, state: State, sender: str, request: Any, match_index: int) -> None:
+    """A follower commits up to min(leaderCommit, its last index), although its last entries may conflict."""
     state.commit_index = max(state.commit_index, min(request.leader_commit, state.log.last_index))
-    sound(state, sender, request, match_index)
+    original(state, sender, request, match_index)
 
 
 @known_bug(
@@ -266,14 +266,14 @@ def commits_beyond_what_was_verified(sound: Any, state: State, sender: str, requ
     seeds=30,
     options={"servers": 5, "pre_vote": False, "conditions": Conditions(duplication=0.5, delay_s_max=0.02)},
 )
-def counts_votes_by_message(sound: Any, state: State, sender: str, incarnation: str, reply: Any) -> None:
-    """A vote that arrives twice counts twice."""
+def counts_votes_by_message(original: Any, state: State, sender: str, incarnation: str, reply: Any) -> None:
+    """A duplicated vote is counted twice."""
     if reply.granted and sender in state.votes:
         for member in state.membership.voters:
             if member.node_id not in state.votes:
                 sender, incarnation = member.node_id, member.incarnation
                 break
-    sound(state, sender, incarnation, reply)
+    original(state, sender, incarnation, reply)
 
 
 @known_bug(
@@ -284,12 +284,12 @@ def counts_votes_by_message(sound: Any, state: State, sender: str, incarnation: 
     faults=("split", "crash", "isolate"),
     reports=("camunda/camunda#5368",),
 )
-def votes_twice(sound: Any, state: State, sender: str, request: Any) -> None:
-    """A server votes for each candidate that asks, also in the same term."""
+def votes_twice(original: Any, state: State, sender: str, request: Any) -> None:
+    """A server grants every vote request, even if it has already voted in that term."""
     voted_for = state.voted_for
     if not request.pre_vote and request.term == state.current_term:
         state.voted_for = ""
-    sound(state, sender, request)
+    original(state, sender, request)
     state.voted_for = state.voted_for or voted_for
 
 
@@ -301,21 +301,21 @@ def votes_twice(sound: Any, state: State, sender: str, request: Any) -> None:
     faults=("split", "crash", "isolate"),
     reports=("microsoft/CCF#8094", "hazelcast/hazelcast#16643", "eliben/raft#27"),
 )
-def forgets_its_vote_when_it_follows(sound: Any, state: State, term: int, *others: Any, **named: Any) -> None:
-    """A candidate or a leader forgets its vote when it becomes a follower in the same term."""
+def forgets_its_vote_when_it_follows(original: Any, state: State, term: int, *others: Any, **named: Any) -> None:
+    """A candidate or leader forgets its vote when it becomes a follower in the same term."""
     same_term = term == state.current_term and state.role is not Role.FOLLOWER
-    sound(state, term, *others, **named)
+    original(state, term, *others, **named)
     if same_term:
         state.voted_for = ""
 
 
 @known_bug("raft_zmq.core.raft.Raft._enter_newer_term", rule=9, seeds=5)
-def pre_vote_changes_the_term(sound: Any, raft: Raft, sender: str, message: Any) -> None:
-    """A server enters the new term when it receives a request for a pre-vote."""
+def pre_vote_changes_the_term(original: Any, raft: Raft, sender: str, message: Any) -> None:
+    """A server advances its term when it receives a pre-vote request."""
     if isinstance(message, VoteRequest) and message.pre_vote:
         rules.become_follower(raft.state, message.term, "")
     else:
-        sound(raft, sender, message)
+        original(raft, sender, message)
 
 
 @known_bug(
@@ -326,15 +326,15 @@ def pre_vote_changes_the_term(sound: Any, raft: Raft, sender: str, message: Any)
     faults=("add_learner", "demote", "lonely_leader", "split"),
     reports=("camunda/camunda#57393", "canonical/raft#250"),
 )
-def membership_outlives_its_entry(sound: Any, state: State, first_index: int) -> None:
-    """A server still uses a configuration after its entry was truncated."""
+def membership_outlives_its_entry(original: Any, state: State, first_index: int) -> None:
+    """A server keeps using a configuration after its log entry has been truncated."""
     kept = list(state.memberships)
-    sound(state, first_index)
+    original(state, first_index)
     state.memberships = kept
 
 
 @known_bug("raft_zmq.core.state.State.membership", rule=13, seeds=10, reports=("camunda/camunda#57389",))
-def membership_counts_once_committed(sound: Any, state: State) -> Any:
+def membership_counts_once_committed(original: Any, state: State) -> Any:
     """A server uses a configuration only after it is committed, not when it is appended."""
     return next(each for index, each in reversed(state.memberships) if index <= state.commit_index)
 
@@ -346,8 +346,8 @@ def membership_counts_once_committed(sound: Any, state: State) -> Any:
     options={"servers": 3, "established": False},
     faults=("wipe", "crash"),
 )
-def lost_disk_keeps_a_useless_vote(sound: Any, state: State, member: Any) -> Any:
-    """A voter that loses its disk during the first start remains a voter, though its votes do not count."""
+def lost_disk_keeps_a_useless_vote(original: Any, state: State, member: Any) -> Any:
+    """A voter that loses its disk during bootstrap remains a voter, although its votes do not count."""
     return False
 
 
@@ -358,15 +358,15 @@ def lost_disk_keeps_a_useless_vote(sound: Any, state: State, member: Any) -> Any
     options={"overlap": True, "sync_s": (0.01, 0.05), **BUSY},
     faults=("transfer",),
 )
-def reads_before_the_first_commit_of_the_term(sound: Any, state: State) -> bool:
-    """A new leader serves a read before it has committed an entry of its term."""
+def reads_before_the_first_commit_of_the_term(original: Any, state: State) -> bool:
+    """A new leader serves a read before committing an entry from its own term."""
     return bool(state.new_reads) and len(state.read_rounds) < reads.ROUNDS_MAX
 
 
 @known_bug("raft_zmq.core.reads.confirm", rule=17, seeds=3, scenario=late_replies_to_an_old_leader)
-def late_reply_confirms_a_later_read(sound: Any, state: State, progress: Any, token: int) -> None:
-    """A follower's reply to an earlier round of reads confirms the newest round."""
-    sound(state, progress, state.read_token)
+def late_reply_confirms_a_later_read(original: Any, state: State, progress: Any, token: int) -> None:
+    """A delayed reply to an earlier read round confirms the latest round."""
+    original(state, progress, state.read_token)
 
 
 @known_bug(
@@ -376,8 +376,8 @@ def late_reply_confirms_a_later_read(sound: Any, state: State, progress: Any, to
     scenario=read_during_a_transfer,
     reports=("databendlabs/openraft#1747",),
 )
-def lease_outlives_a_transfer(sound: Any, state: State) -> None:
-    """A leader serves reads by its lease after it has asked another server to start an election."""
+def lease_outlives_a_transfer(original: Any, state: State) -> None:
+    """A leader keeps serving lease reads after telling another server to start an election."""
 
 
 @known_bug(
@@ -394,10 +394,10 @@ def lease_outlives_a_transfer(sound: Any, state: State) -> None:
     },
     faults=("unreachable", "transfer"),
 )
-def snapshot_drops_a_log_that_matches(sound: Any, state: State, sender: str, chunk: Any) -> None:
-    """A snapshot replaces the whole log, though the log matches it and has later entries."""
+def snapshot_drops_a_log_that_matches(original: Any, state: State, sender: str, chunk: Any) -> None:
+    """Installing a snapshot discards the entire log, even if the log matches it and contains later entries."""
     with _replaced(state.log, "term_at", lambda _: None):
-        sound(state, sender, chunk)
+        original(state, sender, chunk)
 
 
 @known_bug(
@@ -408,10 +408,10 @@ def snapshot_drops_a_log_that_matches(sound: Any, state: State, sender: str, chu
     faults=("isolate", "split", "lonely_leader"),
     reports=("hashicorp/raft#697",),
 )
-def snapshot_keeps_a_log_that_differs(sound: Any, log: RaftLog, index: int, term: int) -> None:
-    """A server keeps the entries after a snapshot, though its log does not match the snapshot."""
+def snapshot_keeps_a_log_that_differs(original: Any, log: RaftLog, index: int, term: int) -> None:
+    """A server keeps the entries that follow a snapshot, although its log conflicts with the snapshot."""
     kept = [entry for entry in log.entries(log.first_index, log.last_index) if entry.index > index]
-    sound(log, index, term)
+    original(log, index, term)
     log.append(kept)
 
 
@@ -422,20 +422,20 @@ def snapshot_keeps_a_log_that_differs(sound: Any, log: RaftLog, index: int, term
     options={"servers": 3, "overlap": True, "sync_s": (0.05, 0.3), **BUSY},
     faults=("lonely_leader", "transfer"),
 )
-def write_vouches_for_truncated_entries(sound: Any, log: RaftLog, first: int) -> None:
-    """After a sync, a server also counts entries that replaced the written ones during the sync."""
+def write_vouches_for_truncated_entries(original: Any, log: RaftLog, first: int) -> None:
+    """A server treats entries as synced although they replaced the written ones during the sync."""
     written_index, is_writing = log._written_index, log._written_index > log.stable_index
-    sound(log, first)
+    original(log, first)
     if is_writing:
         log._written_index = written_index
 
 
 @known_bug("raft_zmq.requests.requests.Requests.applied", rule=22, seeds=3, scenario=entries_of_the_next_leader)
-def acknowledges_by_index_alone(sound: Any, requests: Requests, entries: Any, results: Any, *others: Any) -> None:
-    """A node acknowledges a write when any entry at its index is committed, even another leader's."""
+def acknowledges_by_index_alone(original: Any, requests: Requests, entries: Any, results: Any, *others: Any) -> None:
+    """A node acknowledges a write when any entry is committed at its index, even another leader's."""
     for entry, result in zip(entries, results, strict=True):
         requests._term = entry.term
-        sound(requests, [entry], [result], *others)
+        original(requests, [entry], [result], *others)
 
 
 @known_bug(
@@ -445,10 +445,10 @@ def acknowledges_by_index_alone(sound: Any, requests: Requests, entries: Any, re
     scenario=elected_again_after_a_transfer,
     reports=("hashicorp/raft#696",),
 )
-def transfer_outlives_the_leadership(sound: Any, state: State, reason: str) -> None:
-    """A leader that steps down during a transfer rejects all writes when it is elected again."""
+def transfer_outlives_the_leadership(original: Any, state: State, reason: str) -> None:
+    """A leader that steps down during a leadership transfer rejects all writes once it is reelected."""
     transfer = state.transfer
-    sound(state, reason)
+    original(state, reason)
     state.transfer = transfer and msgspec.structs.replace(transfer, deadline_s=math.inf)
 
 
@@ -459,16 +459,16 @@ def transfer_outlives_the_leadership(sound: Any, state: State, reason: str) -> N
     options={"servers": 1, "grow_to": 3, "established": False, **BUSY},
     faults=("wipe", "crash"),
 )
-def an_empty_disk_founds_a_cluster(sound: Any, state: State) -> None:
-    """A server with an empty disk creates a cluster by itself, though it may have lost its data."""
+def an_empty_disk_founds_a_cluster(original: Any, state: State) -> None:
+    """A server with an empty disk bootstraps a cluster on its own, although it may have lost its data."""
     if state.bootstrap is None:
         bootstrap.request(state, Bootstrap(0, state.config.incarnation))
-    sound(state)
+    original(state)
 
 
 @known_bug("raft_zmq.core.bootstrap.majority", rule=30, seeds=10, options={"servers": 3, "established": False})
-def a_start_needs_every_member(sound: Any, members: Any) -> Any:
-    """A cluster starts only when all its initial members are running."""
+def a_start_needs_every_member(original: Any, members: Any) -> Any:
+    """A cluster bootstraps only if all of its initial members are running."""
     return members
 
 
@@ -479,10 +479,10 @@ def a_start_needs_every_member(sound: Any, members: Any) -> Any:
     options={"servers": 5, "sync_s": (0.25, 0.8), "overlap": True, "pre_vote": True},
     faults=("crash", "transfer"),
 )
-def late_votes_are_ignored(sound: Any, state: State, sender: str, incarnation: str, reply: Any) -> None:
+def late_votes_are_ignored(original: Any, state: State, sender: str, incarnation: str, reply: Any) -> None:
     """A candidate ignores votes that arrive after its timer expired, so slow disks prevent elections."""
     if reply.pre_vote or state.role is Role.CANDIDATE:
-        sound(state, sender, incarnation, reply)
+        original(state, sender, incarnation, reply)
 
 
 @known_bug(
@@ -491,8 +491,8 @@ def late_votes_are_ignored(sound: Any, state: State, sender: str, incarnation: s
     seeds=10,
     options={"servers": 5, "sync_s": (1.0, 1.0), "pre_vote": True},
 )
-def short_timeouts_on_slow_disks(sound: Any, state: State) -> None:
-    """Election timeouts do not grow with slow syncs and failed elections."""
+def short_timeouts_on_slow_disks(original: Any, state: State) -> None:
+    """Election timeouts do not back off after slow syncs and failed elections."""
     config = state.config
     timeout_s = state.uniform(config.election_timeout_s_min, config.election_timeout_s_max)
     state.election_timeout_s = timeout_s - state.disk_delay_s  # the deadline adds it again
@@ -500,8 +500,8 @@ def short_timeouts_on_slow_disks(sound: Any, state: State) -> None:
 
 
 @known_bug("raft_zmq.core.configuration._not_responding", rule=33, seeds=10)
-def removes_the_living(sound: Any, state: State, voters: Any, read_token: int = 0) -> Any:
-    """A leader accepts a membership change, though only a minority of the new voters is running."""
+def removes_the_living(original: Any, state: State, voters: Any, read_token: int = 0) -> Any:
+    """A leader accepts a membership change although only a minority of the new voters are running."""
     return []
 
 
@@ -512,33 +512,33 @@ def removes_the_living(sound: Any, state: State, voters: Any, read_token: int = 
     options={"servers": 3, "established": True, **BUSY},
     faults=("old_copy",),
 )
-def lost_entries_are_not_noticed(sound: Any, state: State, message: Any) -> Any:
-    """A follower whose disk lost synced entries continues, and rejects all entries of its leader."""
+def lost_entries_are_not_noticed(original: Any, state: State, message: Any) -> Any:
+    """A follower that has lost synced entries keeps running and rejects all entries from its leader."""
     return None
 
 
 @known_bug("raft_zmq.core.sending.send_due_heartbeats", rule=36, seeds=10)
-def repeats_entries_without_a_reply(sound: Any, state: State) -> None:
-    """A new leader sends the same entries again and again to a follower that does not reply."""
+def repeats_entries_without_a_reply(original: Any, state: State) -> None:
+    """A new leader keeps resending the same entries to an unresponsive follower."""
     for progress in state.progress.values():
         progress.waiting = False
-    sound(state)
+    original(state)
 
 
 @known_bug("raft_zmq.addresses.reach.Reach.answered", rule=37, seeds=5, faults=("swap_addresses",))
-def connection_stays_with_the_wrong_node(sound: Any, reach: Any, now_s: float, *, by_right_node: bool) -> None:
-    """A server does not check who answers at an address that led to another server for a moment."""
-    sound(reach, now_s, by_right_node=True)
+def connection_stays_with_the_wrong_node(original: Any, reach: Any, now_s: float, *, by_right_node: bool) -> None:
+    """A server does not verify its peer's identity after an address briefly pointed to a different server."""
+    original(reach, now_s, by_right_node=True)
 
 
 @known_bug("raft_zmq.addresses.book.AddressBook.learn", rule=37, seeds=5, faults=("move_all", "move"))
-def only_old_addresses_are_known(sound: Any, book: Any, contacts: Any) -> None:
-    """Servers look for each other only at the addresses in their settings and in the configuration."""
+def only_old_addresses_are_known(original: Any, book: Any, contacts: Any) -> None:
+    """Servers try only the peer addresses in their settings and in the configuration."""
 
 
 @known_bug("raft_zmq.addresses.book.AddressBook.tick", rule=37, seeds=10, faults=("replace_machine",))
-def new_machine_has_an_old_address(sound: Any, book: Any, now_s: float) -> None:
-    """After the loss of its disk, the new address of a server counts as older than the previous one."""
+def new_machine_has_an_old_address(original: Any, book: Any, now_s: float) -> None:
+    """After a server loses its disk, its new address is treated as older than its previous one."""
 
 
 @known_bug(
@@ -549,26 +549,26 @@ def new_machine_has_an_old_address(sound: Any, book: Any, now_s: float) -> None:
     faults=("isolate", "lonely_leader"),
     reports=("hashicorp/raft#695",),
 )
-def heartbeat_leaves_the_leader_in_office(sound: Any, raft: Raft, sender: str, message: Any) -> None:
-    """A leader enters the newer term of a heartbeat, but continues to lead and to append entries."""
+def heartbeat_leaves_the_leader_in_office(original: Any, raft: Raft, sender: str, message: Any) -> None:
+    """A leader adopts the newer term from a heartbeat, but remains leader and keeps appending entries."""
     if raft.state.role is Role.LEADER and isinstance(message, AppendEntries) and not message.entries:
         raft.state.current_term, raft.state.voted_for = message.term, ""
     else:
-        sound(raft, sender, message)
+        original(raft, sender, message)
 
 
 # -- the table ---------------------------------------------------------------------------------------------------------
 
 
 def row(bug: Bug) -> str:
-    """The row of the bug in the table of the document."""
+    """The bug's row in the table in docs/known-bugs.md."""
     seeds = f"{bug.seeds}, scenario" if bug.scenario else bug.seeds
     reports = ", ".join(f"[{report}]({link(report)})" for report in bug.reports)
     return f"| {bug.rule} | {bug.description}. `{bug.name}` | {seeds} | {reports} |"
 
 
 def link(report: str) -> str:
-    """The address of a report, such as hashicorp/raft#697."""
+    """The URL of a report such as hashicorp/raft#697."""
     return f"https://github.com/{report.replace('#', '/issues/')}"
 
 

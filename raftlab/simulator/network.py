@@ -35,24 +35,24 @@ NORMAL = Conditions()
 
 
 class Network:
-    """The network of a simulated cluster. Each link has one direction."""
+    """The network of a simulated cluster. Links are unidirectional."""
 
     def __init__(self, simulation: Simulation, seed: int | str, conditions: Conditions) -> None:
         self._simulation = simulation
         self._rng = random.Random(f"{seed}/network")
         self.conditions = conditions
-        self.receivers: dict[str, Callable[[Received], None]] = {}  # the servers that run
-        self.conditions_of: dict[str, Conditions] = {}  # by sender; others have `conditions`
+        self.receivers: dict[str, Callable[[Received], None]] = {}  # running servers only
+        self.conditions_of: dict[str, Conditions] = {}  # by sender; the default is `conditions`
         self._blocked: set[tuple[str, str]] = set()  # (from, to) of links that accept no messages
         self._lost: set[tuple[str, str]] = set()  # (from, to) of links that also lose the messages in flight
-        self.leads_to: Callable[[str, str], bool] = lambda _sender, _to: True  # a fault can affect the addresses
+        self.leads_to: Callable[[str, str], bool] = lambda _sender, _to: True  # replaced by address faults
         self.messages: Counter[str] = Counter()  # number of messages sent, by kind
         self.sent_bytes: Counter[str] = Counter()  # by kind
         self.sent_entries: Counter[str] = Counter()  # by receiver
         self.on_send: OnSend = lambda _sender, _to, _message, _arrives_s: None  # called for each message
 
     def send(self, to: str, sent: Received) -> None:
-        """Send a message with its sender, as in a real header. It may be lost or arrive twice."""
+        """Send a message along with its sender, as a real header would. It may be lost or duplicated."""
         message, link = sent.message, (sent.sender, to)
         data = _encode(message)
         kind = type(message).__name__
@@ -92,11 +92,11 @@ class Network:
             receive(msgspec.structs.replace(sent, message=_decode(data)))
 
     def is_cut(self, one: str, other: str) -> bool:
-        """Whether two servers cannot open a connection, which needs both directions."""
+        """Whether two servers are unable to connect, which requires both directions."""
         return bool(self._blocked & {(one, other), (other, one)})
 
     def cut(self, links: Iterable[tuple[str, str]], keep_in_flight: bool = False) -> None:
-        """Block exactly these links. With `keep_in_flight`, messages sent before still arrive."""
+        """Block exactly these links. With `keep_in_flight`, messages already sent still arrive."""
         self._blocked = set(links)
         self._lost = set() if keep_in_flight else self._blocked
 
@@ -115,7 +115,7 @@ def isolate(node_id: str, node_ids: Sequence[str]) -> list[tuple[str, str]]:
 
 
 def one_way(node_id: str, node_ids: Sequence[str], *, deaf: bool) -> list[tuple[str, str]]:
-    """One server receives no messages (`deaf`), or the others receive none from it."""
+    """One server cannot receive messages (`deaf`), or cannot send them."""
     others = [other for other in node_ids if other != node_id]
     return [(other, node_id) if deaf else (node_id, other) for other in others]
 

@@ -5,7 +5,7 @@ from raftlab.simulator.network import NORMAL, Conditions
 
 
 class Options(Config, frozen=True, kw_only=True):
-    """The options of the cluster, and the settings of the core in all servers. Times are in seconds, sizes in bytes."""
+    """Cluster options, plus the core settings shared by all servers. Times are in seconds, sizes in bytes."""
 
     node_id: str = ""  # each server sets this field and the next one
     incarnation: str = ""
@@ -15,9 +15,9 @@ class Options(Config, frozen=True, kw_only=True):
     overlap: bool = False  # whether a server processes inputs during a sync
     sync_s: tuple[float, float] = (0.0, 0.0)  # minimum and maximum duration of a sync
     conditions: Conditions = NORMAL
-    drift_max: float = 0.0  # maximum error of a clock's speed, as a fraction
+    drift_max: float = 0.0  # maximum clock drift, as a fraction
     snapshot_entries: int = 0  # number of applied entries between two snapshots; 0: no snapshots
-    snapshot_s: float = 0.02  # duration of writing a snapshot
+    snapshot_s: float = 0.02  # time to write a snapshot
     keep_snapshots_open: bool = True  # whether a snapshot can still be sent after a newer one was written
     chunk_bytes: int = 200
     clients: int = 0

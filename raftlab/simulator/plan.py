@@ -1,6 +1,6 @@
-"""Draw the plan of a run from its seed: the options of the cluster, and the faults.
+"""Generate a run's plan from its seed: the cluster options and the faults.
 
-Every seed allows only some kinds of faults. Some runs therefore repeat a few kinds, and others mix many.
+Each seed enables only some kinds of faults, so some runs repeat a few kinds while others mix many.
 """
 
 import random
@@ -11,10 +11,10 @@ from raftlab.simulator.faults import ADDRESSES, ALL, DISKS, MEMBERSHIP, NETWORK,
 from raftlab.simulator.network import Conditions
 from raftlab.simulator.options import Options
 
-CHAOS_S = (3.0, 7.0)  # minimum and maximum duration of the phase with faults
+CHAOS_S = (3.0, 7.0)  # minimum and maximum duration of the fault injection phase
 VOTERS_MAX = 7
-MOVES = 0.3  # share of the runs in which addresses change
-BREAKS_LEASES = {"clock_jump", "clock_freeze"}  # leases need clocks of nearly equal speed (thesis 6.4.1)
+MOVES = 0.3  # fraction of runs in which addresses change
+BREAKS_LEASES = {"clock_jump", "clock_freeze"}  # leases require bounded clock drift (thesis 6.4.1)
 
 # The first two entries allow all kinds of faults. The others combine kinds that affect the same part of the code.
 FOCUSES = (
@@ -40,7 +40,7 @@ class Plan(msgspec.Struct, frozen=True):
 
 
 def draw(seed: int) -> Plan:
-    """Draw the plan of a seed. The result changes only with this file and the list of faults."""
+    """Generate the plan for a seed. The result depends only on this file and the list of faults."""
     rng = random.Random(f"{seed}/plan")
     options = _draw_options(rng)
     chaos_s = rng.uniform(*CHAOS_S)
@@ -54,7 +54,7 @@ def draw(seed: int) -> Plan:
 
 
 def _draw_kinds(rng: random.Random, options: Options) -> list[str]:
-    """Choose kinds of faults. Membership changes are allowed all or none, as one kind prepares another."""
+    """Choose the kinds of faults. Membership changes are all or nothing, because they build on each other."""
     membership = rng.random() < 0.5
     focus = rng.choice(FOCUSES).split()
     kinds = [kind for kind in focus if (membership if kind in MEMBERSHIP.split() else rng.random() < 0.5)]
@@ -64,7 +64,7 @@ def _draw_kinds(rng: random.Random, options: Options) -> list[str]:
 
 
 def _draw_moves(rng: random.Random, chaos_s: float) -> list[Fault]:
-    """Let the addresses change in some runs."""
+    """Generate address changes for some of the runs."""
     number = rng.randint(1, 4) if rng.random() < MOVES else 0
     return [_draw_fault(rng, ADDRESSES.split(), chaos_s) for _ in range(number)]
 

@@ -1,7 +1,7 @@
 """The addresses of the simulated servers, and their connections.
 
-Without a fault of the addresses, every message goes to its receiver, and a run has no `Routes`. With one, each server
-has the address book of a real node, and connects to the addresses in it.
+Until an address fault is injected, every message reaches its recipient and the run needs no `Routes`. After that, each
+server uses a real node's address book and connects to the addresses in it.
 """
 
 from collections.abc import Iterable
@@ -20,7 +20,7 @@ PORT = 1
 
 
 class Link(msgspec.Struct):
-    """A connection of one server to another. `process` is at the other end; None while nothing is."""
+    """A connection from one server to another. `process` is the remote end, or None while disconnected."""
 
     address: str
     reach: Reach
@@ -34,16 +34,16 @@ class Routes:
     def __init__(self, world: Cluster) -> None:
         self._world = world
         self._moves = 0
-        self._swapped: dict[str, str] = {}  # servers whose addresses lead to another one
+        self._swapped: dict[str, str] = {}  # servers whose addresses point to a different server
         self._at: dict[str, str] = {}  # the server at each address
         self._settings: dict[str, dict[str, str]] = {}  # addresses in the settings of each server
-        self._saved: dict[str, tuple[Contact, ...]] = {}  # by incarnation of the disk
+        self._saved: dict[str, tuple[Contact, ...]] = {}  # by disk incarnation
         self._books: dict[str, tuple[Any, AddressBook]] = {}  # with the process
         self._links: dict[tuple[str, str], Link] = {}
         self._check()
 
     def move(self, node_ids: Iterable[str], informed: str) -> None:
-        """Give servers that are down new addresses. Only the settings of `informed` name them."""
+        """Assign new addresses to stopped servers. They are listed only in the settings of `informed`."""
         for node_id in node_ids:
             self._moves += 1
             self._at = {address: name for address, name in self._at.items() if name != node_id}
@@ -51,18 +51,18 @@ class Routes:
         self._settings[informed] = {name: address for address, name in self._at.items()}
 
     def swap(self, one: str, other: str) -> None:
-        """Let the addresses of two servers lead to each other until `end_swap`, and close the connections to both."""
+        """Swap the addresses of two servers until `end_swap`, and close all connections to both."""
         self._swapped = {one: other, other: one}
         for link in self._links.values():
             if link.server in self._swapped:
                 link.process = None
 
     def end_swap(self) -> None:
-        """Let all addresses lead to their servers again. Open connections stay as they are."""
+        """Undo the swap. Open connections are not affected."""
         self._swapped = {}
 
     def leads_to(self, sender: str, to: str) -> bool:
-        """Whether a message of `sender` reaches `to`. Any other receiver drops it."""
+        """Whether a message from `sender` reaches `to`. Any other recipient drops it."""
         link = self._links.get((sender, to))
         return link is not None and link.server == to and link.reach.stage is not Stage.MISLED
 
@@ -83,7 +83,7 @@ class Routes:
                 self._saved[server.disk.incarnation] = book.contacts
 
     def _book(self, node_id: str) -> AddressBook:
-        """The address book of a running server. A restarted one creates it from its settings and its disk."""
+        """A running server's address book. After a restart, it is rebuilt from the settings and the disk."""
         server = self._world.servers[node_id]
         process, book = self._books.get(node_id, (None, None))
         if book is None or process is not server.core:

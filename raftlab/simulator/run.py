@@ -1,4 +1,4 @@
-"""Run one seed: inject faults, end them, wait until the servers agree, and check the clients' history."""
+"""Run one seed: inject faults, clear them, wait for the servers to converge, and check the client history."""
 
 import traceback
 from collections import Counter
@@ -20,15 +20,15 @@ from raftlab.simulator.server import Server
 from raftlab.simulator.trace import utc
 from raftlab.simulator.world import World, noop_command
 
-AGREEMENT_S_MAX = 10.0  # time limit for agreement after the clients have stopped: 20 maximum election timeouts …
+AGREEMENT_S_MAX = 10.0  # time allowed to converge after the clients stop: 20 maximum election timeouts …
 AGREEMENT_SYNCS_MAX = 160  # … plus the time of this many syncs, as some runs send and sync one entry at a time
 ELECTION_SYNCS_MAX = 10  # the same for an election
-STABLE_S = 2.0  # the leader must then keep its leadership for this time (rule 27)
-CLIENTS_S = 1.5  # time for which clients continue after the faults, and in which the last delayed messages arrive
+STABLE_S = 2.0  # the leader must then stay in place for this long (rule 27 in docs/raft.md)
+CLIENTS_S = 1.5  # how long clients continue after the faults, while the last delayed messages arrive
 
 
 class Result(msgspec.Struct):
-    """The result of a seed. `failure` is "" if the run passed, and `violation` explains a broken rule."""
+    """The result of a seed. `failure` is "" if the run passed; `violation` explains a violated rule."""
 
     seed: int
     counts: Counter[str]  # as in `World`
@@ -41,12 +41,12 @@ def run_seed(seed: int) -> Result:
 
 
 def run_plan(plan: Plan) -> tuple[Result, World]:
-    """Run a plan until its end or its first failure. The world is returned for inspection."""
+    """Run a plan to completion or to its first failure. Also returns the world, for inspection."""
     world = World(plan.seed, plan.options)
     result = Result(plan.seed, world.counts)
     try:
         _run(plan, world)
-    except Exception as error:  # noqa: BLE001 - every exception of the core is a failure of the run
+    except Exception as error:  # noqa: BLE001 - any exception in the core fails the run
         if isinstance(error, ViolationError):
             result.violation = explain(error.violation, world)
         if isinstance(error, InvariantError):
@@ -89,11 +89,11 @@ def _leader_stays(world: World) -> None:
     if not world.options.check_quorum:
         return  # without check-quorum, a removed server can disrupt the leader (thesis 4.2.3)
     if world.leader() is not leader or leader.core.status().term != term:
-        raise InvariantError(f"{leader.node_id}, leader of term {term}, lost its leadership in a healthy cluster")
+        raise InvariantError(f"{leader.node_id} lost its leadership of term {term} in a healthy cluster")
 
 
 def _works_without_a_minority(world: World, faults: Faults) -> None:
-    """Let a minority of the voters fail. The others must commit entries, though the operator tries to remove one."""
+    """Kill a minority of the voters. The rest must keep committing, even if an operator tries to remove one of them."""
     limit_s = _agreement_s_max(world)
     world.run(until=world.agreed, limit_s=limit_s)  # no change is in progress, so that any minority may fail
     faults.fail_minority()
@@ -114,7 +114,7 @@ def _works_without_a_minority(world: World, faults: Faults) -> None:
 
 
 def _repeats_no_entries(world: World) -> None:
-    """A server that does not reply gets each entry only once, also from a new leader."""
+    """An unresponsive server is sent each entry only once, even by a new leader."""
     world.run_for(STABLE_S)
     log = world.run(until=world.leader).core.log
     sent_before, last_before = world.network.sent_entries.copy(), log.last_index

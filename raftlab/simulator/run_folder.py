@@ -1,9 +1,9 @@
-"""Write a simulated run in the format of real ones, so that `raftlab verify` and `raftlab report` can read it.
+"""Write a simulated run in the same format as a real one, so that `raftlab verify` and `raftlab report` can read it.
 
-The node logs are made from the trace. `messages.jsonl` has one line for each message between nodes: {"sent",
-"received", "from", "to", "kind", "text"}. Its times are seconds of simulated time, and `received` is null if the
-message was lost. All other times are UTC, and the simulation begins at midnight. `simulator.json` has the violation
-that the simulator itself found: it checks the rules after every step, also those that logs cannot show.
+The node logs are generated from the trace. `messages.jsonl` contains one line per message between nodes: {"sent",
+"received", "from", "to", "kind", "text"}. Its times are in simulated seconds, and `received` is null if the message was
+lost. All other times are UTC, with the simulation starting at midnight. `simulator.json` contains any violation that
+the simulator itself found. It checks the rules after every step, including rules that logs cannot verify.
 """
 
 from collections.abc import Iterable, Sequence
@@ -25,18 +25,18 @@ from raftlab.simulator.world import World
 
 Fields = dict[str, Any]
 
-COMMITTED_KEPT = 20  # entries of each node that the report can show before its commit index
+COMMITTED_KEPT = 20  # entries before each node's commit index that the report can show
 
 
 def write_run(
     folder: Path, world: World, violation: Violation | None, smallest_faults: Sequence[str] | None = None
 ) -> None:
-    """Write the logs of the nodes, the history of the clients, the messages and the violation that ended the run."""
+    """Write the node logs, the client history, the messages and the violation that ended the run."""
     folder.mkdir(parents=True, exist_ok=True)
     logs: dict[str, list[Fields]] = {node_id: [] for node_id in world.servers}
     for at_s, place, what, details in world.trace:
         match details:
-            case (dict() as fields,):  # only the events of a node have named fields
+            case (dict() as fields,):  # only node events have named fields
                 level = EVENTS[what].level
                 logs[place].append({"ts": utc(at_s), "level": level, "event": what, "node": place, **fields})
     for node_id, lines in logs.items():
@@ -68,7 +68,7 @@ def _raft_log(server: Server) -> RaftLog:
 
 
 def _messages(trace: Iterable[Line]) -> list[Fields]:
-    """Pair each message that arrived with its sending: the trace holds the same object twice."""
+    """Match each delivery with its send. The trace holds the same object for both."""
     under_way: dict[tuple[str, int], Fields] = {}
     found: list[Fields] = []
     for at_s, place, what, details in trace:

@@ -41,8 +41,8 @@ STAGES = ("ready", "sent", "written", "synced", "half_promised", "promised", "ap
 TICK_S_MIN = 1e-4  # minimum delay of a tick, so that simulated time always advances
 
 
-class Surroundings(Simulation):
-    """What the servers of a cluster share."""
+class Environment(Simulation):
+    """State shared by all servers in a cluster."""
 
     def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory) -> None:
         super().__init__()
@@ -61,26 +61,26 @@ class Surroundings(Simulation):
 class Server:
     """A node without sockets and files: the core, a replica, a service, and a disk that survives crashes."""
 
-    def __init__(self, world: Surroundings, node_id: str) -> None:
+    def __init__(self, world: Environment, node_id: str) -> None:
         self.world = world
         self.node_id = node_id
         options = world.options
         offset_s = world.rng.uniform(0, 100)
         self.clock = Clock(offset_s, 1 + world.rng.uniform(-options.drift_max, options.drift_max))
         self.uniform = random.Random(f"{world.seed}/{node_id}").uniform  # for election timeouts
-        self.up = False  # whether the process runs
+        self.up = False  # whether the process is running
         self.sync_s = options.sync_s  # minimum and maximum duration of a sync
         self._disks = 0
         self.replace_disk()
 
     @property
     def now_s(self) -> float:
-        """The time of this server's clock."""
+        """The time on this server's clock."""
         return self.clock.local_s(self.world.now_s)
 
     def replace_disk(self) -> None:
         """Use an empty disk with a new incarnation. The server must be down."""
-        assert not self.up, f"{self.node_id} runs; crash it first"
+        assert not self.up, f"{self.node_id} is running; crash it first"
         self._disks += 1
         self.disk = Disk(f"{self.node_id}.{self._disks}")
         first_members = self.world.first_members
@@ -131,7 +131,7 @@ class Server:
         self._process_inputs()
 
     def crash(self, why: str) -> str:
-        """Stop at once. Unsynced writes may be lost. Returns the result for such a write, as `Disk.crash`."""
+        """Stop immediately, possibly losing an unsynced write. Returns that write's fate (see `Disk.crash`)."""
         self.up = False
         self.world.network.receivers.pop(self.node_id, None)
         fate = self.disk.crash(self.world.disk_rng)
@@ -142,12 +142,12 @@ class Server:
         return fate
 
     def pause(self, seconds: float) -> None:
-        """Pause the process, like SIGSTOP. Messages wait."""
+        """Pause the process, like SIGSTOP. Incoming messages are queued."""
         self.paused_until_s = self.world.now_s + seconds
         self._later(seconds, self.deliver, Tick())
 
     def end_faults(self) -> None:
-        """End all faults of this server: of its disk, its clock and its process."""
+        """Clear this server's disk, clock and process faults."""
         self.crash_at = ""
         self.disk.full = self.disk.failing_sync = self.disk.flips_next_chunk = False
         self.sync_s = self.world.options.sync_s
@@ -181,7 +181,7 @@ class Server:
         self.deliver(item)
 
     def _process_inputs(self) -> None:
-        """Process all inputs and the resulting work, until nothing is left or a sync takes time."""
+        """Process all inputs and the resulting work, until the server is idle or blocked on a sync."""
         while self.up:
             if self._round is None or self.world.options.overlap:
                 self._step()
@@ -205,7 +205,7 @@ class Server:
             world.checker.stepped(self, item, before)
 
     def _plan_tick(self, wake_at_s: float) -> None:
-        """Tick at this time of the clock. If a tick is planned before, it remains, as the core accepts early ticks."""
+        """Schedule a tick for this local time. An earlier tick is kept, because the core accepts early ticks."""
         delay_s = max(TICK_S_MIN, self.clock.world_s(wake_at_s) - self.world.now_s + 1e-6)
         at_s = self.world.now_s + delay_s
         if at_s < self._tick_at_s:
@@ -272,7 +272,7 @@ class Server:
             checker.written(self, ready)
             yield "written"
             disk.sync()
-        self._log_events(ready)  # only now, like the log of a node: no line has a term that a crash can undo
+        self._log_events(ready)  # after the sync, as a real node does, so that a crash cannot undo a logged term
         checker.synced(self, ready)
         yield "synced"
         for position, (to, message) in enumerate(ready.messages_after_sync, start=1):
@@ -319,7 +319,7 @@ class Server:
     # -- snapshots -----------------------------------------------------------------------------------------------------
 
     def write_snapshot(self, seconds: float) -> bool:
-        """Start to write a snapshot, which takes `seconds`. Returns False if there is nothing new to write."""
+        """Start writing a snapshot, which takes `seconds`. Returns False if there is nothing new to write."""
         last = self.replica.position()
         if not self.up or self._writing_snapshot or self.disk.snapshot.index >= last.index:
             return False
@@ -373,7 +373,7 @@ class Server:
         return False
 
     def _install(self, chunk: InstallSnapshot) -> Input:
-        """Install the received snapshot, unless it is damaged. Returns the result for the core."""
+        """Install the received snapshot unless it is corrupt. Returns the result to pass to the core."""
         data = self.disk.take_received()
         try:
             chunks = unseal(data)

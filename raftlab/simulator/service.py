@@ -1,7 +1,7 @@
-"""The service of a simulated server for its clients, and for the membership changes of the simulator.
+"""A simulated server's handling of client requests and of the simulator's membership changes.
 
-Requests of clients use the code of the real node (`raft_zmq.requests`), so that the check of the history covers it
-too. The simulator's changes do not: some of them, such as a demotion, have no request of a client.
+Client requests go through the real node's code (`raft_zmq.requests`), so the history check covers that code too. The
+simulator's membership changes bypass it, because some of them, such as demotions, have no client request.
 """
 
 import itertools
@@ -19,7 +19,7 @@ from raft_zmq.requests.responses import Admission, Responses
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire import client_messages as wire
 
-CHANGE_TICKETS = 1 << 32  # first ticket for membership changes of the simulator
+CHANGE_TICKETS = 1 << 32  # first ticket for the simulator's membership changes
 CONNECTION = b"all clients"
 REQUESTS_MAX = 1_000_000  # the simulated clients stay far below it
 
@@ -29,7 +29,7 @@ Respond = Callable[[wire.Response], None]
 class Service:
     """The pending requests of a server. They are lost in a crash, and the clients retry them.
 
-    `deliver` passes an input to the server. `counts` gets the membership changes that the leader accepted.
+    `deliver` passes an input to the server. `counts` tallies the membership changes that the leader accepted.
     """
 
     def __init__(
@@ -56,7 +56,7 @@ class Service:
         self._work()
 
     def change_members(self, what: str, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> None:
-        """Request a membership change of the simulator. It is counted as `what` if the leader accepts it."""
+        """Request a membership change for the simulator. It is counted as `what` if the leader accepts it."""
         ticket = next(self._tickets)
         self.requested[ticket] = what, Membership(voters, learners=learners)
         self._deliver(ChangeMembership(ticket, voters, learners))
@@ -77,7 +77,7 @@ class Service:
         self._work()
 
     def stepped_down(self) -> None:
-        """Respond to pending requests after the loss of leadership. Their outcome is unknown (rule 24)."""
+        """Respond to pending requests after losing leadership. Their outcome is unknown (rule 24 in docs/raft.md)."""
         self._requests.leadership_lost()
         self._work()
 

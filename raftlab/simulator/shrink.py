@@ -1,4 +1,4 @@
-"""Reduce a failing plan: find fewer faults and simpler options with the same failure."""
+"""Minimize a failing plan: find fewer faults and simpler options that produce the same failure."""
 
 import re
 from collections.abc import Callable, Sequence
@@ -39,7 +39,7 @@ def shrink(plan: Plan) -> Plan:
 
 
 def fewest(faults: Sequence[Item], fails: Callable[[Sequence[Item]], bool]) -> Sequence[Item]:
-    """Remove all, a half, a quarter, …, one of the faults, as long as the others still fail (delta debugging)."""
+    """Remove ever smaller chunks of the faults, as long as the rest still fail (delta debugging)."""
     size = len(faults)
     while size:
         start = 0

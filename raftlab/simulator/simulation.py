@@ -1,4 +1,4 @@
-"""Simulated time, and the trace of what has happened."""
+"""Simulated time and the event trace."""
 
 import heapq
 from collections import Counter
@@ -8,11 +8,11 @@ from typing import Any
 from raft_zmq.errors import RaftLabError
 from raftlab.simulator.trace import Line
 
-Steps = Iterator[float]  # a function that runs in simulated time and yields the seconds for which it waits
+Steps = Iterator[float]  # a generator that runs in simulated time and yields how many seconds to wait
 
 
 class TooSlowError(RaftLabError):
-    """A condition was not met within its limit of simulated time."""
+    """A condition was not met before its deadline in simulated time."""
 
 
 class Simulation:
@@ -31,13 +31,13 @@ class Simulation:
         heapq.heappush(self._queue, (self.now_s + delay_s, self._sequence, function, arguments))
 
     def play(self, steps: Steps) -> None:
-        """Run a function that yields the seconds for which it waits."""
+        """Run a generator that yields how many seconds to wait."""
         for wait_s in steps:
             self.at(wait_s, self.play, steps)
             return
 
     def run(self, until: Callable[[], Any] | None = None, until_s: float = float("inf"), limit_s: float = 30.0) -> Any:
-        """Run until the condition `until` returns a true value, which is returned, or until the time `until_s`.
+        """Run until `until()` returns a true value, and return that value. Without `until`, run until `until_s`.
 
         Raises TooSlowError if the condition is not met within `limit_s` seconds.
         """
@@ -48,7 +48,9 @@ class Simulation:
                 if until is None:
                     return None
                 name = getattr(until, "__name__", "the condition")
-                raise TooSlowError(f"{name}: expected within {limit_s:g} simulated seconds, not so at {self.now_s:.3f}")
+                raise TooSlowError(
+                    f"{name}: expected within {limit_s:g} simulated seconds, timed out at {self.now_s:.3f}"
+                )
             self.now_s, _, function, arguments = heapq.heappop(self._queue)
             function(*arguments)
         return value

@@ -26,7 +26,7 @@ def as_text(lines: Iterable[Line]) -> Iterator[str]:
 def own_fields(value: msgspec.Struct) -> dict[str, Any]:
     """The fields that do not have their default value."""
     defaults = dict(zip(value.__struct_fields__[::-1], value.__struct_defaults__[::-1], strict=False))
-    return {name: one for name, one in msgspec.structs.asdict(value).items() if one != defaults.get(name)}
+    return {name: field for name, field in msgspec.structs.asdict(value).items() if field != defaults.get(name)}
 
 
 def show(value: Any) -> str:

@@ -31,7 +31,7 @@ GROWTH_INTERVAL_S = 0.3
 
 
 class World(Cluster):
-    """A cluster with clients, which starts as its options say."""
+    """A cluster with clients, started according to its options."""
 
     def __init__(self, seed: int | str, options: Options, make_raft: RaftFactory = Raft) -> None:
         super().__init__(seed, options, make_raft)
@@ -65,12 +65,12 @@ class World(Cluster):
             self.clients[-1].start()
 
     def stop_clients(self, limit_s: float = 30.0) -> None:
-        """Wait for the responses to their last requests."""
+        """Stop the clients and wait for their outstanding requests."""
         self.clients_stopped = True
         self.run(until=lambda: all(client.idle for client in self.clients), limit_s=limit_s)
 
     def _bootstrap(self) -> Steps:
-        """Create the cluster like `raftctl init`, and repeat this until the first entry is committed."""
+        """Bootstrap the cluster like `raftctl init`, retrying until the first entry is committed."""
         while not self.checker.seen.commit_index:
             servers = [self.servers[node_id] for node_id in self.first_members]
             up = [server for server in servers if server.up]
@@ -97,7 +97,7 @@ class World(Cluster):
             server.disk.snapshot = Snapshot(0, 0, Membership(tuple(members)), b"")
 
     def _advance_clock(self) -> Steps:
-        """Advance cluster time, by which sessions expire (thesis 6.3)."""
+        """Advance cluster time, which drives session expiry (thesis 6.3)."""
         while True:
             yield self.options.clock_interval_s
             leader = self.leader()
@@ -107,5 +107,5 @@ class World(Cluster):
 
 
 def noop_command(text: str) -> bytes:
-    """A command without effect on the keys, for scenarios without clients. `text` makes it unique."""
+    """A command that changes no keys, for scenarios without clients. `text` makes it unique."""
     return msgspec.msgpack.encode(OpenSession(text.encode()))

@@ -23,7 +23,7 @@ def test_violation_names_missing_votes():
         )  # earlier seeds break other rules
         found = next(each for each in violations if each and each.rule == "Leader Completeness")
     assert found.section == "Figure 3, §5.4"
-    assert f"{found.node} leads term {found.term} but does not have the committed entry" in found.what
+    assert f"{found.node} became leader in term {found.term} without committed entry" in found.what
     assert found.why[-1].endswith("did not vote for it.")
 
 

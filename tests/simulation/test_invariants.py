@@ -64,42 +64,42 @@ LOG, LEADER = log_of(1, 1, 2), view(role="leader")
 OLD = [Entry(index, 1, EntryKind.COMMAND, b"x" * 10) for index in range(1, 5)]
 ONE_STEP = [
     (invariants.term_never_goes_back, (view(term=2), view(term=3)), None),
-    (invariants.term_never_goes_back, (view(), view(term=1)), "from term 2 to 1"),
+    (invariants.term_never_goes_back, (view(), view(term=1)), "term decreased from 2 to 1"),
     (invariants.vote_never_changes, (view(voted_for="n2"), view(voted_for="n3", term=3)), None),
     (invariants.vote_never_changes, (view(voted_for="n2"), view(voted_for="n3")), "and again for n3"),
     (invariants.durable_term_never_goes_back, ("n1", HardState(2), HardState(2)), None),
-    (invariants.durable_term_never_goes_back, ("n1", HardState(2), HardState(1)), "from term 2 to 1"),
+    (invariants.durable_term_never_goes_back, ("n1", HardState(2), HardState(1)), "term decreased from 2 to 1"),
     (invariants.pre_vote_changes_nothing, ("n1", (2, ""), (2, "")), None),
     (invariants.pre_vote_changes_nothing, ("n1", (2, ""), (3, "")), "pre-vote"),
     (invariants.leader_append_only, (LEADER, view(role="leader", last_index=4), entries(2, start=4)), None),
     (invariants.leader_append_only, (LEADER, view(term=3), entries(3, start=2)), None),
-    (invariants.leader_append_only, (LEADER, LEADER, entries(2, start=3)), "changed its log"),
-    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=2), []), "changed its log"),
+    (invariants.leader_append_only, (LEADER, LEADER, entries(2, start=3)), "modified its log"),
+    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=2), []), "modified its log"),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(2, start=4)), None),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(3, start=2)), None),
-    (invariants.truncates_only_a_conflict, ("n1", LOG, entries(1, start=2)), "n1 replaced entry 2 of term 1 by itself"),
+    (invariants.truncates_only_a_conflict, ("n1", LOG, entries(1, start=2)), "entry 2 from term 1 with an identical"),
     (invariants.committed_entries_stay, (view(commit_index=2), entries(3, start=3)), None),
-    (invariants.committed_entries_stay, (view(commit_index=2), entries(3, start=2)), "replaced entry 2"),
+    (invariants.committed_entries_stay, (view(commit_index=2), entries(3, start=2)), "overwrote entry 2"),
     (invariants.snapshot_keeps_what_matches, ("n1", LOG, (5, 2)), None),
     (invariants.snapshot_keeps_what_matches, ("n1", LOG, (2, 2)), None),
     (invariants.snapshot_keeps_what_matches, ("n1", LOG, (2, 1)), "dropped the matching"),
     (invariants.compaction_is_bounded, ("n1", OLD, 4, 0), None),
     (invariants.compaction_is_bounded, ("n1", OLD, 0, 40), None),
-    (invariants.compaction_is_bounded, ("n1", OLD, 3, 39), "keeps 40 bytes (4 entries)"),
+    (invariants.compaction_is_bounded, ("n1", OLD, 3, 39), "retains 40 bytes (4 entries)"),
     (invariants.memory_equals_disk, ("n1", (3, 2), (3, 2)), None),
     (invariants.memory_equals_disk, ("n1", (3, 2), (2, 2)), "in memory, but at (2, 2)"),
     (invariants.counts_only_what_is_synced, ("n1", 3, 2, 2), None),
-    (invariants.counts_only_what_is_synced, ("n1", 3, 2, 1), "counts entry 3 as synced"),
-    (invariants.counts_only_what_is_synced, ("n1", 3, 2, None), "counts entry 3 as synced"),
-    (invariants.counts_only_what_is_synced, ("n1", 3, None, None), "counts entry 3 as synced"),
+    (invariants.counts_only_what_is_synced, ("n1", 3, 2, 1), "treats entry 3 as synced"),
+    (invariants.counts_only_what_is_synced, ("n1", 3, 2, None), "treats entry 3 as synced"),
+    (invariants.counts_only_what_is_synced, ("n1", 3, None, None), "treats entry 3 as synced"),
     (invariants.commit_index_never_goes_back, (view(commit_index=1), view(commit_index=3)), None),
-    (invariants.commit_index_never_goes_back, (view(commit_index=3), view(commit_index=2)), "back from 3 to 2"),
-    (invariants.commit_index_never_goes_back, (view(), view(commit_index=4)), "log ends at 3"),
+    (invariants.commit_index_never_goes_back, (view(commit_index=3), view(commit_index=2)), "decreased from 3 to 2"),
+    (invariants.commit_index_never_goes_back, (view(), view(commit_index=4)), "log ends at entry 3"),
     (invariants.leader_commits_its_own_term, (LEADER, view(role="leader", commit_index=3), LOG), None),
     (
         invariants.leader_commits_its_own_term,
         (LEADER, view(role="leader", commit_index=3), log_of(1, 1, 1)),
-        "of term 1",
+        "from term 1",
     ),
     (invariants.latest_membership_counts, (view(), THREE, THREE), None),
     (invariants.latest_membership_counts, (view(), JOINT, THREE), "the latest in its log"),
@@ -146,7 +146,9 @@ def test_majority_makes_a_leader():
     membership, seen = Membership((Member("n1"), Member("n2"), Member("n3"))), Seen()
     candidate = view(role="pre_candidate", term=2, voted_for="n1")
     assert found(invariants.majority_makes_a_leader, seen, candidate, membership, {"n1"}) is None
-    assert "does not lead" in found(invariants.majority_makes_a_leader, seen, candidate, membership, {"n1", "n3"})
+    assert "did not become leader" in found(
+        invariants.majority_makes_a_leader, seen, candidate, membership, {"n1", "n3"}
+    )
     seen.leaders[2] = "n1"
     assert found(invariants.majority_makes_a_leader, seen, candidate, membership, {"n1", "n3"}) is None
 
@@ -155,18 +157,18 @@ def test_log_matching():
     seen = Seen()
     assert found(invariants.log_matching, seen, "n1", 0, entries(1, 1, 2)) is None
     assert found(invariants.log_matching, seen, "n2", 0, entries(1, 1, 2)) is None
-    assert "entry at 2 of term 1 that differs" in found(
+    assert "entry at index 2 from term 1 differs" in found(
         invariants.log_matching, seen, "n3", 1, entries(1, start=2, data=b"x")
     )
-    assert "entry at 3 of term 2 that differs" in found(invariants.log_matching, seen, "n3", 2, entries(2, start=3))
-    assert "after term 3" in found(invariants.log_matching, seen, "n3", 3, entries(2, start=9))
+    assert "entry at index 3 from term 2 differs" in found(invariants.log_matching, seen, "n3", 2, entries(2, start=3))
+    assert "after an entry from term 3" in found(invariants.log_matching, seen, "n3", 3, entries(2, start=9))
     assert "gap" in found(invariants.log_matching, seen, "n3", None, entries(2, start=9))
 
 
 def test_commits_what_was_committed():
     seen = seen_with(committed=(1, 1, 2))
     assert found(invariants.commits_what_was_committed, seen, view(commit_index=3), log_of(1, 1, 2)) is None
-    assert "the committed entry has term 2" in found(
+    assert "the committed entry is from term 2" in found(
         invariants.commits_what_was_committed, seen, view(commit_index=3), log_of(1, 1, 1)
     )
 
@@ -205,10 +207,10 @@ def test_leader_completeness():
         found(invariants.leader_completeness, seen, view(role="leader", term=3), log_of(start=3, start_term=2)) is None
     )
     assert found(invariants.leader_completeness, seen, view(role="leader", term=2), log_of(1)) is None
-    assert "does not have the committed entry 3" in found(
+    assert "without committed entry 3" in found(
         invariants.leader_completeness, seen, view(role="leader", term=3), log_of(1, 1)
     )
-    assert "does not have the committed entry 3" in found(
+    assert "without committed entry 3" in found(
         invariants.leader_completeness, seen, view(role="leader", term=3), log_of(1, 1, 1)
     )
 
@@ -217,12 +219,12 @@ def test_read_is_fresh():
     seen = seen_with(committed=(1, 1, 2), leader_term=2)
     leader = view(role="leader", term=2, commit_index=3)
     assert found(invariants.read_is_fresh, seen, leader, log_of(1, 1, 2), 3, 3) is None
-    late = "n1 served a read at index 2 as leader of term 2, though entry 3 was already committed."
+    late = "n1 served a read at index 2 as leader in term 2, although entry 3 had already been committed."
     assert found(invariants.read_is_fresh, seen, leader, log_of(1, 1, 2), 2, 3) == late
     new = found(invariants.read_is_fresh, seen, view(role="leader", term=3, commit_index=2), log_of(1, 1, 2), 2, 3)
-    assert new.endswith("entry 3 was already committed. n1 had not committed an entry of term 3 yet.")
+    assert new.endswith("entry 3 had already been committed. n1 had not yet committed an entry from term 3.")
     old = found(invariants.read_is_fresh, seen, view(role="leader", term=1, commit_index=2), log_of(1, 1), 2, 3)
-    assert old.endswith("entry 3 was already committed by the leader of term 2.")
+    assert old.endswith("entry 3 had already been committed by the leader of term 2.")
 
 
 def test_state_machine_safety():
@@ -230,7 +232,7 @@ def test_state_machine_safety():
     assert found(invariants.state_machine_safety, seen, "n2", 0, entries(1, 1, 2)) is None
     assert "applied entry 3 instead of 2" in found(invariants.state_machine_safety, seen, "n2", 1, entries(2, start=3))
     assert "no server has committed" in found(invariants.state_machine_safety, seen, "n2", 3, entries(2, start=4))
-    assert "which is not the committed one" in found(
+    assert "a different entry was committed there" in found(
         invariants.state_machine_safety, seen, "n2", 2, entries(1, start=3)
     )
     assert "entry 1 with data that differs" in found(
@@ -281,10 +283,10 @@ def test_promise_is_durable(message, synced, finding):
 def test_one_change_at_a_time():
     after, entry = view(role="leader", commit_index=3), Entry(4, 2, EntryKind.CONFIGURATION, b"")
     assert found(invariants.one_change_at_a_time, after, log_of(1, 1, 2), 2, entry) is None
-    assert "before the one at 2 was committed" in found(
+    assert "before the one at index 2 was committed" in found(
         invariants.one_change_at_a_time, view(role="leader", commit_index=1), log_of(2), 2, entry
     )
-    assert "before it committed" in found(invariants.one_change_at_a_time, after, log_of(1, 1, 1), 2, entry)
+    assert "before committing" in found(invariants.one_change_at_a_time, after, log_of(1, 1, 1), 2, entry)
 
 
 FOUR = Membership(members("n1", "n2", "n3", "n4"))
