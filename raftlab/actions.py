@@ -19,39 +19,37 @@ class Action(NamedTuple):
 
 
 ACTIONS = {
-    "kill": Action("End the process at once (SIGKILL), and start it again at the end of the step.", "killed"),
+    "kill": Action("Kill the process (SIGKILL), and restart it at the end of the step.", "killed"),
     "pause": Action("Suspend the process.", "paused"),
-    "restart": Action("Stop the process cleanly, and start it again at the end of the step.", "restarted"),
-    "partition": Action("Cut the network between the target and the other nodes.", "", ("target", "direction")),
-    "delay": Action(
-        "Delay all messages that the target sends.", "slowed down: their messages were delayed", ("target", "latency")
-    ),
+    "restart": Action("Shut down the process gracefully, and restart it at the end of the step.", "restarted"),
+    "partition": Action("Partition the target from the other nodes.", "", ("target", "direction")),
+    "delay": Action("Delay all messages that the target sends.", "affected by network latency", ("target", "latency")),
     "drop": Action(
-        "Lose messages that the target sends.",
-        "cut off in part: messages that they sent were lost",
+        "Drop messages that the target sends.",
+        "affected by message loss",
         ("target", "share"),
     ),
     "duplicate": Action(
-        "Send messages of the target twice.", "affected: messages that they sent arrived twice", ("target", "share")
+        "Duplicate messages that the target sends.", "affected by message duplication", ("target", "share")
     ),
     "slow_disk": Action(
-        "Make each disk sync of the target take longer.", "slowed down by their disks", ("target", "latency")
+        "Add latency to each disk sync on the target.", "affected by disk latency", ("target", "latency")
     ),
-    "full_disk": Action("Leave no space on the target's disk.", "without disk space"),
+    "full_disk": Action("Fill the target's disk.", "out of disk space"),
     "failing_disk": Action(
-        "Let each disk sync of the target fail. Start it again at the end of the step if it has ended.",
-        "unable to write to their disks",
+        "Make every disk sync on the target fail. If the process exits, restart it at the end of the step.",
+        "affected by disk errors",
     ),
     "lose_disk": Action(
-        "Kill the process and delete its data. Start it again at the end of the step.", "killed and lost their disks"
+        "Kill the process, delete its data, and restart it at the end of the step.", "killed and wiped"
     ),
     "power_failure": Action(
-        "Kill the process and lose what it has not synced. Start it again at the end of the step.", "without power"
+        "Kill the process, discard its unsynced writes, and restart it at the end of the step.", "without power"
     ),
     "clock_skew": Action(
-        "Set the target's clock forward at the start of the step.", "given a wrong time", ("target", "offset")
+        "Set the target's clock forward at the start of the step.", "affected by a clock jump", ("target", "offset")
     ),
-    "transfer_leadership": Action("Ask the leader to transfer its leadership.", "", ()),
+    "transfer_leadership": Action("Ask the leader to transfer leadership.", "", ()),
     "add_member": Action("Start a new node and add it to the cluster.", "added to the cluster", ()),
     "remove_member": Action("Remove the target from the cluster.", "removed from the cluster"),
     "snapshot": Action("Make the target write a snapshot.", "asked to write a snapshot"),

@@ -34,7 +34,7 @@ COMMANDS = {  # title: {name: module}
 def raftlab() -> None:
     """Inject faults into Raft clusters, explain what happened, write your own Raft, and teach it.
 
-    Exit codes: 0 success, 1 a check or a simulated run failed, 2 invalid usage or unreadable files.
+    Exit codes: 0 success, 1 a check or a simulation failed, 2 invalid usage or unreadable files.
     """
 
 

@@ -17,10 +17,10 @@ VERDICT_FILE = "verdict.json"
 initial_value_option = click.option(
     "--initial-value",
     metavar="VALUE",
-    help=f"Value of every key before the first operation, or `{ANY_VALUE}` (default: keys do not exist).",
+    help=f"Initial value of every key, or `{ANY_VALUE}` (default: keys do not exist).",
 )
 stale_reads_option = click.option(
-    "--allow-stale-reads", is_flag=True, help="Accept stale reads, for a store that does not promise fresh ones."
+    "--allow-stale-reads", is_flag=True, help="Accept stale reads, for stores that do not guarantee fresh reads."
 )
 
 
@@ -31,9 +31,10 @@ stale_reads_option = click.option(
 def verify(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> None:
     """Check the logs and histories of the run in DIR.
 
-    DIR contains <node>.log of every node, client.log and history*.jsonl. It can also be a single history, or the folder
-    of a Jepsen or Maelstrom run. The result is also written to verdict.json there. Exit codes: 0 every check passed, 1
-    a check failed or is inconclusive, 2 DIR cannot be read.
+    DIR contains a <node>.log for every node, client.log and history*.jsonl. You can also pass a single history file, or
+    the directory of a Jepsen or Maelstrom run. The result is printed and saved there as verdict.json.
+
+    Exit codes: 0 every check passed, 1 a check failed or is inconclusive, 2 DIR cannot be read.
     """
     verdict = check_run(gather(folder, initial_value, allow_stale_reads))
     try:

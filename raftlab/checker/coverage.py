@@ -35,7 +35,7 @@ def unread_leaders(run: Run) -> list[str]:
     """Describe the elections after the last read, if one could have lost a write that nobody has read since."""
     reads = [one.call for one in run.histories.operations if one.op == "get" and one.result == "ok"]
     last_read, end = to_utc(run)(max(reads)) if reads else "", _end(run)
-    last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients have read nothing"
+    last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients read nothing"
     return [
         f"{line.node} became the leader of term {line.term} at {clock(line.ts)}, but {last}. Run a workload across the "
         "election to see whether writes were lost."

@@ -13,9 +13,9 @@ from raftlab.checker.words import clock, listed
 FAULTS_MAX = 3  # shown for one violation: the latest ones
 
 SHAPES = {  # of partitions
-    "ring": "Each node reached only its two neighbors",
-    "bridge": "Only one node reached both halves",
-    "all": "No node reached any other",
+    "ring": "Each node could reach only its two neighbors",
+    "bridge": "Only one node could reach both halves",
+    "all": "No node could reach any other",
 }
 
 
@@ -71,7 +71,7 @@ def describe(fault: Fault) -> str:
     if fault.action == "partition":
         return f"{_partition(fault)} {time}."
     if fault.action in ("kill", "lose_disk"):
-        time = f"at {clock(fault.ts)}" + (f" and started again at {clock(fault.end_ts)}" if fault.end_ts else "")
+        time = f"at {clock(fault.ts)}" + (f" and restarted at {clock(fault.end_ts)}" if fault.end_ts else "")
     done = ACTIONS[fault.action].done if fault.action in ACTIONS else fault.action  # of a newer version
     were = "was" if len(fault.nodes) == 1 else "were"
     return f"{listed(fault.nodes)} {were} {done} {time}."

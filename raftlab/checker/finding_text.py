@@ -53,19 +53,21 @@ KINDS: dict[type[f.Finding], Kind] = {
         "More than one node is the primary (split brain)",
         ("The old primary is not demoted or fenced after a failover.",),
     ),
-    f.DuplicateWrite: Kind("A write is applied twice", (RETRIED, "A restart replays entries that are applied.")),
+    f.DuplicateWrite: Kind(
+        "A write is applied twice", (RETRIED, "A restart replays entries that were already applied.")
+    ),
     f.CounterOutOfRange: Kind(
         "A counter does not match its increments", (RETRIED, "An increment is lost.", "The read is stale.")
     ),
     f.AbortedRead: Kind(
         "A failed write is visible",
-        ("A timeout is reported as a definite failure.", "Reads see entries that are not committed."),
+        ("A timeout is reported as a definite failure.", "Reads see uncommitted entries."),
     ),
     f.UnwrittenValue: Kind(
-        "A read returns a value that nobody wrote",
+        "A read returns a value that was never written",
         (
             "The key had a value before the run (see `raftlab verify --initial-value`).",
-            "The value is corrupted, or changes its type.",
+            "The value is corrupted, or its type changes.",
             MIXED_UP,
         ),
     ),
@@ -87,11 +89,11 @@ KINDS: dict[type[f.Finding], Kind] = {
         ("An assertion fails, or an error is not handled.", "The node cannot read its own files after a crash."),
     ),
     f.WritesUnavailable: Kind(
-        "The cluster does not accept writes again",
+        "The cluster does not resume accepting writes",
         (
             "No leader is elected.",
             "The nodes do not reconnect.",
-            "The nodes keep their state only in memory, or need a command to rejoin.",
+            "The nodes keep their state only in memory, or must be told to rejoin.",
         ),
     ),
     f.NodeUnresponsive: Kind(
@@ -194,7 +196,7 @@ def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
             return tuple(f"{finding.node}: {line}" for line in finding.output)
         case f.NotLinearizable(operation, involved, value):
             moment = f"{operation.name} ({_times(operation, to_utc)})"
-            fitting = f"All responses before {moment} fit an order that ends with this value."
+            fitting = f"All responses before {moment} are consistent with an order that ends with this value."
             reason = f"{moment} contradicts earlier responses." if value is UNSET else fitting
             return reason, *_lines(involved, to_utc)
     return _lines(_operations(finding), to_utc)

@@ -41,9 +41,7 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
         if folder.is_dir() and not histories.by_jepsen:  # the other files of Jepsen are in its own formats
             _read_folder(folder, run)
     except OSError as error:
-        raise SettingsError(
-            f"Cannot read {error.filename}: {error.strerror}. Change the permissions of the file."
-        ) from None
+        raise SettingsError(f"Cannot read {error.filename}: {error.strerror}. Check the file's permissions.") from None
     return run
 
 
@@ -127,6 +125,6 @@ def _decode_lines(path: Path, kind: type[Kind]) -> list[Kind]:
         except (msgspec.DecodeError, UnicodeEncodeError, RecursionError) as error:
             raise SettingsError(
                 text_problem(place, text)
-                or f"{place}: not a valid {kind.__name__.lower()}: {error}. Use the file as the experiment wrote it."
+                or f"{place}: not a valid {kind.__name__.lower()}: {error}. Restore the file that the experiment wrote."
             ) from None
     return found

@@ -29,7 +29,9 @@ def reject_misplaced(folder: Path) -> None:
     below = (path for depth in range(1, DEPTH_MAX + 1) for path in folder.glob("*/" * depth + "history.*"))
     if runs := sorted({path.parent for path in below}):
         latest = next((run for run in runs if run.name == "latest"), runs[-1])
-        raise SettingsError(f"{folder} has no history, but its subfolders do. Name one run, such as {latest}")
+        raise SettingsError(
+            f"{folder} contains no history, but its subdirectories do. Specify one run, such as {latest}"
+        )
 
 
 def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> Histories:
@@ -37,10 +39,10 @@ def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> H
     if not paths:
         return Histories(error=f"{HISTORY} is missing. Run the client with --history.")
     if empty := next((path for path in paths if not any(read_lines(path))), None):
-        return Histories(error=f"{empty.name} is empty, so no operation of a client was recorded.")
+        return Histories(error=f"{empty.name} is empty: no client operations were recorded.")
     if other := next(filter(is_jepsen, paths), None):
         if len(paths) > 1:
-            raise SettingsError(f"{other.name} is not the only history. Check each one alone: raftlab verify FILE")
+            raise SettingsError(f"{other.name} is not the only history. Check each one separately: raftlab verify FILE")
         return read_jepsen(other, initial_value)
     try:
         operations = read_history(chain.from_iterable(map(read_objects, paths)))
@@ -48,5 +50,5 @@ def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> H
         return Histories(error=str(error))
     gap = ""
     if isinstance(first := operations[0].id, int) and first > 1:
-        gap = f"The history begins with operation {first} of a client: older lines are missing."
+        gap = f"The history begins with a client's operation {first}: older lines are missing."
     return Histories(operations, gap, initial_value=initial_value)

@@ -75,7 +75,7 @@ class Translator:
             (value,) = read_edn(edn)
             return self._read(value)
         except ValueError:
-            raise ValueError(f"the initial value `{edn}` does not fit a {self.model}") from None
+            raise ValueError(f"the initial value `{edn}` is not valid for a {self.model}") from None
 
     def operation(self, exchange: Exchange) -> Operation:
         """Each part of a transaction may take effect at any moment of it. Raises ValueError."""

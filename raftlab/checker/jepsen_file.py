@@ -66,7 +66,7 @@ def read_calls(path: Path) -> list[Call]:
                 f"entry {number} completes an operation that was not invoked, so older entries are missing"
             )
     if not calls:
-        raise ValueError("it has no operations of clients, whose `process` is a number")
+        raise ValueError("it contains no client operations (entries whose `process` is a number)")
     return calls
 
 

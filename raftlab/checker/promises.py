@@ -10,10 +10,13 @@ OF_MODEL = {
         "counter_bounds",
         "Counter bounds",
         "",
-        "A read includes all acknowledged increments, and only those that were sent.",
+        "A read includes every acknowledged increment, and only increments that were sent.",
     ),
     "set": Rule(
-        "set_membership", "Set membership", "", "A read has all acknowledged elements, and only those that were added."
+        "set_membership",
+        "Set membership",
+        "",
+        "A read contains every acknowledged element, and only elements that were added.",
     ),
 }
 WITH_STALE_READS = Rule(
@@ -22,7 +25,7 @@ WITH_STALE_READS = Rule(
     "",
     "Writes are linearizable, and reads return values that were written.",
 )
-OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read returns the newest acknowledged value.")
+OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read returns the latest acknowledged value.")
 
 
 def as_promised(rule: Rule, run: Run) -> Rule:

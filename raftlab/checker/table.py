@@ -89,7 +89,7 @@ def explain(verdict: Verdict, console: Console) -> None:
         print_wrapped(console, f"verdict.json lists {counted(rest, 'more violation')} of these rules.")
         console.print()
     if verdict.smallest_faults is not None:
-        faults = ", ".join(verdict.smallest_faults) or "none is needed"
+        faults = ", ".join(verdict.smallest_faults) or "none (it fails without faults)"
         print_wrapped(console, f"Smallest set of faults that causes it: {faults}")
 
 

@@ -23,7 +23,7 @@ FORMS_SHARE_MAX = 0.25  # if responses with the same meaning differ more, a new 
 
 ASK = {
     "done": "counts as success, but no read returns the write",
-    "not done": "counts as a definite failure, but reads return the write",
+    "not done": "counts as a missing key, although the key had been written",
     "missing": "counts as a missing key, although the key was written",
 }
 
@@ -134,7 +134,7 @@ class AmbiguousResponses:
         nodes = listed(sorted({each.node for each in group}))
         return (
             f"What does the response `{shortened(one.answer)}` mean? {nodes} sent it for {what}, such as {one.name}. "
-            f"It {ASK[meaning]}.{compared} Describe it in server.yaml, or in the client program."
+            f"It {ASK[meaning]}.{compared} Describe it in server.yaml, or handle it in the client program."
         )
 
 

@@ -30,15 +30,15 @@ from raftlab.installed import write_wheel
 FOLDER = "bug-report"  # in the folder of the run that failed …
 SERVER, RUN = "server", "run"  # … and the folders in it
 EXPERIMENT, ISSUE, REPEAT = "experiment.yaml", "issue.md", "repeat.sh"
-LEFT_OUT = "environment variables, hidden files, files with private keys, and the path of your home folder"
+LEFT_OUT = "environment variables, hidden files, private keys, or the path of your home directory"
 
 TITLES = {  # by what failed, the most serious first
     **{str(finding.__struct_config__.tag): described.title for finding, described in KINDS.items()},
     "write_gap_below": "No write is acknowledged for a long time",
 }
 SCRIPT = """#!/bin/sh
-# Repeats the failure on this machine. Needs Python 3.11 or newer, and the programs that {server} names.
-# The lab is installed to the folder .venv here.
+# Reproduces the failure on this machine. Requires Python 3.11 or newer and the programs used in {server}.
+# Installs raftlab into .venv in this directory.
 set -e
 cd "$(dirname "$0")"
 if [ ! -e .venv/complete ]; then
@@ -58,15 +58,15 @@ def write_bug_report(
     files = gather(run)
     violations = check_run(files).violations
     if not violations:
-        raise SettingsError(f"{run} has no failure. Choose the folder of an experiment that failed.")
+        raise SettingsError(f"The run in {run} did not fail. Choose the directory of a failed experiment.")
     failure = most_telling(violations)
     folder = run / FOLDER
     if folder.exists():
-        raise SettingsError(f"{folder} exists already. Delete it to write a new one.")
+        raise SettingsError(f"{folder} already exists. Delete it to write a new report.")
     steps = tuple(steps_before(failure, files, experiment.steps))
     try:
         copied = copy_server(server, folder / SERVER)
-        say(f"Looking for the fewest faults that cause it, for up to {limit_s:.0f} s:")
+        say(f"Minimizing the set of faults, for up to {limit_s:.0f} s:")
         with tempfile.TemporaryDirectory(prefix="raftlab-") as runs:
             with ForeignServer(server=folder / SERVER / FILE) as nodes:
                 repeater = Repeater(nodes, seed, kind(failure), Path(runs), limit_s)
@@ -83,10 +83,10 @@ def write_bug_report(
     except BaseException:  # even after Ctrl-C
         shutil.rmtree(folder, ignore_errors=True)
         raise
-    say(f"The report has these files of yours: {', '.join(copied.files)}")
-    say(f"It does not have {LEFT_OUT}.")
+    say(f"The report includes your files: {', '.join(copied.files)}")
+    say(f"It does not include {LEFT_OUT}.")
     if not copied.version:
-        say(f"The version of your server is unknown. Add it to {ISSUE}.")
+        say(f"Could not determine your server's version. Add it to {ISSUE}.")
     return folder
 
 
@@ -108,13 +108,13 @@ def how_often(experiment: Experiment, outcomes: Sequence[Outcome]) -> str:
     found = [one.failed for one in outcomes if one.failed is not None]
     counts = Counter(failure for failed in found for failure in failed)
     if not counts:
-        return f"{seen}. It was not seen again in {counted(len(found), 'run')}."
+        return f"{seen}. It did not recur in {counted(len(found), 'run')}."
     lines = [f"- {_title(one)}: in {counts[one]} of {counted(len(found), 'run')}" for one in sorted(counts, key=_rank)]
     return "\n".join([f"{seen}:", *lines])
 
 
 def _title(failure: str) -> str:
-    return TITLES.get(failure, f"An experiment expected {failure}, and did not get it")
+    return TITLES.get(failure, f"The expectation {failure} was not met")
 
 
 def _write_script(folder: Path, experiment: Experiment, seed: int) -> None:
@@ -134,7 +134,7 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
     setup = [
         f"Server: {copied.version or 'unknown version'}",
         f"Lab: raftlab {version.build('raftlab')}, Python {platform.python_version()}, {system}",
-        f"Machine: {os.cpu_count()} processors, load {os.getloadavg()[1]:.1f}",
+        f"Machine: {os.cpu_count()} CPUs, load average {os.getloadavg()[1]:.1f}",
         *(f"Lab in this run: {one.detail}" for one in files.expectations if one.expectation == LAB),
         *(_without_paths(command, folder) for command in copied.commands),
     ]
@@ -142,9 +142,10 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
         f"# {_title(failure)}",
         often,
         evidence(files, [one for one in violations if kind(one) == failure]),
-        f"To repeat it, unpack the attached {FOLDER}.zip and run `sh {FOLDER}/{REPEAT}`. This installs the lab that "
-        f"found it to the same folder, and starts the nodes on your machine. `{RUN}/report.html` shows the run above.",
-        folded("Versions, and the commands of the nodes", setup),
+        f"To reproduce the failure, unpack the attached {FOLDER}.zip and run `sh {FOLDER}/{REPEAT}`. The script "
+        "installs the same version of raftlab into that directory and starts the nodes on your machine. "
+        f"`{RUN}/report.html` shows the run described above.",
+        folded("Versions and node commands", setup),
         folded(FILE, (folder / SERVER / FILE).read_text(encoding="utf-8").splitlines(), "yaml"),
     )
     return f"{parts}\n"

@@ -54,15 +54,15 @@ class _Results(NamedTuple):
 
 @click.group()
 def experiment() -> None:
-    """Inject faults into a cluster, and check what Raft promises.
+    """Inject faults into a cluster, and check Raft's guarantees.
 
-    Exit codes: 0 all expectations passed, 1 one did not, 2 invalid usage or an invalid file.
+    Exit codes: 0 all expectations were met, 1 at least one was not, 2 invalid usage or an invalid file.
     """
 
 
 @experiment.command("list")
 def show_names() -> None:
-    """List the experiments with what each one teaches."""
+    """List the experiments and what each one teaches."""
     for name in read.names():
         click.echo(f"{name:<28} {read.read(read.find(name)).lesson}")
 
@@ -70,7 +70,7 @@ def show_names() -> None:
 @experiment.command()
 @click.argument("name")
 def show(name: str) -> None:
-    """Print the file of the experiment NAME."""
+    """Print the definition of experiment NAME."""
     click.echo(read_text(read.find(name)), nl=False)
 
 
@@ -82,37 +82,44 @@ def show(name: str) -> None:
     type=click.Choice(list(PLACES)),
     help="Platform to run the experiment on (default: simulator, or local with --server).",
 )
-@click.option("--seed", type=int, help="Seed of all random choices (default: 1, or a new one with --duration).")
+@click.option("--seed", type=int, help="Random seed (default: 1, or a new seed with --duration).")
 @click.option("--bug", type=click.Choice(sorted(BUG_NAMES)), help="Inject a known bug into the simulated nodes.")
-@click.option("--raft", type=FILE, help="Python file or program with a Raft of your own, which the nodes run.")
+@click.option("--raft", type=FILE, help="Python file or program that contains your own Raft implementation.")
 @click.option(
     "--server",
     type=FILE,
-    help="Test your own server, which this file describes. `raftlab server new` writes one.",
+    help="Test your own server, as described in this file (see `raftlab server new`).",
 )
-@click.option("--duration", callback=to_seconds, help="Repeat the steps at random for this time, such as 10m or 90s.")
+@click.option(
+    "--duration", callback=to_seconds, help="Repeat the steps in random order for this long, such as 10m or 90s."
+)
 @click.option(
     "--time-limit",
     callback=to_seconds,
-    help="Time after which `all` begins no more experiments (default: 5m with --server, otherwise none).",
+    help="Time after which `all` stops starting experiments (default: 5m with --server, otherwise no limit).",
 )
 @click.option(
     "--jobs",
     type=click.IntRange(1, 64),
-    help="With --on local: number of experiments that `all` runs side by side (default: one per two idle cores).",
+    help="With --on local: number of experiments that `all` runs in parallel (default: one per two idle cores).",
 )
 @release_options
 @click.option(
     "--registry",
-    help="With --server: registry from which the cluster pulls images (default: that of the lab on kind).",
+    help="With --server: registry that the cluster pulls images from (default: the lab's registry on kind).",
 )
-@click.option("--yes", is_flag=True, help="Break pods that run without the lab, and do not ask before.")
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object. The other output goes to standard error.")
+@click.option("--yes", is_flag=True, help="Inject faults into existing pods without asking for confirmation.")
+@click.option(
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print the results as one JSON object. All other output goes to standard error.",
+)
 @click.pass_context
 def run_named(call: click.Context, /, as_json: bool, **options: Any) -> None:
-    """Run one experiment, or all that the platform can do.
+    """Run one experiment, or all that the platform supports.
 
-    --namespace and --context select the release for the platform kubernetes.
+    With --on kubernetes, --namespace and --context select the Helm release.
     """
     results = _Results([], {}, [])
     with json_output(results.rows, results.coverage) if as_json else nullcontext():
@@ -172,20 +179,22 @@ def _run(
 
 @experiment.command("bug-report")
 @click.argument("folder", metavar="DIR", type=click.Path(path_type=Path, exists=True, file_okay=False))
-@click.option("--time-limit", callback=to_seconds, default="5m", help="Time for all runs.")
+@click.option("--time-limit", callback=to_seconds, default="5m", help="Time limit for all runs combined.")
 def bug_report(folder: Path, time_limit: float) -> None:
-    """Write a bug report about a server that has failed. DIR is the folder of the run.
+    """Write a bug report for a failed server. DIR is the run's directory.
 
-    The experiment runs again with fewer faults, to find those that are enough. DIR/bug-report then has a text for an
-    issue, and all that others need to repeat the failure.
+    Reruns the experiment to find the smallest set of faults that causes the failure. DIR/bug-report then contains an
+    issue draft and everything needed to reproduce the failure.
     """
     command = shlex.split(gather(folder).repeat)
     try:
         given = run_named.make_context("run", command[3:]).params
     except click.BadParameter as error:
-        raise SettingsError(f"{error.message} Run this command where you ran the experiment.") from None
+        raise SettingsError(
+            f"{error.message} Run this command from the directory where you ran the experiment."
+        ) from None
     if not given["server"]:
-        raise SettingsError(f"{folder} is no run with --server. To repeat it: {shlex.join(command)}")
+        raise SettingsError(f"The run in {folder} did not use --server. To repeat it: {shlex.join(command)}")
     if describes_pods(given["server"]):
         raise SettingsError(f"The lab cannot start this server for a bug report. Send {folder}/report.html instead.")
     nodes, duration, seed = ForeignServer(server=given["server"]), given["duration"], given["seed"]
@@ -194,7 +203,7 @@ def bug_report(folder: Path, time_limit: float) -> None:
         random_experiment([*chosen.values()], duration, seed, nodes.nodes) if duration else next(iter(chosen.values()))
     )
     written = write_bug_report(folder, given["server"], one, seed, time_limit, click.echo)
-    click.echo(f"Wrote {written}.zip, and {written}/{ISSUE} with the text of an issue.")
+    click.echo(f"Wrote {written}.zip and the issue draft {written}/{ISSUE}.")
 
 
 def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], dict[str, str]]:
@@ -214,7 +223,7 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
         except ValueError as error:  # a step has another node as its target
             where, problems[argument] = str(path), str(error)
     if name != "all" and problems:
-        hint = f" Possible with --server: {', '.join(_choose_experiments('all', place, platform)[0])}."
+        hint = f" Available with --server: {', '.join(_choose_experiments('all', place, platform)[0])}."
         raise SettingsError(f"{where}: {problems[name]}{hint * problems[name].endswith(NOT_FROM_OUTSIDE)}")
     order = {argument: number for number, argument in enumerate(FIRST)}
     ordered = sorted(
@@ -231,7 +240,7 @@ def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> tup
         problem = platform.forbids(step)
         if step.action not in platform.actions:
             able = [other for other, kind in PLATFORMS.items() if step.action in kind.actions]
-            reason = f"{place} cannot do {step.action}. Platforms that can: {', '.join(able)}."
+            reason = f"{place} does not support {step.action}. Platforms that do: {', '.join(able)}."
             problem = platform.lacks(step.action) or reason
         if problem:
             return f"{path}:{item_line(path, 'steps', number)}", problem

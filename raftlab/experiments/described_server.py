@@ -27,9 +27,9 @@ from raftlab.foreign.trial import NO_PROXY, Trial
 from raftlab.remote import sockets, system_calls
 from raftlab.remote.release import Release
 
-NOT_FROM_OUTSIDE = "is not possible from outside."
+NOT_FROM_OUTSIDE = "is not supported with --server."
 NEEDS = {"failover": "failover", "old_leader_read": "failover", "snapshot_catch_up": "snapshots"}  # by situation
-IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this."
+IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this fault."
 
 
 def lacked(behavior: Behavior, situation: str) -> str:
@@ -40,7 +40,7 @@ def lacked(behavior: Behavior, situation: str) -> str:
 def not_tested(behavior: Behavior) -> list[str]:
     """The operations that the description lacks, and the anomalies that it allows."""
     missing = [op for op in MORE_OPERATIONS if op not in behavior.more_operations]
-    twice = ", so a write that is applied twice is invisible" * (len(missing) == len(MORE_OPERATIONS))
+    twice = ", so duplicate writes go undetected" * (len(missing) == len(MORE_OPERATIONS))
     found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
     found += ["stale reads: allowed by server.yaml"] * (behavior.stale_reads or behavior.asynchronous)
     return found + ["lost writes: allowed by server.yaml"] * behavior.asynchronous
@@ -71,7 +71,7 @@ class DescribedServer(Deployment):
         if self._server.in_memory and step.action in ENDS_PROCESS and step.target in ("all", "majority"):
             return IN_MEMORY
         if self._server.in_memory and step.action in DiskFaults.actions:
-            return "The server keeps nothing on disk, so this has no effect."
+            return "The server keeps nothing on disk, so disk faults have no effect."
         return ""
 
     def cannot_reach(self, situation: str) -> str:
@@ -111,10 +111,10 @@ class ServerProcesses(DescribedServer):
         server = read_server(file, runs_here=True)
         impossible: dict[str, str] = {}
         if problem := system_calls.problem():
-            impossible |= dict.fromkeys(DiskFaults.actions, f"is not possible: {problem}")
+            impossible |= dict.fromkeys(DiskFaults.actions, f"is unavailable: {problem}")
         # If all nodes have the same addresses for each other, only the kernel knows who opens a connection.
         if not sockets.is_possible() and server.placeholders & {"advertise", "cluster"}:
-            why = "needs Linux if all nodes get the same list. Use {peers}."
+            why = "requires Linux if all nodes get the same address list. Use {peers}."
             impossible |= dict.fromkeys(NetworkFaults.actions, why)
         super().__init__(server, file.parent, impossible)
 

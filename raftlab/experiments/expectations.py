@@ -107,9 +107,9 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     failed = [one for one in results if one.status == "failed" and one.expectation.partition(":")[0] not in SAFETY]
     is_foreign = observed.evidence.recovery is not None  # the nodes of this project do not wait for the lab
     limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
-    late = "late by at most: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
+    late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
     if max(observed.late_s.values(), default=0.0) > limit_s:
-        slow = f"too slow to check everything ({late}). Close other programs and run it again"
+        slow = f"too slow to check everything ({late}). Close other programs and try again"
         doubts.insert(0, Result(LAB, "inconclusive", slow))
     elif is_foreign:
         results.append(Result(LAB, "passed", late))
@@ -142,7 +142,7 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
             results.append(Result(f"{name}: not promised", *CHECKS[name](observed, PROMISES[name])))
             continue
         if name == "linearizable" and evidence.allows_stale_reads:
-            results.append(Result(f"{name}: but for stale reads", *CHECKS[name](observed, expected)))
+            results.append(Result(f"{name}: except stale reads", *CHECKS[name](observed, expected)))
             continue
         limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
         if name == "write_gap_below":  # the time for which the lab holds a fault is not the server's
@@ -181,7 +181,7 @@ def _status(passed: bool) -> Status:
 def _raft_rules(evidence: Evidence) -> Finding:
     if evidence.violations:
         rules = dict.fromkeys(violation.rule for violation in evidence.violations)
-        return "failed", f"{evidence.violations[0].what} Broken rules: {', '.join(rules)}."
+        return "failed", f"{evidence.violations[0].what} Violated rules: {', '.join(rules)}."
     if evidence.missing:
         return "inconclusive", "; ".join(evidence.missing)
     return "passed", f"checked on {evidence.rules_checked_on}"
@@ -195,7 +195,7 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
     slowest_s, last = 0.0, ""
     hits = [fault for fault in observed.faults if fault.unseats]
     if not hits:
-        return "inconclusive", "no step hit a leader"
+        return "inconclusive", "no step affected a leader"
     for hit in hits:
         possible_s = hit.at_s + seconds(hit.step.duration) + hit.held_s if hit.stops_majority else hit.at_s
         election = next((one for one in observed.evidence.elections if one.at_s > possible_s), None)

@@ -1,4 +1,4 @@
-"""The format of an experiment file. The descriptions of the fields are also the texts of error messages and docs."""
+"""The experiment file format. The field descriptions also appear in error messages and in the docs."""
 
 from collections.abc import Sequence
 from typing import Annotated, NamedTuple
@@ -21,9 +21,9 @@ SITUATION_NAMES = (
 
 RANDOM_FAULTS = "random-faults"  # the name of an experiment with random steps
 
-Duration = Annotated[str, Meta(pattern=r"^\d+(\.\d+)?(ms|s)$", description="a time such as 500ms or 5s")]
-Count = Annotated[int, Meta(ge=0, description="a number from 0")]
-Share = Annotated[float, Meta(gt=0, le=1, description="a share above 0 and up to 1")]
+Duration = Annotated[str, Meta(pattern=r"^\d+(\.\d+)?(ms|s)$", description="a duration such as 500ms or 5s")]
+Count = Annotated[int, Meta(ge=0, description="a non-negative integer")]
+Share = Annotated[float, Meta(gt=0, le=1, description="a fraction greater than 0 and at most 1")]
 Flag = Annotated[bool, Meta(description="true or false")]
 ActionName = Annotated[str, Meta(pattern=f"^({'|'.join(ACTIONS)})$", description=f"one of {', '.join(ACTIONS)}")]
 Target = Annotated[
@@ -38,7 +38,7 @@ SituationName = Annotated[str, Meta(pattern=f"^({'|'.join(SITUATION_NAMES)})$")]
 Reach = Annotated[tuple[SituationName, ...], Meta(description=f"a list of {', '.join(SITUATION_NAMES)}")]
 Direction = Annotated[
     str,
-    Meta(pattern="^(both|from|to)$", description="both, from (messages of the target) or to (messages to the target)"),
+    Meta(pattern="^(both|from|to)$", description="both, from (outgoing messages) or to (incoming messages)"),
 ]
 
 
@@ -79,9 +79,9 @@ class Step(_Fields, frozen=True, kw_only=True):
         allowed = ("action", "at", "duration", "until", *ACTIONS[self.action].options)
         for field in msgspec.structs.fields(Step):
             if field.name not in allowed and getattr(self, field.name) != field.default:
-                raise ValueError(f"{field.name}: {self.action} does not have this option. Remove it.")
+                raise ValueError(f"{field.name}: {self.action} does not take this option. Remove it.")
         if self.target in SHAPES and self.action != "partition":
-            raise ValueError(f"target: {self.target} is a shape of partitions, not a target of {self.action}.")
+            raise ValueError(f"target: {self.target} is a partition topology, not a valid target for {self.action}.")
         if self.target in SHAPES and self.direction != "both":
             raise ValueError(f"direction: a {self.target} has no direction. Remove it.")
 
@@ -120,7 +120,7 @@ class Experiment(_Fields, frozen=True, kw_only=True):
         names = {f"n{number}" for number in range(1, self.nodes + 1 + added)}
         for step in self.steps:
             if step.target.startswith("n") and step.target not in names:
-                raise ValueError(f"steps: target {step.target} is none of the {len(names)} nodes.")
+                raise ValueError(f"steps: target {step.target} is not one of the {len(names)} nodes.")
 
 
 class Moment(NamedTuple):

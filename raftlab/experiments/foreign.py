@@ -71,7 +71,7 @@ class ServerPlatform(LivePlatform):
 
     def forbids(self, step: Step) -> str:
         if self.active and not self.starts_nodes:  # an error has ended the last experiment, and the nodes stay
-            return "A fault of the last experiment may still act."
+            return "A fault from the previous experiment may still be active."
         return self._deployment.forbids(step)
 
     def cannot_reach(self, situation: str) -> str:
@@ -142,7 +142,9 @@ class ServerPlatform(LivePlatform):
         assert self._cluster
         needs_messages = len(writes) > 1 or self._forwards
         if needs_messages and (past := self._cluster.shortcuts()):  # the leader would look like any other node
-            self._led = Effect("unknown", f"leader unknown, because {past[0]} Or set `leader` in server.yaml.")
+            self._led = Effect(
+                "unknown", f"leader unknown, because {past[0]} Alternatively, set `leader` in server.yaml."
+            )
             return True
         if len(writes) > 1 and self._proxy and not any(one.step.action in NetworkFaults.actions for one in self.active):
             self._proxy.change([], dict.fromkeys(self._names, FORWARD_S), {})
@@ -165,7 +167,10 @@ class ServerPlatform(LivePlatform):
         if len(found) != 1 or not self._writes(self._pace.write_interval_s):
             self._led = Effect("unknown", f"leader unknown: `leader` succeeds for {counted(len(found), 'node')}")
             return False
-        self._last_leader, self._led = found[0], Effect("installed", f"{found[0]} led, according to `leader`")
+        self._last_leader, self._led = (
+            found[0],
+            Effect("installed", f"{found[0]} was the leader, according to `leader`"),
+        )
         return True
 
     def _writes(self, within_s: float) -> dict[str, list[float]]:

@@ -17,7 +17,7 @@ from raftlab.remote.disk import Loss
 _DID = {
     "partition": "held back",
     "delay": "delayed",
-    "drop": "lost packets of",
+    "drop": "dropped packets from",
     "slow_disk": "delayed",
     "failing_disk": "rejected",
 }
@@ -52,7 +52,7 @@ class ProcessFaults:
 def _stopped(processes: Calls, names: Collection[str]) -> str:
     """Name the nodes that have ended by themselves; "" if all run."""
     return "; ".join(
-        f"{name} did not run: exit code {code}" for name, code in processes.ended().items() if name in names
+        f"{name} was not running: exit code {code}" for name, code in processes.ended().items() if name in names
     )
 
 
@@ -88,7 +88,7 @@ class DiskFaults:
             return Effect()
         self._active.remove(fault)
         count = self._change(fault.nodes) - self._syncs.pop(id(fault))
-        did = f"{_DID[fault.step.action]} {counted(count, 'sync')} of {listed(fault.nodes)}"
+        did = f"{_DID[fault.step.action]} {counted(count, 'sync')} on {listed(fault.nodes)}"
         if fault.step.action == "failing_disk":
             ended = {name: code for name, code in self._processes.ended().items() if name in fault.nodes}
             by_itself = [name for name, code in ended.items() if code != -signal.SIGKILL]
@@ -128,7 +128,7 @@ def effect_of(losses: Mapping[str, Loss]) -> Effect:
 def _in_words(lost: Mapping[str, int]) -> str:
     """The lost bytes of the file that lost most, and the number of the others."""
     file, count = max(lost.items(), key=lambda item: item[1])
-    others = f" and data of {counted(len(lost) - 1, 'other file')}" if len(lost) > 1 else ""
+    others = f" and data in {counted(len(lost) - 1, 'other file')}" if len(lost) > 1 else ""
     return f"{counted(count, 'unsynced byte')} of `{file}`{others}"
 
 
@@ -158,8 +158,10 @@ class NetworkFaults:
         if past := next((one for one in shortcuts if _concerns(fault, one.sender, one.to)), None):
             return Effect("skipped", str(past))
         if not count:
-            return Effect("skipped", f"{listed(fault.nodes)} sent no message to another node, and got none")
-        return Effect("installed", f"{_DID[fault.step.action]} {counted(count, 'message')} of {listed(fault.nodes)}")
+            return Effect("skipped", f"{listed(fault.nodes)} exchanged no messages with other nodes")
+        return Effect(
+            "installed", f"{_DID[fault.step.action]} {counted(count, 'message')} involving {listed(fault.nodes)}"
+        )
 
     def _change(self) -> None:
         slow, lossy = ([one for one in self._active if one.step.action == action] for action in ("delay", "drop"))

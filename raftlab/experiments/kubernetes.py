@@ -36,7 +36,9 @@ class Kubernetes(RaftNodes):
         self._may_get_machines = True  # some clusters start them on demand
 
     def cannot_reach(self, situation: str) -> str:
-        return "The lab cannot lower the snapshot threshold of a release." if situation == "snapshot_catch_up" else ""
+        return (
+            "The lab cannot lower the snapshot threshold of a Helm release." if situation == "snapshot_catch_up" else ""
+        )
 
     def __enter__(self) -> Self:
         super().__enter__()
@@ -78,7 +80,7 @@ class Kubernetes(RaftNodes):
         for name, client in yaml.safe_load(written).items():
             if client["role"] == "admin":
                 return str(name)
-        raise RaftLabError("No client of this release has the role admin. Add one to the chart's value auth.clients.")
+        raise RaftLabError("This release has no client with the admin role. Add one to the Helm value auth.clients.")
 
     def node_ids(self) -> list[str]:
         """The pods of the StatefulSet."""
@@ -133,7 +135,7 @@ class Kubernetes(RaftNodes):
             if nodes > self._replicas_before:
                 with contextlib.suppress(RaftLabError):  # the first problem is the cause
                     self._resize(self._replicas_before)
-            raise PodsError(f"The cluster did not get {nodes} voters {problem}")
+            raise PodsError(f"The cluster did not reach {nodes} voters {problem}")
 
     def _wait_for_voters(self, is_done: Callable[[set[str]], bool]) -> str:
         """Wait for a change of the voters. Returns why it does not happen; "" if it does."""
@@ -158,7 +160,7 @@ class Kubernetes(RaftNodes):
         members = wait(lambda: voters_of(self.control.statuses()), LEADER_S)
         if not members:
             reason = why_not_ready(self._release, NODES, self._replicas) or "Check `raftctl status`."
-            raise PodsError(f"The cluster had no leader within {LEADER_S:g} s. {reason}")
+            raise PodsError(f"No leader was elected within {LEADER_S:g} s. {reason}")
         return members
 
     def _scale(self, nodes: int) -> None:

@@ -20,18 +20,20 @@ def find_leader(
     sent to each other node at least. If the server `forwards` writes, the leader may have had no client just now.
     """
     if not writes:
-        return "", Effect("unknown", "no node acknowledged a write just before, so the leader is unknown")
+        return "", Effect("unknown", "leader unknown: no node had recently acknowledged a write")
     first, *others = sorted(writes, key=lambda name: median(writes[name]))
     if not others and not forwards:
         count = counted(len(writes[first]), "write")
-        return first, Effect("installed", f"{first} led: it acknowledged {count} just before")
+        return first, Effect("installed", f"{first} was the leader: it had just acknowledged {count}")
     # Nodes that forward writes to the leader need one more round trip.
     later_s = median(writes[others[0]]) - median(writes[first]) if others else 0.0
     if delayed and later_s > 1.5 * FORWARD_S and {*sent} <= {*writes}:
-        return first, Effect("installed", f"{first} led: writes at {others[0]} took {1000 * later_s:.0f} ms longer")
+        return first, Effect(
+            "installed", f"{first} was the leader: writes to {others[0]} took {1000 * later_s:.0f} ms longer"
+        )
     # All nodes seem equally fast if client programs look for the leader. But only it sends entries to all others.
     first, second, *_ = [*sorted({**writes, **sent}, key=lambda name: -sent.get(name, 0)), "another node"]
     if sent.get(first, 0) > 2 * sent.get(second, 0) + FEW:
-        return first, Effect("installed", f"{first} led: it sent the most messages to all others")
-    known = " and send messages to all" if sent.get(second) else ", and the lab cannot see their messages"
-    return first, Effect("unknown", f"{first} or {second} led: both acknowledge writes{known}")
+        return first, Effect("installed", f"{first} was the leader: it sent the most messages to its peers")
+    known = " and send messages to all peers" if sent.get(second) else ", and the lab cannot see their messages"
+    return first, Effect("unknown", f"{first} or {second} was the leader: both acknowledge writes{known}")

@@ -53,7 +53,7 @@ class Local(RaftNodes):
         self._settings: dict[str, Setting] = {**SETTINGS, "implementation": str(raft.resolve()) if raft else ""}
 
     def lacks(self, action: str) -> str:
-        return super().lacks(action) or f"{action} is not possible: {system_calls.problem()}" * (
+        return super().lacks(action) or f"{action} is unavailable: {system_calls.problem()}" * (
             action in DiskFaults.actions
         )
 

@@ -47,7 +47,7 @@ def check_majority(operations: Sequence[Operation], faults: Sequence[Fault], nod
     if not alone:
         return Outcome("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
-        return Outcome("passed", f"only {counted(len(alone), 'write')} without a quorum: too few for a proof")
+        return Outcome("passed", f"only {counted(len(alone), 'write')} without a quorum: too few to prove a violation")
     names = tuple(sorted({one.node for one in alone}))
     finding = WriteWithoutQuorum(names, len(alone), min(alone, key=lambda one: one.end))
     return Outcome("failed", headline(finding), (finding,))

@@ -23,7 +23,7 @@ def evidence(run: Run, violations: Sequence[Violation]) -> str:
         shown.what,
         "\n".join(f"- {reason}" for reason in shown.why),
         f"Usual causes: {shown.cause}" if shown.cause else "",
-        folded("Output of the nodes at that moment (UTC)", printed),
+        folded("Node output at that time (UTC)", printed),
     )
 
 

@@ -35,7 +35,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
         console.print(f"verdict.json lists {counted(rest, 'more violation')}.\n")
     events = around(run, shown)
     if any(event["node"] for event in events):
-        click.echo("Output of the nodes around this moment:")
+        click.echo("Node output around that time:")
         show(list(run.outputs), events)
         click.echo()
     return shown[0].what if shown else ""

@@ -69,7 +69,7 @@ class Platform(Cluster):
 
     def lacks(self, action: str) -> str:
         """Why an action is impossible, if there is more to say than the names of the platforms that can do it."""
-        return f"{action} needs the built-in Raft. Remove --raft." if action in LACKS else ""
+        return f"{action} requires the built-in Raft. Remove --raft." if action in LACKS else ""
 
     def forbids(self, step: Step) -> str:  # noqa: ARG002
         """Why no server of this kind can survive a step, although the platform can do it; "" if one can."""
@@ -97,7 +97,7 @@ class Platform(Cluster):
         """Do the fault to its nodes."""
         self.faults.append(fault)
         self.active.append(fault)
-        problem = self._injector(fault).begin(fault) if fault.nodes else f"no node was the {fault.step.target}"
+        problem = self._injector(fault).begin(fault) if fault.nodes else f"found no {fault.step.target} to target"
         fault.acted_s = self.now_s() + self.clock_error_s, math.inf
         if problem:
             fault.effect += Effect("skipped", problem)

@@ -36,7 +36,7 @@ def choose(place: str | None, given: Collection[str], is_running: bool = False) 
     platforms = RUNNING if is_running else WITH_SERVER if "server" in given else PLATFORMS
     place = place or next(iter(platforms))
     if place not in platforms:
-        what = "A server that runs already" if is_running else "--server" if "server" in given else "This command"
+        what = "An already running server" if is_running else "--server" if "server" in given else "This command"
         raise click.UsageError(f"{what} needs --on {' or '.join(platforms)}.")
     for name in given:
         if name in options_of(platforms[place]):

@@ -26,11 +26,13 @@ def renaming(owners: Collection[str]) -> frozenset[str]:
 
 def find_impossible(release: Release, pods: Collection[Object], no_privileges: str) -> dict[str, str]:
     """The actions that are not possible, with their reasons. `no_privileges` is why no privileged pod may start."""
-    found = dict.fromkeys(renaming(owners_of(pods)), "without a StatefulSet, these pods return with other names")
+    found = dict.fromkeys(
+        renaming(owners_of(pods)), "without a StatefulSet, these pods are recreated with different names"
+    )
     if not release.may("delete", "persistentvolumeclaims"):
-        found["lose_disk"] = "you may not delete volumes"
+        found["lose_disk"] = "you lack permission to delete volumes"
     if not release.may("delete", "pods"):
-        found |= dict.fromkeys(DELETING, "you may not delete pods")
+        found |= dict.fromkeys(DELETING, "you lack permission to delete pods")
     if no_privileges:
         found |= dict.fromkeys(("kill", "pause"), f"Kubernetes rejects a privileged pod: {no_privileges}")
     if any(pod["spec"].get("hostNetwork") for pod in pods):
@@ -57,7 +59,7 @@ class PodFaults:
             problems = {name: self._cluster.cut(name, _reachable(fault, name), planned_s) for name in nodes}
             return "; ".join(f"{name} was not isolated: {problem}" for name, problem in problems.items() if problem)
         act = self._cluster.kill if action == "kill" else lambda names: self._cluster.pause(names, planned_s)
-        return "; ".join(f"{name} had no process" for name, count in act(nodes).items() if not count)
+        return "; ".join(f"{name} had no running process" for name, count in act(nodes).items() if not count)
 
     def end(self, fault: Fault) -> Effect:
         """Wait until deleted pods are back, or undo the fault."""
@@ -66,17 +68,17 @@ class PodFaults:
             problem = self._cluster.wait_for(fault.nodes)
             return Effect("unknown", problem) if problem else Effect(what=f"Kubernetes recreated {names}")
         if action == "kill":
-            return Effect(what="Kubernetes restarts killed containers at once")
+            return Effect(what="Kubernetes restarts killed containers immediately")
         over = [name for name in fault.nodes if not self._cluster.end_fault(_NAMES[action], name)]
         if fault.effect.state == "skipped":
             return Effect()
         if over:
-            return Effect("unknown", f"the fault of {listed(over)} timed out before its planned end")
+            return Effect("unknown", f"the fault on {listed(over)} timed out before its planned end")
         return Effect(what=_DID[action].format(names))
 
 
 _NAMES = {"pause": "pause", "partition": "cut"}  # of the calls in remote/machine.py
-_DID = {"pause": "suspended all processes of {}", "partition": "only clients reached {}"}
+_DID = {"pause": "suspended all processes in {}", "partition": "only clients could reach {}"}
 
 
 def _reachable(fault: Fault, name: str) -> list[str]:
@@ -87,7 +89,7 @@ def _reachable(fault: Fault, name: str) -> list[str]:
 def in_words(actions: frozenset[str], count: int) -> str:
     """What will happen to that many pods, for the user who must agree."""
     words = {
-        "restart": "delete them with their grace period",
+        "restart": "delete them gracefully",
         "kill": "kill their processes",
         "pause": "suspend their processes",
         "partition": "isolate them from each other and from the API server",

@@ -83,7 +83,7 @@ class NodeFaults:
         """The fault ends by itself, and the nodes have confirmed it. One that could be held has to end earlier."""
         is_held = fault.step.until and fault.step.action in RENEWABLE
         problem = self._request(fault, AT_ONCE_S) if is_held else ""
-        return Effect("unknown", f"it could not be ended: {problem}") if problem else Effect()
+        return Effect("unknown", f"it could not be cleared: {problem}") if problem else Effect()
 
     def _cut(self, fault: Fault, duration_s: float) -> list[str]:
         """Block the links at both ends, so that they stay cut if a node restarts. A node that is down cannot do it."""
@@ -175,7 +175,7 @@ class RaftNodes(LivePlatform):
             voters=self._voters,
             violations=verdict.violations,
             missing=[f"{check.name}: {what}" for check in verdict.checks for what in check.missing],
-            rules_checked_on=f"{sum(log.lines for log in run.logs):,} log lines of {len(run.logs)} nodes",
+            rules_checked_on=f"{sum(log.lines for log in run.logs):,} log lines from {len(run.logs)} nodes",
         )
 
     def _read_effects(self) -> None:
@@ -191,7 +191,7 @@ class RaftNodes(LivePlatform):
                 fault.synced_s = dict.fromkeys(lost, fault.at_s)  # these nodes track their own writes
             own = [line.event.messages for line in lines if fault.at_s < unix_s(line) < fault.end_s + LOGGED_S]
             if fault.step.action in NETWORK_FAULTS and own:
-                did = f"affected {counted(sum(own), 'message')} of {listed(fault.nodes)}"
+                did = f"affected {counted(sum(own), 'message')} involving {listed(fault.nodes)}"
                 fault.effect += Effect("installed" if sum(own) else "skipped", did)
 
     def _settled(self, statuses: dict[str, NodeStatus]) -> bool:

@@ -20,7 +20,7 @@ def to_seconds(_: click.Context, parameter: click.Parameter, text: str | None) -
     if text is None:
         return None
     if not re.fullmatch(r"[1-9]\d{0,4}[smh]", text):
-        raise click.BadParameter(f"expected a time such as 90s or 10m, found {text!r}.", param=parameter)
+        raise click.BadParameter(f"expected a duration such as 90s or 10m, found {text!r}.", param=parameter)
     return seconds(text)
 
 

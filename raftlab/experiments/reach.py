@@ -28,7 +28,8 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
         return fault
     what = (
         f"{listed(sorted({one.node for one in executed}))} executed {counted(len(executed), 'operation')} during the "
-        "fault. The client program must ask only the given node, and the node's command must start all its processes"
+        "fault. The client program must contact only the given node, and the node's command must start all of its "
+        "processes"
     )
     return replace(fault, effect=Effect("skipped", what))
 
@@ -58,7 +59,7 @@ def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault])
         return f"Add `until: {name}` to the step."
     if seen.elections is None:
         return SITUATIONS[name].setting
-    return "Increase the `duration` of the step." if name in HOLDS else ""
+    return "Increase the step's `duration`." if name in HOLDS else ""
 
 
 def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool) -> Iterator[tuple[str, str]]:
@@ -69,7 +70,7 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
         fix = " If the server is slow, increase `start_timeout_s` in server.yaml." * is_foreign
         yield "warm_up", f"only {len(warm_up)} of {seen.limits.warm_up_writes} writes before the first step.{fix}"
     if not forwards and len(several := primaries(seen, ended_s)) > 1:
-        fix = "If the server needs longer, increase `failover_timeout_s` in server.yaml."
+        fix = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
         yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"
     reads = (one for one in seen.operations if one.op == "get" and one.result == "ok" and one.call / 1e9 >= ended_s)
     written = {one.key for one in seen.acknowledged()}

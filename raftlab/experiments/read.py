@@ -23,7 +23,9 @@ def find(name: str) -> Path:
         return FOLDER / f"{name}.yaml"
     if Path(name).is_file():
         return Path(name)
-    raise SettingsError(f"No experiment and no file is named {name!r}. `raftlab experiment list` shows the names.")
+    raise SettingsError(
+        f"There is no experiment or file named {name!r}. Run `raftlab experiment list` to see the names."
+    )
 
 
 def read(path: Path) -> Experiment:

@@ -87,7 +87,7 @@ def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bo
 def damage(seen: Responses) -> str:
     """What the user must repair; "" if nothing."""
     lost = seen.not_rejoined
-    return f"{listed(lost)} did not rejoin without its volume, and may need a repair." if lost else ""
+    return f"{listed(lost)} did not rejoin after losing its volume, and may need manual repair." if lost else ""
 
 
 def _unavailable(seen: Responses) -> WritesUnavailable:

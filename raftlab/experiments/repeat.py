@@ -64,7 +64,7 @@ class Repeater:
             while runs < TRIES and not found and self._has_time(RUNS + 1):
                 runs += 1
                 found = bool(self._run(with_steps(steps)).failed)
-            result = f"did not fail in {counted(runs, 'run')}" if runs else "not tried, because the time was over"
+            result = f"did not fail in {counted(runs, 'run')}" if runs else "not tried: out of time"
             say(f"  {listed(in_words(steps) or ['no fault'])}: {'fails' if found else result}")
             return found
 

@@ -30,7 +30,7 @@ def run(experiment: Experiment, platform: Platform, seed: int, folder: Path, say
     try:
         return _run(experiment, platform, random.Random(seed), say)
     except InvariantError as error:  # a platform that checks Raft's rules all the time stops at once
-        results = _inconclusive(experiment, "the run stopped at the broken rule")
+        results = _inconclusive(experiment, "the run stopped at the first violation")
         violation = error.violation if isinstance(error, ViolationError) else None
         return [Result(RULES, "failed", str(error), violation), *results[1:]]
 

@@ -37,7 +37,7 @@ def create(name: str, repeat: str) -> Path:
         (folder / REPEAT_FILE).write_text(f"{repeat}\n", encoding="utf-8")
     except OSError as error:
         raise SettingsError(
-            f"Cannot create {folder}: {error.strerror}. Run the command in a folder where you can create files."
+            f"Cannot create {folder}: {error.strerror}. Run the command in a writable directory."
         ) from None
     return folder
 

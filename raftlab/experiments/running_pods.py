@@ -42,8 +42,8 @@ class RunningDatabase(Deployment):
         self._pods = find_pods(self._release, self._file.pods)
         if waiting := [name for name, pod in self._pods.items() if not pod["status"].get("podIP")]:
             raise RaftLabError(
-                f"Not all pods have started: {listed(waiting)}. Wait until "
-                f"`kubectl get pods -n {release.namespace}` shows them as ready."
+                f"Not all pods have started: {listed(waiting)}. Wait until `kubectl get pods -n {release.namespace}` "
+                "shows that they are ready."
             )
         if self._file.service:
             self._release.kubectl("get", "service", self._file.service.partition(":")[0])
@@ -63,8 +63,8 @@ class RunningDatabase(Deployment):
 
     def lacks(self, action: str) -> str:
         if action in self._impossible:
-            return f"{action} is not possible: {self._impossible[action]}"
-        return f"{action} is not possible with a running database. Possible: {', '.join(sorted(self.actions))}."
+            return f"{action} is unavailable: {self._impossible[action]}"
+        return f"{action} is not supported on a running database. Supported actions: {', '.join(sorted(self.actions))}."
 
     def forbids(self, step: Step) -> str:
         """What cannot be done to pods from outside, or proves nothing about such a server."""
@@ -73,16 +73,16 @@ class RunningDatabase(Deployment):
         if step.action == "partition" and (step.target in SHAPES or step.direction != "both"):
             return "Pods can only be isolated completely."
         if step.action == "partition" and not self.is_raft and step.target in ("all", "majority"):
-            return "A primary needs no majority."
+            return "A primary does not need a majority."
         if step.target == "minority" and 0 < self.nodes < 3:
-            return "Fewer than three pods have no minority."
+            return "A minority requires at least three pods."
         if step.action == "kill" and step.target == "majority":
-            return "Kubernetes restarts killed containers at once."
+            return "Kubernetes restarts killed containers immediately."
         return ""
 
     def cannot_reach(self, situation: str) -> str:
         if situation == "snapshot_catch_up":
-            return "The lab writes no bulk data to a running database."
+            return "The lab does not write bulk data to a running database."
         return lacked(self.behavior, situation)
 
     def untested(self) -> list[str]:
@@ -96,13 +96,13 @@ class RunningDatabase(Deployment):
         say(f"The lab will write to them, and inject faults into {in_words(actions, self.nodes)}.")
         if "lose_disk" in actions:
             claims = [claim for pod in self._pods.values() for claim in volumes_of(pod)]
-            say(f"Volumes that can be deleted: {', '.join(claims) or 'none'}")
+            say(f"Volumes that may be deleted: {', '.join(claims) or 'none'}")
         if self._means == "machines":
-            say("It starts a privileged pod on each of their machines.")
+            say("The lab will start a privileged pod on each of their machines.")
         if self._guests.own_namespace:
             say(
-                f"{self._release.namespace} forbids such pods. For these, the lab creates the namespace "
-                f"{self._guests.own_namespace}, and deletes it at the end."
+                f"{self._release.namespace} forbids privileged pods, so the lab will create the namespace "
+                f"{self._guests.own_namespace} for them and delete it afterwards."
             )
         for line in self._limits(actions):
             say(line)
@@ -117,14 +117,17 @@ class RunningDatabase(Deployment):
         """What the user's rights and these pods do not allow."""
         for why in dict.fromkeys(self._impossible.values()):
             names = sorted(action for action, reason in self._impossible.items() if reason == why)
-            yield f"No {' and no '.join(names)}: {why}"
+            yield f"Unavailable ({', '.join(names)}): {why}"
         if self._means == "policies" and "partition" in actions:
             yield (
-                "A NetworkPolicy isolates pods. If the network of this cluster ignores it, or keeps open connections, "
-                "the experiment is inconclusive."
+                "Partitions use a NetworkPolicy. If the cluster's network plugin ignores it or keeps established "
+                "connections open, the experiment is inconclusive."
             )
         if self._means != "machines" and self.is_raft:
-            yield "If all pods acknowledge writes, the lab cannot see which one leads: its faults are inconclusive."
+            yield (
+                "If all pods acknowledge writes, the lab cannot identify the leader, so faults that target it are "
+                "inconclusive."
+            )
 
     def _is_own_namespace(self) -> bool:
         (label, value), *_ = lab_namespace("")["metadata"]["labels"].items()

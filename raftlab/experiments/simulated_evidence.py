@@ -19,5 +19,5 @@ def evidence_of(world: World) -> Evidence:
         ],
         installs=[Install(at_s, place) for at_s, place, what, _ in world.trace if what == "snapshot_installed"],
         voters=len(leader.core.status().membership.voters) if leader else 0,
-        rules_checked_on=f"{world.counts['core_step']:,} steps of the nodes",
+        rules_checked_on=f"{world.counts['core_step']:,} node steps",
     )

@@ -110,7 +110,7 @@ class SimulatedFaults:
                     server.disk.failing_sync = False
                     self._world.restart(node_id)
         if fault.step.action in ("add_member", "remove_member") and not self._world.counts[_name_of(fault)]:
-            return Effect("skipped", "the leader rejected the change of the members")
+            return Effect("skipped", "the leader rejected the membership change")
         before = self._before.pop(id(fault))
         if count := COUNTS.get(fault.step.action):
             messages = self._world.counts[count] - before

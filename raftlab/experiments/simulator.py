@@ -39,7 +39,7 @@ class Simulator(Platform):
 
     def __init__(self, *, raft: Path | None = None, bug: str = "") -> None:
         if raft and bug:
-            raise SettingsError("--bug changes the built-in Raft. Remove --raft.")
+            raise SettingsError("--bug applies only to the built-in Raft. Remove --raft.")
         self._make_raft, self._options = (load_factory(raft), {}) if raft else (Raft, ENTRY_BY_ENTRY)
         if raft:
             self.actions = self.actions - LACKS

@@ -112,7 +112,7 @@ def _old_leader_read(seen: Seen, fault: Fault) -> str:
         and found[0].end < one.call <= end_s * 1e9
         and (one.result == "ok" or one.call / 1e9 > end_s - PENDING_S)
     ]
-    return f"{listed(fault.nodes)} got {counted(len(asked), 'read')} after the failover" if asked else ""
+    return f"{listed(fault.nodes)} received {counted(len(asked), 'read')} after the failover" if asked else ""
 
 
 def _write_during_fault(seen: Seen, fault: Fault) -> str:
@@ -192,33 +192,34 @@ class Situation(NamedTuple):
 
 
 _FAILOVER = (
-    "If the server needs longer, increase `failover_timeout_s` in server.yaml. If it never fails over, add "
+    "If the server needs more time, increase `failover_timeout_s` in server.yaml. If it never fails over, add "
     "`lacks: [failover]`."
 )
-_SLOW = "If the server needs longer, increase `failover_timeout_s` in server.yaml."
+_SLOW = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
 
 SITUATIONS = {
-    "failover": Situation(_failover, "Another node takes over from the leader.", _FAILOVER),
-    "old_leader_read": Situation(_old_leader_read, "The old leader gets a read after a failover.", _FAILOVER),
+    "failover": Situation(_failover, "A new leader takes over.", _FAILOVER),
+    "old_leader_read": Situation(_old_leader_read, "The old leader receives a read after a failover.", _FAILOVER),
     "write_during_fault": Situation(_write_during_fault, "A write is acknowledged during a fault.", _SLOW),
     "backlog": Situation(
         _backlog,
-        "A node misses more writes than the others keep in their logs.",
-        "Decrease the server's snapshot threshold, and `snapshot_writes` in server.yaml with it.",
+        "A node misses more writes than its peers retain in their logs.",
+        "Lower the server's snapshot threshold, and lower `snapshot_writes` in server.yaml to match.",
     ),
     "write_after_fault": Situation(_write_after_fault, "A write is acknowledged after a fault.", _SLOW),
     "write_without_quorum": Situation(_write_without_quorum, "A client tries to write without a quorum."),
     "rollback": Situation(
         _rollback,
-        "A power failure rolls back all data that was not synced.",
-        "The lab saw neither unsynced data nor a sync. Let the server store its data in {data}, or add "
+        "A power failure discards all unsynced data.",
+        "The lab saw neither unsynced data nor a sync. Configure the server to store its data in {data}, or add "
         "`in_memory: true` to server.yaml.",
     ),
     "snapshot_catch_up": Situation(
         _snapshot_catch_up,
         "A lagging node installs a snapshot, and then serves reads.",
-        "In server.yaml, set `snapshot_writes` above the server's snapshot threshold, and `snapshot_message` to what a "
-        "node prints when it installs one. If the server has no snapshots, add `lacks: [snapshots]`.",
+        "In server.yaml, set `snapshot_writes` above the server's snapshot threshold, and set `snapshot_message` to "
+        "the message that a node prints when it installs a snapshot. If the server has no snapshots, add `lacks: "
+        "[snapshots]`.",
     ),
     "concurrent_writes": Situation(_concurrent_writes, "Two writes to one key overlap in time.", needs_fault=False),
     "read_after_write": Situation(_read_after_write, "A key is read after it was written.", needs_fault=False),

@@ -71,7 +71,7 @@ def show_table(rows: Sequence[Row], place: str) -> None:
     counts = ", ".join(f"{statuses.count(status)} {status}" for status in (*RESULT_STYLES, NOT_RUN))
     click.echo(f"{counted(len(rows), 'experiment')} on {place}: {counts}")
     if _mostly_not_run(rows):
-        click.echo("Most experiments did not run. Give them more time: --time-limit 20m")
+        click.echo("Most experiments did not run. Allow more time: --time-limit 20m")
 
 
 def show_coverage(found: Coverage) -> None:

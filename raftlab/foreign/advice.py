@@ -18,21 +18,21 @@ SHORT = 40  # characters of a text that can be copied to the file
 def not_done(answer: Answer, done: Sequence[Answer] = ()) -> str:
     """What to change if the answer means that nothing was done; `done` are answers with another meaning."""
     if not answer.status:
-        return 'let the client program print {"ok":false} for it'
+        return 'make the client program print {"ok":false} for it'
     return f"add to `client`: not_done: [{_quoted(_mark(answer, done))}]"
 
 
 def missing(answer: Answer, found: Sequence[Answer]) -> str:
     """What to change if the answer means that the key does not exist."""
     if not answer.status:
-        return 'let the client program print {"ok":true,"value":null} for it'
+        return 'make the client program print {"ok":true,"value":null} for it'
     return f"add to `get`: missing: [{_quoted(_mark(answer, found))}]"
 
 
 def done(answers: Sequence[Answer], others: Sequence[Answer], request: str) -> str:
     """What to change so that only `answers` mean that the request was done, and not the others."""
     if not answers[0].status:
-        return 'let the client program print {"ok":true} only for what was done'
+        return 'make the client program print {"ok":true} only for successful operations'
     return f"add to `{request}`: done: {place(answers, others) or answers[0].status}"
 
 

@@ -117,10 +117,10 @@ class Program:
             self._late.append(running)
             if len(self._late) > LATE_MAX:
                 self._late.pop(0).kill()
-            return _no_answer("no answer in time")
+            return _no_answer("no response in time")
         if not line.endswith(b"\n"):
             running.kill()
-            return _no_answer("the client program ended")
+            return _no_answer("the client program exited")
         self._idle.append(running)
         if is_new:
             self._start_s = min(START_S_MAX, max(START_S_MIN, 3 * (time.monotonic() - began_s)))

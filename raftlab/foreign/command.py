@@ -25,22 +25,22 @@ RESTART_S = 10.0  # after all nodes were killed, besides the time of the first s
 
 @click.group()
 def server() -> None:
-    """Describe a server that you have, for experiments.
+    """Describe your own server so that experiments can test it.
 
-    Exit codes: 0 success, 1 the server does not work as the file says, 2 invalid usage or an invalid file.
+    Exit codes: 0 success, 1 the server does not work as described, 2 invalid usage or an invalid file.
     """
 
 
 @server.command()
 @click.argument("paths", nargs=-1, type=click.Path(path_type=Path), metavar="[PATH] [FILE]")
-@click.option("--like", type=click.Choice(KINDS), help="Kind of server to start from.")
+@click.option("--like", type=click.Choice(KINDS), help="Server template to start from.")
 @click.option(
     "--workflow",
     is_flag=True,
-    help="Also write a GitHub Actions workflow that tests the server on each push. It uses FILE if that exists.",
+    help="Also write a GitHub Actions workflow that tests the server on every push. An existing FILE is kept.",
 )
 def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
-    """Write a commented FILE (default: server.yaml), and the helper programs that this kind of server needs.
+    """Write a commented FILE (default: server.yaml) and any helper programs that the template needs.
 
     PATH is your solution for `--like mit`, and your node's executable for `--like maelstrom`.
     """
@@ -56,15 +56,15 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     if workflow:
         texts |= workflow_for(file)
     if existing := [path for path in texts if path.exists()]:
-        raise SettingsError(f"{existing[0]} exists already. Choose another name, or delete it.")
+        raise SettingsError(f"{existing[0]} already exists. Choose another name, or delete it.")
     for path, text in texts.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
         click.echo(f"Wrote {path}.")
     if workflow:
-        click.echo("In the workflow, add the steps that build your server.")
+        click.echo("Add the steps that build your server to the workflow.")
         if any(ADDRESS in text for text in texts.values()):
-            click.echo(f"Replace {ADDRESS} there by the address of the lab's repository, which `git clone` takes.")
+            click.echo(f"In the workflow, replace {ADDRESS} with the clone URL of the lab's repository.")
     click.echo(
         f"Read the comments in {shlex.quote(str(file))}, then run: raftlab server check {shlex.quote(str(file))}"
     )
@@ -78,19 +78,21 @@ def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path
     if len(files) > 1:
         raise click.UsageError(f"Got unexpected extra argument ({files[1]})")
     if files and files[0].is_dir():
-        raise click.UsageError(f"{files[0]} is a folder. Name the file to write, such as {files[0] / FILE}.")
+        raise click.UsageError(f"{files[0]} is a directory. Specify the file to write, such as {files[0] / FILE}.")
     return source, files[0] if files else Path(FILE)
 
 
 @server.command()
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False), default=FILE)
 def check(file: Path) -> None:
-    """Start three nodes, write to each of them, read everything back, and kill all. Name what is in the way.
+    """Start three nodes, write to each, read everything back, then kill and restart them. Report any problems.
 
-    Lines with ! are no failure, but server.yaml should say more.
+    Lines that start with ! are warnings: the server works, but server.yaml is incomplete.
     """
     if describes_pods(file):
-        raise SettingsError(f"This server runs already. Run: raftlab experiment run leader-restarted --server {file}")
+        raise SettingsError(
+            f"This server is already running. Run: raftlab experiment run leader-restarted --server {file}"
+        )
     description = read_server(file)
     with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:
         count = description.nodes or NODES

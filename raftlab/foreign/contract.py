@@ -6,17 +6,17 @@ from typing import Annotated, Literal
 import msgspec
 from msgspec import Meta
 
-Code = Annotated[int, Meta(ge=100, le=599, description="a status code of HTTP")]
+Code = Annotated[int, Meta(ge=100, le=599, description="an HTTP status code")]
 Text = Annotated[str, Meta(min_length=1)]
 Answers = Annotated[
-    tuple[Code | Text, ...], Meta(description="a list of status codes and texts, such as [421, not leader]")
+    tuple[Code | Text, ...], Meta(description="a list of status codes and strings, such as [421, not leader]")
 ]
 Done = Annotated[Code | Text, Meta(description="a status code, or a JSON path, such as ok or status=success")]
-Url = Annotated[str, Meta(pattern="^https?://", description="an address that begins with http:// or https://")]
+Url = Annotated[str, Meta(pattern="^https?://", description="a URL that starts with http:// or https://")]
 Command = Annotated[str, Meta(min_length=1, description="a command with its arguments")]
 Flag = Annotated[bool, Meta(description="true or false")]
 Seconds = Annotated[float, Meta(gt=0, le=3000, description="a number of seconds, up to 3000")]
-Headers = Annotated[dict[str, str], Meta(description="a mapping from the names of HTTP headers to strings")]
+Headers = Annotated[dict[str, str], Meta(description="a mapping of HTTP header names to strings")]
 MoreOperation = Literal["cas", "append", "incr"]
 
 MORE_OPERATIONS: tuple[MoreOperation, ...] = ("cas", "append", "incr")  # besides put and get
@@ -137,11 +137,11 @@ class Server(Behavior, frozen=True, kw_only=True):
 
     node: Command
     client: Annotated[str | HttpClient, Meta(description="a command, or a mapping with put and get")]
-    peer: Annotated[str, Meta(pattern=r"\{peer(_port)?\}", description="a string with {peer}")] = DEFAULT_PEER
-    between: Annotated[str, Meta(min_length=1, description="the separator of the entries")] = " "
+    peer: Annotated[str, Meta(pattern=r"\{peer(_port)?\}", description="a string that contains {peer}")] = DEFAULT_PEER
+    between: Annotated[str, Meta(min_length=1, description="the separator between entries")] = " "
     in_memory: Annotated[bool, Meta(description="true or false")] = False
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] | None = None
-    mit: Annotated[str, Meta(description="the folder with raft.go")] = ""
+    mit: Annotated[str, Meta(description="the directory that contains raft.go")] = ""
     image: str = ""
     manifest: str = ""
 
@@ -162,7 +162,7 @@ class Server(Behavior, frozen=True, kw_only=True):
         return bool(self.placeholders & {"client", "client_port"})
 
 
-Selector = Annotated[str, Meta(pattern="=| in ", description="labels of pods, such as app=postgres")]
+Selector = Annotated[str, Meta(pattern="=| in ", description="a pod label selector, such as app=postgres")]
 
 
 class RunningServer(Behavior, frozen=True, kw_only=True):
@@ -179,6 +179,6 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     port: Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")] | None = None
     secret: str = ""
     tls: str = ""
-    service: Annotated[str, Meta(description="the name of a service, perhaps with a port, such as postgres:5432")] = ""
+    service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""
     image: str = ""
     failover_timeout_s: Seconds = 60.0  # some operators replace a primary only after half a minute

@@ -73,8 +73,12 @@ def read_running(path: Path) -> RunningServer:
     structs = {**STRUCTS, "": RunningServer}
     server: RunningServer = read_file(path, RunningServer, structs, "raftlab server new")
     if isinstance(server.client, HttpClient):
-        no_port = "" if server.port else "no port. Add that of the pods, such as port: 2379"
-        secret = "requests over HTTP send no password. Remove it, or write a client program." if server.secret else ""
+        no_port = "" if server.port else "no port. Add the port that the pods listen on, such as port: 2379"
+        secret = (
+            "HTTP requests do not send a password. Remove this setting, or write a client program."
+            if server.secret
+            else ""
+        )
         _check(path, [("client", _request_problem(server.client)), ("client", no_port), ("secret", secret)])
     _check(path, _behavior_mistakes(server, None))
     return server
@@ -103,7 +107,7 @@ def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[
     if isinstance(server.client, HttpClient):
         yield "client", _request_problem(server.client)
     if server.operations and (isinstance(server.client, HttpClient) or server.client in BUILT_IN_CLIENTS):
-        yield "operations", "is only for a client program. For HTTP, describe each request in `client`."
+        yield "operations", "applies only to client programs. For HTTP, describe each request in `client`."
     for name, check in server.checks.items():
         yield (
             name,
@@ -145,7 +149,7 @@ def _request_problem(client: HttpClient) -> str:
 def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
     """The placeholder that the request lacks, or that has no meaning in it; "" if there is none."""
     if "{node}" not in request.url:
-        return "no {node} in url. Write it in place of the address, such as http://{node}/kv/{key}."
+        return "no {node} in url. Use it in place of the address, as in http://{node}/kv/{key}."
     for text in known[1:]:
         if f"{{{text}" not in request.url + request.body:
             return f"no {{{text}}}. Add it to url or body."
@@ -161,7 +165,7 @@ def _command_problem(command: str, folder: Path | None) -> str:
     except ValueError as error:
         return f"{error}. Close the quotes."
     if not words:
-        return "no program. Write the command that starts it."
+        return "no program. Specify the command to run."
     if copied := next((word for word in words if "\xa0" in word), ""):  # from a page of the web
         return f"a no-break space (U+00A0) after {copied.partition(chr(0xA0))[0]}. Replace it with a space."
     if shell := next((word for word in words if SHELL.match(word)), ""):

@@ -72,7 +72,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return [
             f"{listed(self._done)} acknowledged a write",
             f"{listed(self._readers)} returned all values",
-            *(f"{listed(nodes)} left it to another node: {said}" for said, nodes in _by_answer(left)),
+            *(f"{listed(nodes)} deferred to another node: {said}" for said, nodes in _by_answer(left)),
         ]
 
     def notes(self) -> list[str]:
@@ -88,8 +88,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
         if not answer.is_of_node:
             return ""
         if node in self._shown:
-            return f" If it always means done, {advice.done([answer], [], 'put')}."
-        return f" If it means that certainly nothing was done, {advice.not_done(answer, done)}."
+            return f" If this always means success, {advice.done([answer], [], 'put')}."
+        return f" If it means that the write was definitely not executed, {advice.not_done(answer, done)}."
 
     @cached_property
     def _done(self) -> list[str]:
@@ -116,8 +116,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
         if done := [node for node in self._shown if self.writes[node].result == "unknown"]:
             answer = self.writes[done[0]]
             return Problem(
-                f"{listed(done)} executed a write and responded `{_said(answer)}`, which has no meaning in "
-                f"server.yaml. If it always means done, {advice.done([answer], [], 'put')}.",
+                f"{listed(done)} executed a write and responded `{_said(answer)}`, which server.yaml does not "
+                f"describe. If this always means success, {advice.done([answer], [], 'put')}.",
                 WRONG_S,
             )
         return self._not_executed("No node executed a write.", self.writes)
@@ -134,14 +134,14 @@ class FirstAnswers(msgspec.Struct, dict=True):
         if wrong := next((one for one in found if one.value), None):
             return Problem(
                 f"Reads do not return the value that was written: expected {expected!r}, found {wrong.value!r}. "
-                "Correct `get` in server.yaml, or the client program, so that it returns only this text. "
-                "For a response in JSON, add the path of the value to `get`, such as read: data.value",
+                "Correct `get` in server.yaml, or the client program, so that it returns only the value. If the "
+                "response is JSON, add the value's path to `get`, such as read: data.value",
                 WRONG_S,
             )
         return Problem(
-            f"Reads return no value: {writer} acknowledged the write of {expected!r}, and then "
-            f"{self._readers[0]} found nothing: `{_said(found[0])}`. Without values, no lost write can be found. "
-            "Correct `get` in server.yaml or in the client program.",
+            f"Reads return no value: {writer} acknowledged the write of {expected!r}, but {self._readers[0]} then "
+            f"found nothing: `{_said(found[0])}`. The lab needs values to detect lost writes. Correct `get` in "
+            "server.yaml or in the client program.",
             WRONG_S,
         )
 
@@ -151,13 +151,13 @@ class FirstAnswers(msgspec.Struct, dict=True):
             answer = self._read(node)
             if answer.text == REFUSED or (answer.result == "unknown" and not answer.is_of_node):
                 return Problem(
-                    f"{node} does not respond to clients: {_said(answer)}. "
-                    f"It must accept them at {self.addresses[node]}."
+                    f"{node} does not respond to clients: {_said(answer)}. It must accept client connections at "
+                    f"{self.addresses[node]}."
                 )
             if answer.result == "unknown":
                 return Problem(
-                    f"{node} responded to a read with `{_said(answer)}`, which has no meaning in "
-                    "server.yaml. If it means that another node must do it, "
+                    f"{node} responded to a read with `{_said(answer)}`, which server.yaml does not describe. If it "
+                    "means that the client should try another node, "
                     f"{advice.not_done(answer, [*self._shown.values()])}.",
                     COPY_S,
                 )
@@ -167,19 +167,19 @@ class FirstAnswers(msgspec.Struct, dict=True):
         """What was acknowledged is there, and what was certainly not done is not."""
         there = [self.writes[node] for node in self._done if node in self._shown]
         for node, answer in self.writes.items():
-            said = f"{node} responded to a write with `{_said(answer)}`. By server.yaml, this means"
+            said = f"{node} responded to a write with `{_said(answer)}`. According to server.yaml, this means"
             if answer.result == "ok" and node not in self._shown:
                 return Problem(
-                    f"{said} done, but no node returns the value. "
-                    f"{_capital(advice.done(there, [answer], 'put') if there else 'correct it')}. "
-                    f"If it means that certainly nothing was done, {advice.not_done(answer, there)}.",
+                    f"{said} success, but no node returns the value. "
+                    f"{_capital(advice.done(there, [answer], 'put') if there else 'correct it')}. If it means that "
+                    f"the write was definitely not executed, {advice.not_done(answer, there)}.",
                     WRONG_S,
                 )
             if answer.result == "fail" and node in self._shown:
                 fix = "remove it from `not_done`"
                 if answer.status in REDIRECTS or not answer.status:
                     fix = advice.done([answer], [], "put")
-                return Problem(f"{said} certainly not done, but the value is there. {_capital(fix)}.", WRONG_S)
+                return Problem(f"{said} a definite failure, but the value was stored. {_capital(fix)}.", WRONG_S)
         return None
 
     def _reads_fit(self) -> Problem | None:
@@ -192,12 +192,10 @@ class FirstAnswers(msgspec.Struct, dict=True):
             answer = next(self.reads[node][one] for one in self._shown if not self.reads[node][one].value)
             problem = f"{node} does not return a value that other nodes return. It responded `{_said(answer)}`"
             if not answer.status or not (place := advice.place([one for one in known if one.text], [answer])):
-                return Problem(
-                    f"{problem}, as for a key that does not exist. Does it get the data of the others?", COPY_S
-                )
+                return Problem(f"{problem}, as it does for a missing key. Is the data replicated to it?", COPY_S)
             return Problem(
-                f"{problem}, which counts as a key that does not exist. Add to `get`: done: {place}. "
-                f"If it means that another node must do it, also {advice.not_done(answer, known)}.",
+                f"{problem}, which counts as a missing key. Add to `get`: done: {place}. If it means that the client "
+                f"should try another node, also {advice.not_done(answer, known)}.",
                 WRONG_S,
             )
         return None
@@ -209,8 +207,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
             if answer.result == "unknown" or answer.value:
                 fix = advice.missing(answer, [*self._shown.values()])
                 return Problem(
-                    f"{node} responded to the read of a key that does not exist with `{_said(answer)}`. "
-                    f"Without the meaning of this answer, no lost write can be found: {fix}.",
+                    f"{node} responded to a read of a missing key with `{_said(answer)}`. The lab must recognize "
+                    f"this response to detect lost writes: {fix}.",
                     WRONG_S,
                 )
         return None

@@ -177,9 +177,9 @@ class Guests:
         if done.returncode:
             said = " ".join(done.stderr.split())
             raise RaftLabError(
-                f"The lab's own Python does not run in a pod with the image {self._image}: {said}. The image needs "
-                "a shell and tar, and the machine the same CPU architecture as this one. To use another image, add it "
-                "to the file, such as image: busybox:stable"
+                f"The lab's bundled Python does not run in a pod with the image {self._image}: {said}. The image "
+                "must contain a shell and tar, and the pod's machine must have the same CPU architecture as this "
+                "one. To use another image, set it in the server file, such as image: busybox:stable"
             )
 
     def _plain(self, environment: Sequence[Object]) -> Object:

@@ -53,8 +53,8 @@ def find_registry(context: str, address: str) -> Registry:
         return Registry(address, address)
     if not context or context != lab_context():
         raise SettingsError(
-            "This folder has no lab on kind. Create it with `make lab`. For another cluster, run "
-            "`make publish REGISTRY=…`, and then this command with --context and --registry."
+            "This directory has no lab on kind. Create it with `make lab`. To use another cluster, run `make "
+            "publish REGISTRY=…`, and then rerun this command with --context and --registry."
         )
     container = f"{context.removeprefix('kind-')}-registry"
     port = _run(["docker", "inspect", '--format={{index .Config.Labels "raft-zmq.port"}}', container]).strip()
@@ -65,7 +65,7 @@ def provide(server: Server, home: Path, registry: Registry) -> str:
     """The name of the server's image in the cluster. Builds and pushes it, unless server.yaml names one."""
     if server.image:
         return server.image
-    click.echo("Building the image of the server …")
+    click.echo("Building the server image …")
     environment = {PLATFORM: registry.platform}
     if (home / "Dockerfile").exists() and not server.mit:  # that of a student's repository lacks the node
         built = _run(["docker", "build", "--quiet", str(home)], environment=environment)

@@ -29,7 +29,7 @@ def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
     if op == "cas":
         requests, final = [("b1", "a1", True), ("c1", "a1", False)], "b1"
         if (answer := ask("put", key, "a1", "")).result != "ok":
-            yield f"the put before it got `{answer.said[:SAID_MAX]}`"
+            yield f"the preceding put returned `{answer.said[:SAID_MAX]}`"
     elif op == "append":
         requests, final = [("a1_", "", None), ("b1_", "", None)], "a1_b1_"
     else:
@@ -38,8 +38,8 @@ def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
         answer = ask(op, key, value, expected)
         found = answer.swapped if op == "cas" else answer.value if op == "incr" else None
         if answer.result != "ok":
-            yield f"the node responded `{answer.said[:SAID_MAX]}`, which does not count as executed"
+            yield f"the node responded `{answer.said[:SAID_MAX]}`, which does not count as success"
         if found not in (output, None):
-            yield f"the result must be {output}, but the response `{answer.said[:SAID_MAX]}` counts as {found}"
+            yield f"the result should be {output}, but the response `{answer.said[:SAID_MAX]}` counts as {found}"
     if (stored := read(key, final)) != final:
-        yield f"the key must then have the value {final!r}, but has {stored!r}"
+        yield f"the key should then have the value {final!r}, but has {stored!r}"

@@ -31,7 +31,7 @@ def read_settings(path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
         if containers := pod.get("containers"):
             return _chosen(pod, OF_POD), _chosen(containers[0], OF_CONTAINER)
     raise SettingsError(
-        f"{path} describes no pod. Name the file with the StatefulSet, Deployment or Pod of your server."
+        f"{path} does not define a pod. Specify the file that contains your server's StatefulSet, Deployment or Pod."
     )
 
 

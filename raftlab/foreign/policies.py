@@ -19,14 +19,17 @@ POLICY = "raftlab-cut-{}"
 def obstacle(release: Release, pods: Collection[Object]) -> str:
     """Why no policy can cut off one of these pods; "" if only a cut can show it."""
     if not all(map(_own_label, pods)):
-        return "a NetworkPolicy selects pods by labels, and no label has the name of its pod"
+        return "a NetworkPolicy selects pods by label, but no label contains the pod's name"
     if not all(release.may(verb, "networkpolicies") for verb in ("list", "create", "delete")):
-        return "you may not create a NetworkPolicy"
+        return "you lack permission to create a NetworkPolicy"
     for policy in json.loads(release.kubectl("get", "networkpolicies", "--output=json"))["items"]:
         selected = policy["spec"].get("podSelector", {}).get("matchLabels", {}).items()
         is_foreign = not LABELS.items() <= policy["metadata"].get("labels", {}).items()
         if is_foreign and any(selected <= pod["metadata"]["labels"].items() for pod in pods):
-            return f"policies are additive, so none can forbid what the policy {policy['metadata']['name']} allows"
+            return (
+                "policies are additive, so a new one cannot block traffic that the policy "
+                f"{policy['metadata']['name']} allows"
+            )
     return ""
 
 

@@ -21,7 +21,7 @@ def program(word: str, folder: Path) -> str:
     if found := shutil.which(str(path) if "/" in word else word):
         return found
     if "/" not in word:
-        hint = f"Write ./{word}." if path.is_file() else "Install it, or write its path."
+        hint = f"Write ./{word}." if path.is_file() else "Install it, or specify its path."
         raise SettingsError(f"{word} is not on PATH. {hint}")
     if path.is_file() and not os.access(path, os.X_OK):
         raise SettingsError(f"{word} is not executable. Run: chmod +x {shlex.quote(str(path))}")

@@ -92,8 +92,8 @@ def find_pods(release: Release, selector: str) -> dict[str, Object]:
     """The pods with these labels, by name. Raises RaftLabError if there are none."""
     if not (found := _list_pods(release, selector)):
         raise RaftLabError(
-            f"No pod in the namespace {release.namespace} has the labels {selector}. "
-            f"`kubectl get pods -n {release.namespace} --show-labels` shows them."
+            f"No pod in the namespace {release.namespace} has the labels {selector}. List the labels with `kubectl "
+            f"get pods -n {release.namespace} --show-labels`."
         )
     return found
 
@@ -131,7 +131,7 @@ class RunningCluster(Cluster):
     """
 
     address_fix = (
-        "Check `port` and `secret` in the file. A NetworkPolicy must admit pods with the label "
+        "Check `port` and `secret` in the server file. Any NetworkPolicy must allow pods with the label "
         f"{CLIENTS_LABEL}={CLIENTS}."
     )
 
@@ -281,4 +281,4 @@ class RunningCluster(Cluster):
                     self.clients.move(name, self._address(name))
                     missing.remove(name)
             time.sleep(POLL_S)
-        return f"{', '.join(sorted(missing))} did not return within {RETURN_S:g} s" if missing else ""
+        return f"{', '.join(sorted(missing))} did not come back within {RETURN_S:g} s" if missing else ""

@@ -48,7 +48,7 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
     checks = {name: _copy_named(one, home, target) for name, one in server.checks.items() if isinstance(one, str)}
     if isinstance(client, HttpClient) and client.headers:
-        click.echo(f"The report's {FILE} has your HTTP headers. Remove secrets before you publish it.")
+        click.echo(f"The report's {FILE} contains your HTTP headers. Remove any secrets before you publish it.")
     server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="", **checks)
     (target / FILE).write_text(to_yaml(server), encoding="utf-8")
     try:
@@ -96,8 +96,8 @@ def _copy_all(home: Path, target: Path) -> None:
             size += path.stat().st_size if path.is_file() else 0
             if size > BYTES_MAX:
                 raise RaftLabError(
-                    f"The server needs more files than its commands name, and {home} has more than "
-                    f"{BYTES_MAX >> 20} MiB. Move server.yaml to a folder with only the files of the server."
+                    f"The server needs more files than its commands refer to, and {home} is larger than "
+                    f"{BYTES_MAX >> 20} MiB. Move server.yaml to a directory that contains only the server's files."
                 )
             if path.is_file() and not (target / path.relative_to(home)).exists():
                 _copy(path, target / path.relative_to(home))

@@ -7,10 +7,10 @@ from raftlab.foreign.addresses import Node
 from raftlab.remote.sockets import Connection
 
 OWN_ADDRESS = (
-    "The nodes tell each other their real addresses. Let them tell {advertise} instead: the setting for it is often "
-    "called advertise or announce."
+    "The nodes advertise their real addresses. Configure them to advertise {advertise} instead; the setting is "
+    "often called advertise or announce."
 )
-OTHER_PORT = "The server uses one more port between its nodes. Give it {listen2} and {peer2}."
+OTHER_PORT = "The nodes use an additional peer port. Pass it with {listen2} and {peer2}."
 
 
 class Shortcut(NamedTuple):

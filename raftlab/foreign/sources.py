@@ -33,12 +33,14 @@ def _maelstrom_node(path: Path, home: Path) -> dict[str, str]:
 
 def _maelstrom_command(path: Path, home: Path) -> str:
     if not path.is_file():
-        raise SettingsError(f"{path} is not a file. Name the executable that you pass to `maelstrom test --bin`.")
+        raise SettingsError(f"{path} is not a file. Specify the executable that you pass to `maelstrom test --bin`.")
     program = shlex.quote(f"{FOLDER}/{_relative(path, home)}")
     if os.access(path, os.X_OK):
         return program
     if path.suffix not in INTERPRETERS:
-        raise SettingsError(f"{path} is not executable. Build your node and name the result, or run chmod +x on it.")
+        raise SettingsError(
+            f"{path} is not executable. Build your node and specify the binary, or run chmod +x on the file."
+        )
     return f"{INTERPRETERS[path.suffix]} {program}"
 
 

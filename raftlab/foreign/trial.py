@@ -36,8 +36,8 @@ READ_S = 5.0  # until a node that serves stale reads has a new value
 LINES = 8  # of the begin and of the end of a program's output; some print the reason first
 ABSENT = "-none"  # ends a key that nobody writes
 NO_PROXY = (
-    "The nodes do not talk to each other through the lab's proxy, so it cannot inject network faults. To get them, "
-    "let the nodes use the addresses in {peers}, or advertise {advertise}."
+    "The nodes do not talk to each other through the lab's proxy, so it cannot inject network faults. To enable "
+    "them, configure the nodes to use the addresses in {peers}, or to advertise {advertise}."
 )
 
 
@@ -97,12 +97,16 @@ class Trial:
             wrong_s = min(wrong_s, now_s) if is_answer else math.inf
             if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
                 # Earlier, the advice would mislead: in pods, most servers need some seconds until they listen.
-                fix = f" After {limit_s:.0f} s, they still do not. {self._cluster.address_fix}" * problem.is_refused
+                fix = (
+                    f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
+                    * problem.is_refused
+                )
                 slow = " If the server starts slowly, increase `start_timeout_s` in server.yaml."
                 return problem.text if is_answer else f"{problem.text}{fix}{slow}{self._printed()}"
             if now_s > show_s and not is_answer:
                 click.echo(
-                    f"Waiting up to {limit_s:.0f} s for a slow start. Until now: {problem.text}{self._printed()}"
+                    f"Waiting up to {limit_s:.0f} s in case the server starts slowly. So far: "
+                    f"{problem.text}{self._printed()}"
                 )
                 show_s = math.inf
             time.sleep(POLL_S)
@@ -117,14 +121,14 @@ class Trial:
         if not (problem := self.run(limit_s)):
             reads = [self._request(name, "get", write.key)[0] for name in self._names for write in written]
             if any(one.output for one in reads):
-                self.steps = ["the values were still there after all nodes had been killed"]
+                self.steps = ["the values survived killing and restarting all nodes"]
                 return ""
             read = next((one for one in reads if one.result == "ok"), None)
             if read and not self._cluster.behavior.asynchronous:
                 lost = LostWrite(read, (self._acknowledged[read.key],))
-                raise ServerFailedError(lost, f"All nodes had been killed and started again. {in_memory}")
+                raise ServerFailedError(lost, f"All nodes had been killed and restarted. {in_memory}")
             problem = "no node returns the values."
-        return f"After all nodes had been killed and started again, {problem}\n{in_memory}"
+        return f"After all nodes were killed and restarted, {problem}\n{in_memory}"
 
     def _ended(self) -> str:
         """A node that does not run any more, with its output. Raises ServerFailedError if it had worked before."""
@@ -138,7 +142,7 @@ class Trial:
         for name, code in ended.items():
             lines = self._output(name)
             command = shlex.join(next(node.command for node in self._nodes if node.name == name))
-            must = "The command of a node must run until it is stopped"
+            must = "A node's command must keep running until it is stopped"
             said = f"It printed:{lines}" if lines else "It printed nothing."
             return f"{name} exited with code {code}. {must}: {command}\n{said}"
         return ""
@@ -190,8 +194,10 @@ class Trial:
         failures = [self._cluster.clients.check("leader", name) for name in self._names]
         if failures.count("") == 1:
             return None
-        said = next((f" One of them: {shortened(why)}" for why in failures if why), "")
-        return Problem(f"`leader` must succeed for exactly one node, but does for {failures.count('')}.{said}", COPY_S)
+        said = next((f" One failure: {shortened(why)}" for why in failures if why), "")
+        return Problem(
+            f"`leader` must succeed for exactly one node, but it succeeds for {failures.count('')}.{said}", COPY_S
+        )
 
     def _try_operations(self, writes: dict[str, Answer]) -> Problem | None:
         node, clients = next(name for name, one in writes.items() if one.result == "ok"), self._cluster.clients

@@ -15,6 +15,6 @@ def chart() -> None:
     \b
     helm install raft "$(raftlab chart)" --set image.registry=REGISTRY
 
-    REGISTRY must hold the images of the same version, which `make publish` pushes from a checkout.
+    REGISTRY must contain the images for this version. To push them, run `make publish` in a checkout.
     """
     click.echo(FOLDER)

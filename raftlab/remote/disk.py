@@ -110,7 +110,7 @@ class Disk:
         with self._lock:
             self._find_opened()
             paths = [*self._paths()]
-            problem = self.problem or ("" if paths else "it has no file in its data directory")
+            problem = self.problem or ("" if paths else "it has no files in its data directory")
             if problem:
                 return Loss(problem=problem)
             try:
@@ -125,7 +125,7 @@ class Disk:
     def _answer(self, call: Call) -> int | None:
         """Do what the system call does to the disk."""
         if not call.name:
-            self.problem = "it has a 32-bit program, whose syncs cannot be seen"
+            self.problem = "it runs a 32-bit program, whose syncs the lab cannot see"
             return None
         if call.name == "io_setup":
             self.problem = USES_AIO

@@ -51,7 +51,7 @@ class Machine:
         """
         pid = _first(pod)
         if not pid:
-            return "the pod has no process"
+            return "the pod has no running process"
         network = os.open(f"/proc/{pid}/ns/net", os.O_RDONLY)
         try:
             before = _inside(network, lambda: routes.cut([*allowed, *routes.gateways(pid)]))

@@ -21,7 +21,7 @@ def find_nodes(release: Release) -> Object:
     """The StatefulSet of the nodes. Raises RaftLabError."""
     found = json.loads(release.kubectl("get", "statefulset", NODES, "--output=json"))["items"]
     if not found:
-        raise RaftLabError("No release of the chart in this namespace. Choose another one with --namespace.")
+        raise RaftLabError("This namespace has no release of the Helm chart. Choose another one with --namespace.")
     nodes: Object = found[0]
     return nodes
 
@@ -64,7 +64,7 @@ def forwarded(release: Release, pod: str) -> Iterator[int]:
             assert process.stdout is not None
             found = re.search(r":(\d+) ->", process.stdout.readline())
             if found is None:
-                raise RaftLabError(f"Cannot forward a port to {pod}. Repeat the command.")
+                raise RaftLabError(f"Cannot forward a port to {pod}. Try again.")
             yield int(found[1])
         finally:
             process.terminate()

@@ -13,5 +13,6 @@ def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[
         return subprocess.run(command, capture_output=True, text=True, **options)
     except FileNotFoundError:
         raise SettingsError(
-            f"{command[0]} is not on PATH. Install it. If `make lab` has installed it, run `source .venv/bin/activate`."
+            f"{command[0]} is not on PATH. Install it, or run `source .venv/bin/activate` if `make lab` already "
+            "installed it."
         ) from None

@@ -65,7 +65,10 @@ def _problem(stderr: str) -> str:
 def explain(problem: str) -> str:
     """Replace the node's message about its setting by one about the chart's value."""
     if "fault_injection" in problem:
-        return "This release does not allow faults. Set the chart's value raft.fault_injection to true to allow them."
+        return (
+            "This release does not allow fault injection. To enable it, set the Helm value raft.fault_injection to "
+            "true."
+        )
     return problem
 
 
@@ -75,7 +78,7 @@ def release_options(command: Callable[..., Any]) -> Callable[..., Any]:
         "--context",
         default=lab_context,
         show_default=False,
-        help="Context of kubectl (default: this checkout's lab on kind, or else the current context).",
+        help="kubectl context (default: this checkout's lab on kind, otherwise the current context).",
     )(command)
     return click.option("--namespace", "-n", default=NAMESPACE, help="Namespace of the pods.")(command)
 
@@ -84,11 +87,11 @@ def release_options(command: Callable[..., Any]) -> Callable[..., Any]:
 @click.argument("pods", metavar="POD...", nargs=-1, required=True)
 @release_options
 def kill(pods: Sequence[str], context: str, namespace: str) -> None:
-    """Test a failure: kill the process of a node on Kubernetes.
+    """Simulate a crash: kill a node's process on Kubernetes.
 
     For example, `raftlab kill raft-0` sends SIGKILL.
 
-    Kubernetes then restarts the container. `kubectl delete pod` does not test this, even with --force: the node
+    Kubernetes then restarts the container. `kubectl delete pod` does not simulate a crash, even with --force: the node
     receives SIGTERM, and a leader transfers its leadership before it exits.
 
     The Helm value raft.fault_injection must be true, as in the lab.

@@ -104,8 +104,8 @@ EXECUTE = 1  # flag of a response
 
 NEEDS_LINUX = "disk faults need Linux on x86-64 or ARM64. Run the lab in a Linux container or virtual machine"
 FORBIDDEN = (
-    "this system does not allow a seccomp filter ({}). Disk faults need Linux 5.5 or later, and in a container, a "
-    "profile that allows the system call `seccomp`"
+    "this system does not allow seccomp filters ({}). Disk faults need Linux 5.5 or later and, in a container, a "
+    "profile that allows the `seccomp` system call"
 )
 HAS_LISTENER = (
     "another program already intercepts system calls with seccomp, and Linux allows only one. WSL 2 does so with "

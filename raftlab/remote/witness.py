@@ -55,8 +55,8 @@ class Witness:
             if not _passes(connection) and not _accepts(address):  # a single packet can be lost without a cut
                 return ""
         if _accepts(address):
-            return "the network of this cluster ignores NetworkPolicies"
-        return "the network of this cluster applies NetworkPolicies only to new connections"
+            return "this cluster's network plugin ignores NetworkPolicies"
+        return "this cluster's network plugin applies NetworkPolicies only to new connections"
 
     def release(self, address: str) -> str:
         """The cut has ended."""

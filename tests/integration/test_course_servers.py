@@ -33,7 +33,7 @@ def run(*arguments):
 def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
     repository = mit.write(Path("my labs"), mit.before_2025())
     run("server", "new", "--like", "mit", repository, "lab/server.yaml")
-    assert "still there after all nodes" in run("server", "check", "lab/server.yaml")
+    assert "survived killing and restarting all nodes" in run("server", "check", "lab/server.yaml")
     mit.write(repository, mit.edited(mit.before_2025(), "\trf.restore()\n", "\trf.load()\n"))
     with pytest.raises(SettingsError, match=r"raft.go:\d+: rf.load undefined"):
         run("server", "check", "lab/server.yaml")
@@ -68,7 +68,7 @@ def test_new_file_says_whether_the_solution_has_snapshots(files, lacks):
         (["mit"], click.UsageError, "needs the path of your code"),
         (["mit", "missing"], SettingsError, "no such file or folder"),
         (["mit", "."], SettingsError, "no Go file defines"),
-        (["maelstrom", "."], SettingsError, "Name the executable"),
+        (["maelstrom", "."], SettingsError, "Specify the executable"),
         (["etcd", "a.yaml", "b.yaml"], click.UsageError, "extra argument"),
     ],
 )

@@ -35,9 +35,10 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
     code, output = raftlab(tmp_path, "server", "check")
     assert code == 0, output
     assert re.search(
-        r"(n\d) acknowledged a write ✓ \1 returned all values ✓ n\d and n\d left it to another node: status 421", output
+        r"(n\d) acknowledged a write ✓ \1 returned all values ✓ n\d and n\d deferred to another node: status 421",
+        output,
     )
-    assert "✓ the values were still there after all nodes had been killed" in output
+    assert "✓ the values survived killing and restarting all nodes" in output
 
 
 def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
@@ -59,7 +60,10 @@ def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
     file.write_text(file.read_text().replace("  not_done: [421]\n", "").replace('{key}"}', '{key}", read: value}'))
     code, output = run_experiment(tmp_path, "leader-killed")
     assert code == 1
-    assert "Add to `put`: done: ok. If it means that certainly nothing was done, add to `client`: not_done:" in output
+    assert (
+        "Add to `put`: done: ok. If it means that the write was definitely not executed, add to `client`: not_done:"
+        in output
+    )
     # Also for reads: a leader that steps down responds to them with an error.
     text = (
         file.read_text().replace('"{value}"}', '"{value}", done: ok}').replace("read: value", "read: value, done: ok")
@@ -86,7 +90,7 @@ def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     assert re.search(
         r"inconclusive faults partition: .* n\d is connected to n\d at \S+ bypassing the lab's proxy", output
     )
-    assert "Let them tell {advertise} instead" in output
+    assert "Configure them to advertise {advertise} instead" in output
     assert "INCONCLUSIVE" in output
 
 
@@ -177,7 +181,7 @@ def test_impossible_experiment_is_rejected_before_the_start(tmp_path):
     code, output = run_experiment(tmp_path, "full-disk")
     assert code == 2
     assert re.search(
-        r"full-disk.yaml:6: full_disk is not possible from outside. Possible with --server: .*leader-", output
+        r"full-disk.yaml:6: full_disk is not supported with --server. Available with --server: .*leader-", output
     )
     assert not (tmp_path / "artifacts").exists()
 

@@ -98,7 +98,7 @@ def assert_loses(code: int, output: str) -> None:
     assert LOST.findall(output)[:1] not in ([], ["0"]), output
     assert "lost-write" in output
     assert "bug-report" not in output
-    assert not OF_RAFT.search(output.partition("Output of the nodes")[0]), output
+    assert not OF_RAFT.search(output.partition("Node output")[0]), output
 
 
 def test_redis_loses_writes(judge):

@@ -117,9 +117,9 @@ def test_tenant_cuts_with_a_policy_or_learns_why_not(tmp_path, tenant):
     code, output = raftlab(tmp_path, "experiment", "run", "leader-isolated", *tenant, "--yes")
     assert code == 1, output
     before, _, after = output.partition("Starting the clients")
-    assert "No kill and no pause" in before
-    assert "A NetworkPolicy isolates pods" in before
-    is_cut = "was not isolated: the network of this cluster" not in after
+    assert "Unavailable (kill, pause)" in before
+    assert "Partitions use a NetworkPolicy" in before
+    is_cut = "was not isolated: this cluster's network plugin" not in after
     assert ("without a quorum" if is_cut else "inconclusive faults") in after
     assert not guests()
 
@@ -140,7 +140,7 @@ def test_nothing_happens_without_an_agreement(tmp_path):
     describe(tmp_path, "keeps")
     code, output = raftlab(tmp_path, "experiment", "run", "leader-isolated", *PLACE)
     assert code == 2, output
-    assert f"the lab creates the namespace {NAMESPACE}-raftlab" in output
+    assert f"the lab will create the namespace {NAMESPACE}-raftlab" in output
     assert "Nothing was changed" in output
     assert not guests()
 

@@ -90,10 +90,10 @@ def test_unhealthy_cluster_is_inconclusive(tmp_path):
     [
         ("kill", "explode", r":4: action: expected one of kill, pause, .*, found explode\."),
         ("target: leader", "target: boss", r":4: target: expected one of leader, follower, .*, found boss\."),
-        ("target: leader", "duration: 5", r":4: duration: expected a time such as 500ms or 5s, found 5\."),
-        ("target: leader", "share: 0.5", r":4: share: kill does not have this option\. Remove it\."),
-        ("target: leader", "target: ring", r":4: target: ring is a shape of partitions, not a target of kill\."),
-        ("target: leader", "target: n7", r":3: steps: target n7 is none of the 3 nodes\."),
+        ("target: leader", "duration: 5", r":4: duration: expected a duration such as 500ms or 5s, found 5\."),
+        ("target: leader", "share: 0.5", r":4: share: kill does not take this option\. Remove it\."),
+        ("target: leader", "target: ring", r":4: target: ring is a partition topology, not a valid target for kill\."),
+        ("target: leader", "target: n7", r":3: steps: target n7 is not one of the 3 nodes\."),
         ("target: leader", "tarjet: leader", r":4: unknown field tarjet\. Allowed: action, target, .*\."),
         ("linearizable: true", "fast: true", r":5: unknown field fast\. Allowed: new_leader_within, .*\."),
         ("target: leader", "until: dawn", r":4: until: expected one of failover, .*, found dawn\."),
@@ -125,10 +125,10 @@ def test_figure_2_alone_passes_with_known_exceptions(name):
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        (["clock-jump", "--on", "local"], "6: local cannot do clock_skew. Platforms that can: simulator."),
+        (["clock-jump", "--on", "local"], "6: local does not support clock_skew. Platforms that do: simulator."),
         (
             ["lost-disk", "--raft", str(ROOT / "examples" / "my_raft.py")],
-            "6: lose_disk needs the built-in Raft. Remove --raft.",
+            "6: lose_disk requires the built-in Raft. Remove --raft.",
         ),
     ],
 )
@@ -211,7 +211,10 @@ def test_result_names_every_broken_rule():
         histories=Histories(), elections=(), voters=3, violations=[twice, twice, other], rules_checked_on=""
     )
     rules = check(read.read(read.find("three-writes")), Observed(evidence, (), 0.0, 1.0))[0]
-    assert (rules.status, rules.detail) == ("failed", "n4 voted twice. Broken rules: One vote per term, Log Matching.")
+    assert (rules.status, rules.detail) == (
+        "failed",
+        "n4 voted twice. Violated rules: One vote per term, Log Matching.",
+    )
 
 
 def test_late_acknowledgment_does_not_end_a_write_gap():
@@ -268,7 +271,7 @@ def test_json_says_why_nothing_ran(tmp_path, monkeypatch):
     done = CliRunner().invoke(experiment, ["run", "unknown", "--json"])
     found = json.loads(done.stdout)
     assert (found["result"], found["experiments"]) == ("inconclusive", [])
-    assert "No experiment and no file is named 'unknown'" in found["markdown"]
+    assert "There is no experiment or file named 'unknown'" in found["markdown"]
 
 
 def test_report_shows_a_missed_expectation(tmp_path, monkeypatch):
@@ -340,4 +343,4 @@ def test_rejected_change_of_members_proves_nothing(tmp_path):
     file.write_text(f"name: two\nlesson: Two changes.\nsteps:\n{steps_text}expect: {{linearizable: true}}\n")
     found = CliRunner().invoke(experiment, ["run", str(file)])
     assert "INCONCLUSIVE  two" in found.output
-    assert "remove_member: the leader rejected the change of the members" in found.output
+    assert "remove_member: the leader rejected the membership change" in found.output

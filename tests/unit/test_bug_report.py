@@ -60,7 +60,7 @@ def test_each_failure_is_counted_for_itself(long_run):
         "- An acknowledged write is lost: in 1 of 3 runs",
         "- A write is acknowledged without a quorum: in 2 of 3 runs",
     ]
-    assert how_often(long_run, outcomes[-2:]).endswith("It was not seen again in 1 run.")
+    assert how_often(long_run, outcomes[-2:]).endswith("It did not recur in 1 run.")
 
 
 def test_removed_steps_leave_no_pause(long_run):
@@ -113,7 +113,7 @@ def test_server_that_needs_more_files_gets_all_but_secrets(server, tmp_path, mon
     assert copied.files == ["client.py", "kv.py", "log.py", "rules.json", "server.yaml"]
     shutil.rmtree(tmp_path / "copy")
     monkeypatch.setattr(server_copy, "BYTES_MAX", 10)
-    with pytest.raises(RaftLabError, match=r"Move server.yaml to a folder with only the files of the server"):
+    with pytest.raises(RaftLabError, match=r"Move server.yaml to a directory that contains only the server's files"):
         server_copy.copy_server(server, tmp_path / "copy")
 
 

@@ -216,7 +216,7 @@ def test_program_that_stores_nothing_is_only_killed(tmp_path):
     disk = Disk(tmp_path)
     with start(disk, tmp_path, ""):
         pass
-    assert disk.lose_unsynced().problem == "it has no file in its data directory"
+    assert disk.lose_unsynced().problem == "it has no files in its data directory"
 
 
 def test_reason_is_named_if_syncs_cannot_be_seen(tmp_path, monkeypatch):
@@ -225,7 +225,7 @@ def test_reason_is_named_if_syncs_cannot_be_seen(tmp_path, monkeypatch):
     disk = Disk(tmp_path)
     with start(disk, tmp_path, "open('log', 'w').write('data')"):
         pass
-    assert "does not allow a seccomp filter" in disk.lose_unsynced().problem
+    assert "does not allow seccomp filters" in disk.lose_unsynced().problem
     assert (tmp_path / "log").read_text() == "data"
 
 

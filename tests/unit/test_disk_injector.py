@@ -45,7 +45,7 @@ def test_power_failure_names_what_each_node_lost():
     losses = {"n1": {"files": {"log": 3412, "meta": 5}, "synced_s": 7.0}, "n2": {"files": {"log": 1}}}
     assert disk_faults(Nodes(losses)).begin(power) == ""
     assert str(power.effect) == (
-        "n1 lost 3412 unsynced bytes of `log` and data of 1 other file; n2 lost 1 unsynced byte of `log`; "
+        "n1 lost 3412 unsynced bytes of `log` and data in 1 other file; n2 lost 1 unsynced byte of `log`; "
         "n3 lost nothing"
     )
     assert power.unsynced == {"n1": 7.0, "n2": 0.0}
@@ -61,7 +61,7 @@ def test_power_failure_that_only_kills_is_none():
 def test_node_that_had_ended_is_named_unless_its_disk_failed():
     nodes = Nodes(codes={"n1": 1})
     disks = disk_faults(nodes)
-    assert disks.begin(fault("power_failure", "n1")) == "n1 did not run: exit code 1"
+    assert disks.begin(fault("power_failure", "n1")) == "n1 was not running: exit code 1"
     disks.begin(fault("failing_disk", "n1"))
     assert disks.begin(fault("power_failure", "n1")) == ""
 
@@ -71,7 +71,7 @@ def test_nodes_start_again_after_their_disks_have_failed():
     disks, failing = disk_faults(nodes), fault("failing_disk", "n1", "n2", "n3")
     disks.begin(failing)
     nodes.codes = {"n1": 1, "n2": -9}  # the lab has killed n2, and starts it later
-    assert disks.end(failing).what == "rejected 3 syncs of n1, n2 and n3"
+    assert disks.end(failing).what == "rejected 3 syncs on n1, n2 and n3"
     assert nodes.restarted == ["n1"]
 
 

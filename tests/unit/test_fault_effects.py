@@ -72,14 +72,14 @@ def network_effect(step, messages, *shortcuts):
 
 
 @pytest.mark.parametrize(
-    ("action", "did"), [("partition", "held back"), ("delay", "delayed"), ("drop", "lost packets of")]
+    ("action", "did"), [("partition", "held back"), ("delay", "delayed"), ("drop", "dropped packets from")]
 )
 def test_network_fault_counts_the_messages_that_it_met(action, did):
     step = Step(action=action, target="leader")
     effect = network_effect(step, {"n1>n2": 205, "n3>n1": 112})
     assert effect.state == "installed"
     assert effect.what.startswith(f"{did} ")
-    assert effect.what.endswith("messages of n1")
+    assert effect.what.endswith("messages involving n1")
 
 
 def test_partition_without_messages_has_no_effect():
@@ -184,7 +184,7 @@ def test_leader_is_unknown_without_any_messages():
 
 def test_effect_says_how_the_leader_is_known():
     _, effect = find_leader({"n2": [0.01] * 14}, {})
-    assert effect.what == "n2 led: it acknowledged 14 writes just before"
+    assert effect.what == "n2 was the leader: it had just acknowledged 14 writes"
 
 
 @pytest.mark.parametrize(

@@ -123,7 +123,7 @@ def test_other_files_of_a_jepsen_run_are_ignored(tmp_path):
 
 @pytest.mark.parametrize(
     ("operation", "problem"),
-    [("0 ok write 3", "older entries are missing"), (":nemesis info kill nil", "no operations of clients")],
+    [("0 ok write 3", "older entries are missing"), (":nemesis info kill nil", "no client operations")],
 )
 def test_incomplete_history_is_reported(tmp_path, operation, problem):
     with pytest.raises(SettingsError, match=problem):

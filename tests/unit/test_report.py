@@ -76,7 +76,7 @@ def test_violation_is_explained_and_placed(tmp_path: Path) -> None:
     sample.logs["raft-1"][8].update(digest="0123456789abcdef")
     page = page_of(sample.write(tmp_path))
     assert "1 other check failed too." in page
-    assert "raft-1 have applied different entries up to entry" in page
+    assert "raft-1 applied different entries up to entry" in page
     assert 'data-violation="0"' in page
     assert data_of(page)["violations"][0]["at"] > 0
 
@@ -207,7 +207,7 @@ def test_kill_without_a_log_line_is_found(tmp_path: Path) -> None:
     sample.change("raft-0", "log_truncated", {}, first_index=40)
     data = data_of(page_of(sample.write(tmp_path)))
     assert [fault["nodes"] for fault in data["faults"]] == [["raft-2"], ["raft-0"]]
-    assert data["violations"][0]["why"][-1] == "raft-0 was killed at 4.300 s and started again at 6.000 s."
+    assert data["violations"][0]["why"][-1] == "raft-0 was killed at 4.300 s and restarted at 6.000 s."
 
 
 @pytest.mark.parametrize(("events", "role"), [(["peer_lost"], "down"), (["peer_lost", "peer_connected"], "follower")])

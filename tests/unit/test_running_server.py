@@ -43,19 +43,19 @@ def write(folder: Path, text: str) -> Path:
     [
         (
             "pods: postgres\nclient: postgres",
-            ":1: pods: expected labels of pods, such as app=postgres, found postgres.",
+            ":1: pods: expected a pod label selector, such as app=postgres, found postgres.",
         ),
         (
             "pods: a=b\nport: 1\nsecret: s\n"
             "client: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}",
-            ":3: secret: requests over HTTP send no password.",
+            ":3: secret: HTTP requests do not send a password.",
         ),
         ("pods: app=db", ":1: Object missing required field `client`"),
         ("pods: app=db\nclient: redis\nnode: x", ":3: unknown field node. Allowed: client, "),
         ("pods: app=db\nclient: redis\nport: 0", ":3: port: expected a port from 1 to 65535, found 0."),
         (
             "pods: app=db\nclient: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}",
-            ":2: client: no port. Add that of the pods, such as port: 2379",
+            ":2: client: no port. Add the port that the pods listen on, such as port: 2379",
         ),
     ],
 )
@@ -108,13 +108,13 @@ class Namespace(Release):
     ("namespace", "labels", "spec", "action", "reason"),
     [
         (Namespace([{"app": "web"}]), {"app": "db", "pod": "db-0"}, {}, "partition", None),
-        (Namespace([{"app": "db"}]), {"app": "db", "pod": "db-0"}, {}, "partition", "what the policy theirs allows"),
-        (Namespace([{}]), {"pod": "db-0"}, {}, "partition", "what the policy theirs allows"),
-        (Namespace(), {"app": "db"}, {}, "partition", "no label has the name of its pod"),
+        (Namespace([{"app": "db"}]), {"app": "db", "pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
+        (Namespace([{}]), {"pod": "db-0"}, {}, "partition", "that the policy theirs allows"),
+        (Namespace(), {"app": "db"}, {}, "partition", "no label contains the pod's name"),
         (Namespace(), {"pod": "db-0"}, {"hostNetwork": True}, "partition", "use hostNetwork"),
-        (Namespace(protected=["networkpolicies"]), {"pod": "db-0"}, {}, "partition", "you may not create"),
-        (Namespace(protected=["pods"]), {}, {}, "restart", "you may not delete pods"),
-        (Namespace(protected=["persistentvolumeclaims"]), {}, {}, "lose_disk", "you may not delete volumes"),
+        (Namespace(protected=["networkpolicies"]), {"pod": "db-0"}, {}, "partition", "you lack permission to create"),
+        (Namespace(protected=["pods"]), {}, {}, "restart", "you lack permission to delete pods"),
+        (Namespace(protected=["persistentvolumeclaims"]), {}, {}, "lose_disk", "you lack permission to delete volumes"),
         (Namespace(), {}, {}, "pause", "rejects a privileged pod: forbidden"),
     ],
 )
@@ -205,7 +205,7 @@ def test_slow_replica_is_no_failure(has_written, silent, status, found):
 def test_no_fault_follows_one_that_did_not_end(platform):
     """After an error of kubectl, two faults together could stop a correct server."""
     platform.active = [targets.Fault(Step(action="partition"), ("a-0",))]
-    assert "may still act" in platform.forbids(Step(action="restart"))
+    assert "may still be active" in platform.forbids(Step(action="restart"))
 
 
 def test_faults_are_announced_within_80_columns(platform, capsys):

@@ -75,7 +75,7 @@ def test_line_of_a_program_is_an_answer(program, printed, answer):
 
 
 def test_program_that_ended_is_started_again(program):
-    assert program.ask("node", "put", "k", "die", 30.0).said == "the client program ended"
+    assert program.ask("node", "put", "k", "die", 30.0).said == "the client program exited"
     assert program.ask("node", "put", "k", '{"ok": true}', 30.0).result == "ok"
 
 
@@ -89,7 +89,7 @@ def test_program_in_python_does_not_need_to_flush(tmp_path, monkeypatch):
 def test_program_that_hangs_is_replaced(program):
     assert program.ask("node", "get", '{"ok": true}', "", 30.0).result == "ok", "it has started"
     late = program.ask("node", "get", "hang", "", 0.2)
-    assert (late.result, late.said, late.is_of_node) == ("unknown", "no answer in time", False)
+    assert (late.result, late.said, late.is_of_node) == ("unknown", "no response in time", False)
     assert program.ask("node", "get", '{"ok": true}', "", 30.0).result == "ok"
 
 

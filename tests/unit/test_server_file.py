@@ -36,7 +36,7 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
         ("node: cat {peers}\nclient: cat\nport: 1", ":3: unknown field port. Allowed: client, "),
         (
             "node: cat {peers}\nclient:\n  put: {url: ftp://x}",
-            ":3: url: expected an address that begins with http:// or https://",
+            ":3: url: expected a URL that starts with http:// or https://",
         ),
         ("node: cat {peers}\nclient: {put: {url: 'http://x'}}", "missing required field `get`"),
         ("node: cat {peer}\nclient: cat", ":1: node: unknown placeholder {peer}. Known: {i}"),
@@ -66,8 +66,8 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
         ("node: cat {peers}\nclient: cat\nclient: cp", ":3: not valid YAML: 'client' appears twice, first in line 2."),
         ("node: cat kv.py {peers}\nclient: cat", "kv.py does not exist. Correct the path."),
         ("", "is empty. `raftlab server new FILE` writes an example."),
-        ("node: cat {peers}\nclient: ''", ":2: client: no program. Write the command"),
-        ("node: PEERS={peers}\nclient: cat", ":1: node: no program. Write the command"),
+        ("node: cat {peers}\nclient: ''", ":2: client: no program. Specify the command"),
+        ("node: PEERS={peers}\nclient: cat", ":1: node: no program. Specify the command"),
         ("node: cat '{peers}\nclient: cat", ":1: node: No closing quotation. Close the quotes."),
         ("node: ./kv {peers}\nclient: cat", "kv does not exist. Build it first"),
         ("node: server.yaml {peers}\nclient: cat", "server.yaml is not on PATH. Write ./server.yaml."),
@@ -213,7 +213,7 @@ def test_new_file_is_valid(tmp_path, monkeypatch, like):
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     server = read_server(Path("server.yaml"))
     assert len(plan(server, tmp_path, tmp_path, 3)[0]) == 3
-    with pytest.raises(SettingsError, match="exists already"):
+    with pytest.raises(SettingsError, match="already exists"):
         raftlab.main(["server", "new", *like], standalone_mode=False)
 
 
@@ -244,5 +244,5 @@ def test_target_beyond_the_nodes_of_the_server_is_rejected(tmp_path):
     file = write(tmp_path, "node: cat {peers}\nclient: cat\nnodes: 3")
     five = tmp_path / "five.yaml"
     five.write_text("{name: five, lesson: x, nodes: 5, steps: [{action: kill, target: n5}], expect: {lost_writes: 0}}")
-    with pytest.raises(SettingsError, match="target n5 is none of the 3 nodes"):
+    with pytest.raises(SettingsError, match="target n5 is not one of the 3 nodes"):
         raftlab.main(["experiment", "run", str(five), "--server", str(file)], standalone_mode=False)

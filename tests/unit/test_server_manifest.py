@@ -64,7 +64,7 @@ def test_a_restricted_namespace_accepts_all_pods():
 @pytest.mark.parametrize(
     ("text", "error"),
     [
-        ("kind: Service", "describes no pod"),
+        ("kind: Service", "does not define a pod"),
         ("a: b: c", ":1: not valid YAML"),
         ("a: 1\n---\nenv: []\nenv: []", ":4: .*'env' appears twice, first in line 3"),
         (None, "No such"),

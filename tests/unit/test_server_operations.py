@@ -88,9 +88,9 @@ def test_write_that_is_applied_twice_is_visible_unless_it_is_a_put(tmp_path, twi
     ("op", "swaps", "stored", "problem"),
     [
         ("cas", (True, False), "b1", ""),
-        ("cas", (True, True), "b1", "the result must be False"),
-        ("cas", (True, False), "c1", "must then have the value 'b1', but has 'c1'"),
-        ("append", (None, None), "b1_", "must then have the value 'a1_b1_'"),
+        ("cas", (True, True), "b1", "the result should be False"),
+        ("cas", (True, False), "c1", "should then have the value 'b1', but has 'c1'"),
+        ("append", (None, None), "b1_", "should then have the value 'a1_b1_'"),
         ("incr", (None, None), "2", ""),
     ],
 )
@@ -146,7 +146,7 @@ HTTP = "client:\n  put: {url: 'http://{node}/{key}/{value}'}\n  get: {url: 'http
         (HTTP + "  cas: {url: 'http://{node}/{key}/{value}'}", ":2: client: cas: no {expected}."),
         (HTTP + '  headers: {A: "b\\r\\nHost: c"}', ":2: client: headers: 'A' is not a valid HTTP header."),
         (HTTP + "  headers: {A: [b]}", "headers: expected a mapping"),
-        (HTTP + "operations: [cas]", ":5: operations: is only for a client program."),
+        (HTTP + "operations: [cas]", ":5: operations: applies only to client programs."),
         ("client: cat\noperations: [swap]", ":3: operations: expected a list of cas, append and incr, found swap."),
         ("client: cat\nready: {url: 'http://leader/'}", ":3: ready: no {node} in url."),
         ("client: cat\nready: ./absent {node}", ":3: ready: "),

@@ -92,7 +92,11 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(read="Ok.value"),
             {**OPENRAFT, "rejects": FORWARD},
-            ["By server.yaml, this means done", "`put`: done: Ok.", "`client`: not_done: [ForwardToLeader]"],
+            [
+                "According to server.yaml, this means success",
+                "`put`: done: Ok.",
+                "`client`: not_done: [ForwardToLeader]",
+            ],
         ),
         (
             rules(put="Ok", read="Ok.value"),
@@ -115,7 +119,10 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(),
             {"done": (200, ""), "found": "%s", "rejects": (421, "")},
-            ["n2 responded to a read with `status 421`, which has no meaning", "`client`: not_done: [421]"],
+            [
+                "n2 responded to a read with `status 421`, which server.yaml does not describe",
+                "`client`: not_done: [421]",
+            ],
         ),
         (
             rules(),
@@ -135,7 +142,7 @@ FORWARD = 200, '{"Err": {"APIError": {"ForwardToLeader": {"leader_id": 1}}}}'
         (
             rules(not_done=(421,)),
             {"done": (200, ""), "found": "%s", "rejects": (421, ""), "absent": (400, "no such key")},
-            ["n1 responded to the read of a key that does not exist with `status 400: no such key`", "missing: [400]"],
+            ["n1 responded to a read of a missing key with `status 400: no such key`", "missing: [400]"],
         ),
         (
             rules(read="value", not_done=(421,)),
@@ -160,7 +167,7 @@ def test_described_answers_are_accepted(tmp_path, clock, client, server):
     problem, tried = run_trial(tmp_path, Store(client, **server).answer)
     assert problem == ""
     assert tried.steps[:2] == ["n1 acknowledged a write", "n1 returned all values"]
-    assert tried.steps[2].startswith("n2 and n3 left it to another node: status ")
+    assert tried.steps[2].startswith("n2 and n3 deferred to another node: status ")
 
 
 def test_answers_that_cannot_be_done_before_are_notes(tmp_path, clock):
@@ -178,7 +185,7 @@ def test_answers_that_cannot_be_done_before_are_notes(tmp_path, clock):
     assert problem == ""
     assert tried.notes == [
         "n2 and n3 responded to a write: status 500. This counts as an unknown outcome. "
-        "If it means that certainly nothing was done, add to `client`: not_done: [500]."
+        "If it means that the write was definitely not executed, add to `client`: not_done: [500]."
     ]
 
 
@@ -190,7 +197,7 @@ def test_first_answers_after_a_start_are_no_note(tmp_path, clock):
         if op == "put":
             data[key] = value
             if len(data) == 1:
-                return Answer("unknown", text="no answer in time", is_of_node=False)
+                return Answer("unknown", text="no response in time", is_of_node=False)
         return Answer("ok", data.get(key) if op == "get" else None)
 
     problem, tried = run_trial(tmp_path, answer)
@@ -276,7 +283,7 @@ def test_node_that_exits_has_crashed_only_if_it_had_worked(tmp_path, clock):
         run_trial(tmp_path, memory()[0], control=control)
     assert (raised.value.finding.id, raised.value.finding.node) == ("node-crashed", "n2")
     problem, _ = run_trial(tmp_path, lambda *_: Answer("fail", text=REFUSED, is_of_node=False), control=control)
-    assert "must run until it is stopped" in problem
+    assert "must keep running until it is stopped" in problem
 
 
 def test_server_that_bypasses_the_proxy_can_be_tested(tmp_path, clock):
@@ -295,7 +302,7 @@ def test_nothing_begins_before_all_nodes_are_ready(tmp_path, clock, ready_s, pro
 
 
 @pytest.mark.parametrize(
-    ("leaders", "problem"), [(["n2"], ""), (["n1", "n2"], "but does for 2"), ([], "but does for 0")]
+    ("leaders", "problem"), [(["n2"], ""), (["n1", "n2"], "but it succeeds for 2"), ([], "but it succeeds for 0")]
 )
 def test_leader_must_name_one_node(tmp_path, clock, leaders, problem):
     def check(_, node):

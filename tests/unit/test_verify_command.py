@@ -131,7 +131,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
     "vote for another candidate": (
         lambda sample: sample.change("raft-2", "vote_granted", {"term": 2}, candidate_id="raft-0"),
         {"One vote per term"},
-        "raft-1 became leader of term 2 with the vote of raft-2, which voted for raft-0.",
+        "raft-1 became leader of term 2 with a vote from raft-2, which voted for raft-0.",
     ),
     "lower term": (
         lambda sample: sample.change("raft-0", "log_truncated", {}, term=1),
@@ -146,12 +146,12 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
     "different digest": (
         lambda sample: sample.change("raft-1", "applied", {"index": 32}, digest="0123456789abcdef"),
         {"State Machine Safety", "Log Matching"},
-        "raft-0 and raft-1 have applied different entries up to entry 32.",
+        "raft-0 and raft-1 applied different entries up to entry 32.",
     ),
     "leader deletes entries": (
         cut_leader_log,
         {"Leader Append-Only"},
-        "raft-1 deleted entries 598 to 600 of its log while it was the leader",
+        "raft-1 deleted entries 598 to 600 from its log while it was the leader",
     ),
     "shorter log of a leader": (
         lambda sample: sample.change("raft-1", "stepped_down", {}, last_log_index=39),
@@ -166,12 +166,12 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
     "lower applied index": (
         swap_applied_events,
         {"Committed entries stay"},
-        "raft-2 has applied only the entries up to 4",
+        "raft-2 has applied entries only up to 4",
     ),
     "deleted committed entries": (
         lambda sample: sample.change("raft-0", "log_truncated", {}, first_index=40),
         {"Committed entries stay"},
-        "raft-0 deleted entries 40 to 42 of its log, although the entries up to 40 are committed.",
+        "raft-0 deleted entries 40 to 42 from its log, although the entries up to 40 are committed.",
     ),
     "lost put": (
         lambda sample: add_lost_operation(sample, "put", ("first", "second"), (None, None), "first"),
@@ -188,7 +188,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
         LOST,
         "The acknowledged write z#1 of key own is lost.",
     ),
-    "old value": (return_old_value, LOST, "fit an order that ends with this value"),
+    "old value": (return_old_value, LOST, "are consistent with an order that ends with this value"),
     "failed scenario": (fail_scenario, {"Client scenario"}, "failed, 1 of 2 steps passed"),
 }
 
@@ -276,11 +276,15 @@ def test_history_that_ends_before_an_election_is_inconclusive(tmp_path: Path) ->
 @pytest.mark.parametrize(
     ("manipulate", "check", "message"),
     [  # Kubernetes keeps only the end of a long log
-        (lambda sample: sample.logs["raft-1"].pop(0), "Node logs", "raft-1.log does not begin with the event"),
+        (
+            lambda sample: sample.logs["raft-1"].pop(0),
+            "Node logs",
+            "raft-1.log does not begin with a node_started event",
+        ),
         (lambda sample: sample.logs.pop("raft-2"), "Node logs", "raft-2.log is missing"),
-        (lambda sample: sample.logs.update({"raft-2": sample.logs["raft-1"]}), "Node logs", "found lines of raft-1"),
+        (lambda sample: sample.logs.update({"raft-2": sample.logs["raft-1"]}), "Node logs", "found lines from raft-1"),
         (lambda sample: sample.change("raft-2", "became_follower", {}, leader_id=5), "Node logs", "`$.leader_id`"),
-        (lambda sample: setattr(sample, "client_log", "Step 1"), "Client scenario", "the scenario has not ended"),
+        (lambda sample: setattr(sample, "client_log", "Step 1"), "Client scenario", "the scenario had not finished"),
     ],
 )
 def test_unusable_log_is_inconclusive(tmp_path, manipulate, check, message):

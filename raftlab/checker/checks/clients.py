@@ -24,12 +24,14 @@ def scenario(run: Run) -> Checked | None:
         return None
     log = "\n".join(run.client).strip()
     if not log:
-        return Checked(0, "client.log is empty", missing=["client.log is empty. Collect the output of the client."])
+        return Checked(0, "client.log is empty", missing=["client.log is empty. Collect the client's output."])
     if "Step " not in log:
         return None  # the log of a workload
     results = _RESULT.findall(log)
     if not results:
-        missing = "client.log has no line `RESULT: …`: the scenario has not ended. Collect the log after it has."
+        missing = (
+            "client.log has no `RESULT: …` line, so the scenario had not finished. Collect the log again once it has."
+        )
         return Checked(0, "no result", missing=[missing])
     result, passed, steps = results[-1]
     what = f"The client scenario {result}: {passed} of {steps} steps passed."
@@ -53,7 +55,7 @@ def acknowledged_writes(run: Run) -> Checked:
     missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
     if not checked and not missing:
         missing = ["No acknowledged write is followed by a read of its key. Read all keys at the end."]
-    detail = f"{counted(checked, 'acknowledged write')} with a later read of the key"
+    detail = f"{counted(checked, 'acknowledged write')} followed by a read of the key"
     if run.primary:
         detail = primaries.summary(run, len(lost), checked)
         lost = [] if run.primary.asynchronous else lost
@@ -87,13 +89,13 @@ def linearizability(run: Run) -> Checked:
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
     detail = (
-        f"{counted(completed, 'operation')} of {counted(clients, 'client')} on "
+        f"{counted(completed, 'operation')} by {counted(clients, 'client')} on "
         f"{counted(len(run.histories.by_key), 'key')}; {unknown} more without a response"
     )
     limits = filter(None, [run.histories.limit])
     missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]
     if not any(operation.result == "ok" and operation.output is not UNSET for operation in operations):
-        missing.append("No response shows a value, so the history cannot be wrong. Add reads to the workload.")
+        missing.append("No response contains a value, so there is nothing to check. Add reads to the workload.")
     return Checked(completed, detail, violations, missing)
 
 

@@ -45,8 +45,8 @@ def election_safety(run: Run) -> Checked:
 
 def _elected(leader: str, line: Line[CoreEvent]) -> str:
     if isinstance(line.event, BecameLeader):
-        return f"{leader} was elected at {clock(line.ts)} with the votes of {listed(line.event.votes)}."
-    return f"{line.node} names {leader} as the leader at {clock(line.ts)}."
+        return f"{leader} was elected at {clock(line.ts)} with votes from {listed(line.event.votes)}."
+    return f"{line.node} reported {leader} as the leader at {clock(line.ts)}."
 
 
 def one_vote(run: Run) -> Checked:
@@ -64,7 +64,7 @@ def _two_votes(run: Run, given: Votes) -> Violation:
     first, *_, last = sorted(given.values(), key=lambda line: line.ts)
     restarts = [one for one in run.of(NodeStarted) if one.node == last.node and first.ts < one.ts < last.ts]
     between = (
-        f"{last.node} restarted at {clock(restarts[0].ts)}, between the votes, and did not remember the first one."
+        f"{last.node} restarted between the votes, at {clock(restarts[0].ts)}, and forgot its first vote."
         if restarts
         else f"{last.node} did not restart between the votes."
     )
@@ -90,7 +90,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
             if given and line.node not in given:
                 yield violation(
                     line,
-                    f"{line.node} became leader of term {line.term} with the vote of {voter}, which voted for "
+                    f"{line.node} became leader of term {line.term} with a vote from {voter}, which voted for "
                     f"{listed(given)}.",
                     *(f"{voter} voted for {one} at {clock(vote.ts)}." for one, vote in given.items()),
                     evidence=[vote.place for vote in given.values()],

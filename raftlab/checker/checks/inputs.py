@@ -16,7 +16,7 @@ def node_logs(run: Run) -> Checked:
     present = {log.node for log in run.logs}
     for node, place in sorted(members(run).items()):
         if node not in present:
-            missing.append(f"{node}.log is missing. {place} names {node} as a member.")
+            missing.append(f"{node}.log is missing, although {place} lists {node} as a member.")
     processes = {(line.node, line.process) for line in run.of(Event)}
     counts = {"node": len(run.logs), "process run": len(processes), "line": sum(log.lines for log in run.logs)}
     detail = ", ".join(counted(number, noun) for noun, number in counts.items())
@@ -29,7 +29,7 @@ def node_logs(run: Run) -> Checked:
 
 def simulator(run: Run) -> Checked | None:
     """Count the steps that the simulator checked; its violation comes later."""
-    return Checked(run.simulated.steps, f"{run.simulated.steps:,} steps of the nodes") if run.simulated else None
+    return Checked(run.simulated.steps, f"{run.simulated.steps:,} node steps") if run.simulated else None
 
 
 def expectations(run: Run) -> Checked | None:
@@ -64,12 +64,15 @@ def _problems(log: NodeLog) -> Iterator[str]:
     if log.lines == 0:
         yield f"{log.node}.log is empty."
     elif not log.events:
-        yield f"{log.node}.log has {log.lines} lines, but no event."
+        yield f"{log.node}.log has {log.lines} lines, but no events."
     elif not log.events[0].process:
-        yield f"{log.node}.log does not begin with the event node_started: older lines are missing."
+        yield f"{log.node}.log does not begin with a node_started event: older lines are missing."
     yield from log.invalid_events
     for line in log.events:
         if isinstance(line.event, LogLinesDropped):
-            yield f"{line.place}: the node dropped {counted(line.event.lines, 'line')}, because nobody read its output."
+            yield (
+                f"{line.place}: the node dropped {counted(line.event.lines, 'line')} because nothing was reading its "
+                "output."
+            )
     if others := sorted({line.node for line in log.events} - {log.node}):
-        yield f"{log.node}.log: expected only lines of {log.node}, found lines of {', '.join(others)}"
+        yield f"{log.node}.log: expected only lines from {log.node}, found lines from {', '.join(others)}"

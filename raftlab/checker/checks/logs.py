@@ -29,12 +29,12 @@ def leader_append_only(run: Run) -> Checked:
             leaderships += 1
             led[key] = line
         elif begin and isinstance(line.event, LogTruncated):
-            what = f"{line.node} deleted {_span(line.event)} of its log while it was the leader of term {line.term}."
+            what = f"{line.node} deleted {_span(line.event)} from its log while it was the leader of term {line.term}."
             violations.append(_shortened(begin, line, what, line.event.first_index))
         elif begin and isinstance(line.event, SteppedDown) and line.event.last_log_index < begin.event.last_log_index:
             what = (
-                f"The log of {line.node} became shorter while it was the leader of term {line.term}: "
-                f"from {begin.event.last_log_index} entries to {line.event.last_log_index}."
+                f"{line.node}'s log shrank from {begin.event.last_log_index} to {line.event.last_log_index} entries "
+                f"while it was the leader of term {line.term}."
             )
             violations.append(_shortened(begin, line, what, line.event.last_log_index + 1))
     return Checked(leaderships, f"{counted(leaderships, 'term')} as leader", violations)
@@ -47,9 +47,7 @@ def _span(deleted: LogTruncated) -> str:
 
 
 def _shortened(begin: Line[BecameLeader], line: Line[Event], what: str, index: int) -> Violation:
-    led_since = (
-        f"{line.node} became the leader at {clock(begin.ts)}. Its log then ended at entry {begin.event.last_log_index}."
-    )
+    led_since = f"{line.node} became the leader at {clock(begin.ts)} with last log index {begin.event.last_log_index}."
     return violation(line, what, led_since, index=index, evidence=[begin.place])
 
 
@@ -77,11 +75,11 @@ def state_machine_safety(run: Run) -> Checked:
     compared, differing = _compare(run, lambda line: line.event.index)
     violations: list[Violation] = []
     for first, line in differing:
-        what = f"{first.node} and {line.node} have applied different entries up to entry {line.event.index}."
+        what = f"{first.node} and {line.node} applied different entries up to entry {line.event.index}."
         violations.append(_differing(run, first, line, what))
     detail = f"{counted(len(compared), 'index', 'indexes')} compared between nodes or process runs"
     if compared:
-        detail += f", the highest {max(compared)}"
+        detail += f", up to {max(compared)}"
     return Checked(len(compared), detail, violations)
 
 
@@ -115,9 +113,9 @@ def _differing(run: Run, first: Applying, line: Applying, what: str) -> Violatio
     return violation(
         line,
         what,
-        f"Up to entry {max(equal)}, their entries are equal." if equal else "",
-        f"{first.node} applied entry {other.index} of term {one.entry_term} at {clock(first.ts)}, "
-        f"{line.node} that of term {other.entry_term} at {clock(line.ts)}.",
+        f"Their logs are identical up to entry {max(equal)}." if equal else "",
+        f"{first.node} applied entry {other.index} from term {one.entry_term} at {clock(first.ts)}, and {line.node} "
+        f"applied entry {other.index} from term {other.entry_term} at {clock(line.ts)}.",
         f"The leader of that term was {listed(leaders)}." if one.entry_term == other.entry_term and leaders else "",
         index=other.index,
         evidence=[first.place],
@@ -130,8 +128,8 @@ def _decreasing_terms(checkpoints: Sequence[Applying]) -> Iterator[Violation]:
         if after.entry_term < before.entry_term:
             yield violation(
                 line,
-                f"In the log of {line.node}, entry {after.index} has term {after.entry_term}, and the earlier entry "
-                f"{before.index} has the higher term {before.entry_term}.",
+                f"In {line.node}'s log, entry {after.index} has term {after.entry_term}, but the earlier entry "
+                f"{before.index} has a higher term ({before.entry_term}).",
                 index=after.index,
                 evidence=[earlier.place],
             )
@@ -196,11 +194,11 @@ def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violati
     return violation(
         leader,
         f"{leader.node} became the leader of term {leader.term} without {committed}, which is committed.",
-        f"The log of {leader.node} ends at {entry(leader.event.last_log_index, leader.event.last_log_term)}.",
-        f"{listed(holders)} had applied entry {commit.index} before." if holders else "",
-        f"{leader.node} counted the votes of {listed(others)}."
+        f"{leader.node}'s log ends at {entry(leader.event.last_log_index, leader.event.last_log_term)}.",
+        f"{listed(holders)} had already applied entry {commit.index}." if holders else "",
+        f"{leader.node} counted votes from {listed(others)}."
         if others
-        else f"{leader.node} has no vote but its own.",
+        else f"{leader.node} counted only its own vote.",
         f"The log of {listed(invented)} shows no such vote." if invented else "",
         index=commit.index,
         evidence=[commit.line.place],
@@ -238,14 +236,17 @@ def committed_entries_stay(run: Run) -> Checked:
 
 
 def _decreased(what: str, before: Commit, line: Line[Event], index: int) -> Violation:
-    text = f"{line.node} has {what} only the entries up to {index}, after it had {what} those up to {before.index}."
+    text = (
+        f"{line.node} has {what} entries only up to {index}, although it had already {what} entries up to "
+        f"{before.index}."
+    )
     return of(COMMIT_INDEX_NEVER_GOES_BACK, _contradicts(before, line, text, f"It had {what} them at", index))
 
 
 def _deleted(committed: Commit, line: Line[LogTruncated]) -> Violation:
-    what = f"{line.node} deleted {_span(line.event)} of its log"
+    what = f"{line.node} deleted {_span(line.event)} from its log"
     text = f"{what}, although the entries up to {committed.index} are committed."
-    return _contradicts(committed, line, text, f"{line.node} knew this since", line.event.first_index)
+    return _contradicts(committed, line, text, f"{line.node} had known this since", line.event.first_index)
 
 
 def _contradicts(known: Commit, line: Line[Event], what: str, since: str, index: int) -> Violation:

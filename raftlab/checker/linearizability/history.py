@@ -54,8 +54,8 @@ def read_history(lines: Iterable[tuple[str, str]]) -> list[Operation]:
         first_place = places[operation.client].setdefault(operation.id, place)
         if first_place != place:
             raise HistoryError(
-                f"{place}: operation {operation.name} is already recorded at {first_place}. Give every client of the "
-                "run its own name, and record a retried operation once."
+                f"{place}: operation {operation.name} is already recorded at {first_place}. Give every client a "
+                "unique name, and record a retried operation only once."
             )
         operations.append(operation)
     return sorted(operations, key=lambda operation: operation.call)

@@ -70,7 +70,7 @@ class Bridge:
         elif receiver == self._me:
             self._node_input.write(line)
         elif not is_client:
-            text = f"{receiver} does not exist: raftlab has none of Maelstrom's services"
+            text = f"{receiver} does not exist: raftlab does not provide Maelstrom's services"
             print(text, file=sys.stderr)
             error = {"type": "error", "in_reply_to": body.get("msg_id"), "code": NODE_NOT_FOUND, "text": text}
             self._deliver(receiver, error)
