@@ -196,7 +196,7 @@ def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
             return tuple(f"{finding.node}: {line}" for line in finding.output)
         case f.NotLinearizable(operation, involved, value):
             moment = f"{operation.name} ({_times(operation, to_utc)})"
-            fitting = f"All responses before {moment} are consistent with an order that ends with this value."
+            fitting = f"All responses before {moment} fit an order that ends with this value."
             reason = f"{moment} contradicts earlier responses." if value is UNSET else fitting
             return reason, *_lines(involved, to_utc)
     return _lines(_operations(finding), to_utc)

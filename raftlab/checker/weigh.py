@@ -23,8 +23,8 @@ FORMS_SHARE_MAX = 0.25  # if responses with the same meaning differ more, a new 
 
 ASK = {
     "done": "counts as success, but no read returns the write",
-    "not done": "counts as a missing key, although the key had been written",
-    "missing": "counts as a missing key, although the key was written",
+    "not done": "counts as a definite failure, but reads return the write",
+    "missing": "counts as a missing key, although the key had been written",
 }
 
 

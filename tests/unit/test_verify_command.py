@@ -156,7 +156,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
     "shorter log of a leader": (
         lambda sample: sample.change("raft-1", "stepped_down", {}, last_log_index=39),
         {"Leader Append-Only"},
-        "from 40 entries to 39.",
+        "shrank from 40 to 39 entries",
     ),
     "leader without a committed entry": (
         lambda sample: sample.change("raft-1", "became_leader", {}, last_log_index=31, commit_index=31),
@@ -188,7 +188,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
         LOST,
         "The acknowledged write z#1 of key own is lost.",
     ),
-    "old value": (return_old_value, LOST, "are consistent with an order that ends with this value"),
+    "old value": (return_old_value, LOST, "fit an order that ends with this value"),
     "failed scenario": (fail_scenario, {"Client scenario"}, "failed, 1 of 2 steps passed"),
 }
 
