@@ -4,7 +4,7 @@ nodes: 3
 workload: {clients: 4, keys: 20}
 steps:
   - {action: pause, target: follower, duration: 1s, until: backlog}
-  # Only the first follower gets the next writes, so only it can win the election after that.
+  # Only the first follower receives the next writes, so only it can win the following election.
   - {action: kill, target: other_follower, at: 2s, duration: 4s}
   - {action: kill, target: leader, at: 5s, duration: 2s, until: failover}
 reach: [snapshot_catch_up]

@@ -1,5 +1,5 @@
-# Tests the server on each push: does it lose acknowledged writes, and why?
-# The result is on the page of the run, and its artifact has a report of each experiment.
+# Tests the server on every push for lost writes and other anomalies.
+# The results appear on the run's summary page, and the artifact contains a report for each experiment.
 name: Raft
 
 on: [push]
@@ -22,7 +22,7 @@ jobs:
       - run: >-
           timeout --signal=INT 210s raftlab experiment run all --server @SERVER@ --time-limit 3m --json
           > result.json || true
-      # Red if an experiment failed, if none passed, or after an error. Lack of time is only a warning.
+      # Fails if an experiment failed, if none passed, or on an error. Running out of time is only a warning.
       - name: Result
         shell: python
         run: |

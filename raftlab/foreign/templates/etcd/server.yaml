@@ -1,11 +1,11 @@
-# etcd: its nodes compare their lists of members, so all of them get the same one.
+# etcd. Every node needs an identical member list, so this file uses {cluster}.
 node: >-
   etcd --name {name} --data-dir {data} --listen-peer-urls http://{listen}
   --initial-advertise-peer-urls http://{advertise} --initial-cluster {cluster}
   --listen-client-urls http://{client} --advertise-client-urls http://{client} --snapshot-count 1000
 peer: "{name}=http://{peer}"
 between: ","
-snapshot_writes: 7000    # etcd keeps 5000 entries before its last snapshot
+snapshot_writes: 7000    # etcd retains 5000 entries after compacting its log
 
 client:
   put: {url: "http://{node}/v3/kv/put", body: '{"key": "{key|base64}", "value": "{value|base64}"}'}

@@ -1,6 +1,6 @@
 //go:build ignore
 
-// The client of the lab for a server with net/rpc: one line of JSON in, one line out.
+// The lab's client for a net/rpc server: one line of JSON in, one line out.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 	"os"
 )
 
-// Change these types, the method and the two words to those of your server.
+// Change these types, the method name and the two operation names to match your server.
 type Operation struct{ Operacion, Clave, Valor string }
 type Result struct {
 	ValorADevolver string
@@ -38,7 +38,7 @@ func main() {
 	for input.Decode(&line) == nil {
 		answer, err := execute(line.Node, line.Op, line.Key, line.Value)
 		if err != nil {
-			answer = map[string]any{"error": err.Error()} // perhaps done
+			answer = map[string]any{"error": err.Error()} // outcome unknown
 		}
 		output.Encode(answer)
 		line.Value = ""

@@ -1,6 +1,6 @@
-# A solution of the Raft lab of MIT 6.5840, as a key-value server. Needs Go.
+# A solution to the MIT 6.5840 Raft lab, wrapped as a key-value server. Requires Go.
 
-# The solution, relative to this file. raftlab builds ./mit-node from it before each run, and changes none of its files.
+# The solution, relative to this file. raftlab builds ./mit-node from it before each run, without modifying your files.
 mit: $solution
 
 node: ./mit-node {i} {client} {peers}
@@ -11,7 +11,7 @@ client:
   append: {method: POST, url: "http://{node}/{key}", body: "{value}"}
   not_done: [421]
 
-# The service calls Snapshot after every 50 entries. Until your solution has snapshots, write: lacks: [snapshots]
+# The service calls Snapshot after every 50 entries. Until your solution supports snapshots, use: lacks: [snapshots]
 lacks: $lacks
 snapshot_writes: 120
 snapshot_message: the service installed a snapshot

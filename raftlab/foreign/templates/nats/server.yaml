@@ -1,4 +1,4 @@
-# A key-value bucket of NATS JetStream. Needs `nats-server` on PATH.
+# A NATS JetStream key-value bucket. Requires `nats-server` on PATH.
 node: >-
   nats-server --name {name} --addr 127.0.0.1 --port {client_port} --jetstream --store_dir {data} --cluster_name lab
   --cluster nats://{listen} --cluster_advertise {advertise} --routes {cluster}

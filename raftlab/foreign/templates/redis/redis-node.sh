@@ -1,10 +1,10 @@
 #!/bin/sh
 # redis-node.sh I LISTEN ADVERTISE LISTEN2 ADVERTISE2 SERVER/SENTINEL…
-# Starts a Redis server, and its Sentinel at the second address. The first of the nodes begins as the master.
+# Starts a Redis server, and its Sentinel at the second address. The first node starts as the master.
 i=$1 server=$2 server_seen=$3 sentinel=$4 sentinel_seen=$5
 shift 5
 master=${1%/*}
-id() { printf '%040d' "$(($1 + 1))"; } # of a Sentinel
+id() { printf '%040d' "$(($1 + 1))"; } # a Sentinel's ID
 
 if [ ! -e redis.conf ]; then # afterwards, both programs keep their state in these files
   cat > redis.conf << END
@@ -28,7 +28,7 @@ sentinel down-after-milliseconds lab 1000
 sentinel failover-timeout lab 4000
 END
   n=0
-  for node; do # otherwise, the Sentinels need seconds to find each other
+  for node; do # otherwise, the Sentinels take seconds to discover each other
     other=${node#*/}
     [ "$n" = "$i" ] || echo "sentinel known-sentinel lab ${other%:*} ${other#*:} $(id "$n")" >> sentinel.conf
     n=$((n + 1))

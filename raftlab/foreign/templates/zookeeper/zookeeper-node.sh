@@ -1,8 +1,8 @@
 #!/bin/sh
-# zookeeper-node.sh FOLDER NUMBER CLIENT_PORT SERVER…: starts one server, whose data is in the present folder
+# zookeeper-node.sh FOLDER NUMBER CLIENT_PORT SERVER…: starts one server, with its data in the current directory
 lib=$1/lib number=$2 port=$3
 shift 3
-[ -d "$lib" ] || { echo "$lib does not exist. Write the folder of ZooKeeper in server.yaml."; exit 1; }
+[ -d "$lib" ] || { echo "$lib does not exist. Set the ZooKeeper directory in server.yaml."; exit 1; }
 mkdir -p data
 echo "$number" > data/myid
 cat > zoo.cfg << END
