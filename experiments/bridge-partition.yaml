@@ -1,5 +1,5 @@
 name: bridge-partition
-lesson: One node that reaches both halves of a cluster is enough for a majority.
+lesson: One node that can reach both halves of a cluster is enough to form a majority.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: clock-jump
-lesson: A clock that jumps can cause an election, but it never makes data wrong.
+lesson: A clock jump can trigger an election, but it never corrupts data.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: concurrent-writes
-lesson: Operations that clients submit at the same time are committed in one order.
+lesson: Concurrent operations from different clients are committed in a single order.
 nodes: 3
 workload: {clients: 5, keys: 1}
 steps: []

@@ -1,5 +1,5 @@
 name: duplicated-messages
-lesson: A message that arrives twice has the same effect as one that arrives once.
+lesson: Receiving a message twice has the same effect as receiving it once.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: failing-disk
-lesson: A node does not acknowledge what its disk could not store, so a failing disk loses no write.
+lesson: A node never acknowledges data that its disk failed to store, so disk errors do not lose writes.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

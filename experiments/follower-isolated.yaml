@@ -1,5 +1,5 @@
 name: follower-isolated
-lesson: A follower that returns from a partition does not disturb the leader, because it asks for votes in advance.
+lesson: A follower that rejoins after a partition does not disrupt the leader, because it holds a pre-vote first.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: full-disk
-lesson: A follower without disk space gets no new entries, and the other nodes continue without it.
+lesson: A follower that runs out of disk space receives no new entries, and the cluster continues without it.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

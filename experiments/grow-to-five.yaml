@@ -1,5 +1,5 @@
 name: grow-to-five
-lesson: New nodes receive the log as learners before they count in a majority.
+lesson: New nodes catch up as learners before they count toward a majority.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: leader-cannot-hear
-lesson: A leader that receives no replies steps down, so that another node can lead.
+lesson: A leader that receives no replies steps down so that another node can take over.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

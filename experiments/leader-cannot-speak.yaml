@@ -1,5 +1,5 @@
 name: leader-cannot-speak
-lesson: Followers that hear no heartbeat elect a new leader.
+lesson: Followers that stop receiving heartbeats elect a new leader.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: leader-lost-disk
-lesson: The loss of the leader's disk loses no acknowledged write.
+lesson: Acknowledged writes survive the loss of the leader's disk.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

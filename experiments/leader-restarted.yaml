@@ -1,5 +1,5 @@
 name: leader-restarted
-lesson: A leader that is asked to stop leaves no acknowledged write behind.
+lesson: A graceful shutdown of the leader preserves every acknowledged write.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: leaders-killed-in-a-row
-lesson: Each new leader has all committed entries, however often the leader fails.
+lesson: Every new leader has all committed entries, no matter how often leaders fail.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: lost-disk
-lesson: A node that lost its disk forgot its votes, so it returns as a learner before it votes again.
+lesson: A node that loses its disk forgets its votes, so it rejoins as a learner before it can vote again.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

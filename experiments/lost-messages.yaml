@@ -1,5 +1,5 @@
 name: lost-messages
-lesson: Raft repeats messages until they arrive, so it tolerates a network that loses some.
+lesson: Raft retransmits messages until they arrive, so it tolerates a lossy network.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

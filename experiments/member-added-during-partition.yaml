@@ -1,5 +1,5 @@
 name: member-added-during-partition
-lesson: A membership change needs a majority, and a node behind a partition learns of it later.
+lesson: A membership change needs only a majority, and a partitioned node learns of it later.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: minority-partition
-lesson: The side of a partition that has a majority elects a leader and continues.
+lesson: The majority side of a partition elects a leader and keeps working.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:

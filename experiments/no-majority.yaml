@@ -1,5 +1,5 @@
 name: no-majority
-lesson: Without any majority the cluster accepts no write, and it continues when the network returns.
+lesson: Without a majority, the cluster accepts no writes. It resumes when the partition heals.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:

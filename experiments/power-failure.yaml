@@ -1,5 +1,5 @@
 name: power-failure
-lesson: Acknowledged writes survive when all nodes lose power at once, because each one is on a majority of disks.
+lesson: Acknowledged writes survive a cluster-wide power failure, because each one is on a majority of disks.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: ring-partition
-lesson: A cluster in which each node reaches only two neighbors stays correct.
+lesson: A cluster stays correct even if each node can reach only its two neighbors.
 nodes: 5
 workload: {clients: 4, keys: 5}
 steps:

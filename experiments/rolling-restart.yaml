@@ -1,5 +1,5 @@
 name: rolling-restart
-lesson: Restarting one node after the other interrupts clients only for a moment.
+lesson: Restarting the nodes one at a time interrupts clients only briefly.
 nodes: 3
 workload: {clients: 8, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: slow-network
-lesson: Network latency makes writes slower, but it causes no election while heartbeats arrive in time.
+lesson: Network latency slows down writes, but does not trigger an election as long as heartbeats arrive in time.
 nodes: 3
 workload: {clients: 4, keys: 5}
 steps:

@@ -1,5 +1,5 @@
 name: snapshot-catch-up
-lesson: A follower that missed entries which the leader has compacted catches up from a snapshot, and can then lead.
+lesson: A follower that is missing compacted entries catches up from a snapshot, and can then become leader.
 nodes: 3
 workload: {clients: 4, keys: 20}
 steps:

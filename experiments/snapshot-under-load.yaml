@@ -1,5 +1,5 @@
 name: snapshot-under-load
-lesson: A node writes a snapshot of its data while it continues to work.
+lesson: A node keeps serving requests while it writes a snapshot.
 nodes: 3
 workload: {clients: 8, keys: 20}
 steps:

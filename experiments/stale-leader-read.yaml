@@ -1,5 +1,5 @@
 name: stale-leader-read
-lesson: A leader that was replaced while it was paused returns no old value. It asks a majority before each read.
+lesson: A leader that was replaced while paused serves no stale reads, because it checks with a majority first.
 nodes: 3
 workload: {clients: 12, keys: 1}
 steps:

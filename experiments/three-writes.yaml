@@ -1,5 +1,5 @@
 name: three-writes
-lesson: A healthy cluster commits one operation after the other.
+lesson: A healthy cluster commits operations one after another.
 nodes: 3
 workload: {clients: 1, keys: 1}
 steps: []
