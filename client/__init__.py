@@ -1,3 +1,3 @@
-"""The programs of the client pod: scenario, workload and benchmark."""
+"""The client pod's programs: scenario, workload and benchmark."""
 
 import raft_zmq  # noqa: F401  # it finds the modules that were here in version 0.1.0, such as client.history

@@ -1,6 +1,6 @@
 """Closed-loop benchmark: N clients, each with one pending request, over one connection, in one thread.
 
-This is the load of one application. `client.connections` has that of separate clients.
+This models the load of a single application. `client.connections` models separate clients.
 
 The latency of a request is the time from its submission to its response. It includes retries and leader changes.
 
@@ -43,7 +43,10 @@ class Load(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def _requests(engine: Engine, load: Load, number: int, latencies_s: list[float], errors: Counter[str]) -> Steps[None]:
-    """Write or read an own key in a loop. The first request is a write, so that reads find a value of that size."""
+    """Write or read this client's key in a loop.
+
+    The first request is a write, so that reads find a value of that size.
+    """
     key = f"bench/{number}".encode()
     put = Put(key, os.urandom(load.size))
     rng = random.Random(number)
@@ -65,7 +68,7 @@ def _requests(engine: Engine, load: Load, number: int, latencies_s: list[float],
                 raise
             errors[error.kind if isinstance(error, RejectedError) else KINDS[type(error)]] += 1
             continue
-        if has_value or load.op != "read":  # a benchmark of reads does not count its first write
+        if has_value or load.op != "read":  # a read benchmark does not count its initial write
             latencies_s.append(now_s() - started_s)
         has_value = True
 
@@ -84,7 +87,7 @@ def measure(
     errors: Counter[str],
     now_s: Callable[[], float] = time.monotonic,
 ) -> dict[str, Any]:
-    """Warm up, run the load, and return the result of what it has added to `latencies_s` and `errors`."""
+    """Warm up, run the load, and summarize what it added to `latencies_s` and `errors`."""
     run_for(load.warmup_s)
     latencies_s.clear()
     errors.clear()
@@ -99,8 +102,8 @@ def result(
 ) -> dict[str, Any]:
     """Return the fields that `--json` prints.
 
-    `errors` counts requests that certainly had no effect, including requests to open a session. `used_s` is the
-    processor time of this process, which nodes on the same machine do not get.
+    `errors` counts requests that definitely had no effect, including requests to open a session. `used_s` is the CPU
+    time used by this process, which is unavailable to nodes on the same machine.
     """
     ordered = sorted(latencies_s)
     unknown = errors.pop(UNKNOWN, 0)

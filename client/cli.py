@@ -1,4 +1,4 @@
-"""`python -m client`: the programs of the client pod."""
+"""`python -m client`: the client pod's programs."""
 
 import json
 import os
@@ -32,7 +32,7 @@ from raftlab.workload import clients as random_clients
 from raftlab.workload.history import HistoryWriter
 from raftlab.workload.history import follow as follow_history
 
-STAY_S = 8.0  # `helm install --wait` accepts no finished pod, so the scenario must end after all nodes are ready
+STAY_S = 8.0  # `helm install --wait` rejects a finished pod, so outlast the nodes' becoming ready
 
 PATH = click.Path(path_type=Path)
 POSITIVE = click.FloatRange(0, min_open=True)
@@ -41,7 +41,7 @@ config_option = partial(  # may come before or after the command
     click.option,
     "--config",
     type=PATH,
-    help="Client configuration (client.yaml) with the addresses of the nodes and the keys.",
+    help="Client configuration (client.yaml) with the node addresses and keys.",
 )
 
 
@@ -52,8 +52,7 @@ config_option = partial(  # may come before or after the command
 def client(context: click.Context, config: Path | None) -> None:
     """Run the lab's scenario, a random workload or a benchmark against a Raft cluster.
 
-    Exit codes: 0 success, 1 a step or all operations failed, 2 invalid usage or configuration, 3 no response from the
-    cluster in time.
+    Exit codes: 0 success, 1 a step or all operations failed, 2 invalid usage or configuration, 3 timeout.
     """
     context.obj = config
 
@@ -73,7 +72,7 @@ def _load(config: Path | None) -> ClientConfig:
     "--name", envvar="CLIENT_NAME", default="client", help="Name of this client in the output and the history."
 )
 @option_with_variable(
-    "--dns-name", envvar="CLIENT_DNS_NAME", default="localhost", help="Host name in the URL of this client."
+    "--dns-name", envvar="CLIENT_DNS_NAME", default="localhost", help="Host name in this client's URL."
 )
 @option_with_variable(
     "--port",
@@ -87,17 +86,17 @@ def _load(config: Path | None) -> ClientConfig:
     metavar="HOST:PORT",
     envvar="CLIENT_SERVICE",
     default="",
-    show_default="first endpoint of the configuration",
-    help="Address of the first request.",
+    show_default="the first configured endpoint",
+    help="Address to send the first request to.",
 )
-@click.option("--history", type=PATH, help="File for the history of all operations.")
+@click.option("--history", type=PATH, help="File in which to record the operation history.")
 @click.option("--writes", type=click.IntRange(1, 99), default=10, help="Number of keys to write first.")
 @click.option(
     "--kill-leader",
     metavar="COMMAND",
     default="",
     show_default="no failure",
-    help="Shell command that kills the node $LEADER and starts it again, while clients work.",
+    help="Shell command that kills and restarts the node $LEADER, run under client load.",
 )
 @click.option(
     "--deadline-s", type=click.FloatRange(1), default=120.0, help="Approximate maximum duration of the run in seconds."
@@ -106,11 +105,11 @@ def _load(config: Path | None) -> ClientConfig:
 def run(
     config: Path | None, name: str, dns_name: str, port: int, service: str, history: Path | None, **plan: Any
 ) -> None:
-    """Run the scenario of the lab, step by step.
+    """Run the lab's scenario step by step.
 
-    The client finds the leader, checks each operation of the key-value store, sends a write twice, and compares the
-    state and the logs of the nodes. It prints the expected and the actual result of each step. Exit 0 if every step
-    passed, else 1. A step without a response in time has failed.
+    The client finds the leader, checks each key-value operation, sends a duplicate write, and compares the nodes' state
+    and logs. It prints the expected and actual result of each step. Exits with 0 if every step passed, and with 1
+    otherwise. A step that times out has failed.
     """
     loaded = _load(config)
     tag = _new_tag()
@@ -142,10 +141,10 @@ def run(
 @click.argument("history", type=PATH)
 @retired_option("--port")
 def follow(history: Path) -> None:
-    """Print the file HISTORY when another client has written it.
+    """Print the file HISTORY once another client has finished writing it.
 
-    Exit 1 if that client does not start in time, without an error message, because `kubectl logs` would mix it with the
-    history.
+    Exits with 1 if that client does not start in time. No error message is printed, because `kubectl logs` would mix it
+    into the history.
     """
     if not follow_history(history, sys.stdout.buffer):
         sys.exit(1)
@@ -157,20 +156,21 @@ def follow(history: Path) -> None:
 @click.option("--keys", type=click.IntRange(1, 10_000), default=5, help="Number of keys that the clients share.")
 @click.option("--seconds", type=POSITIVE, default=10.0, help="Duration in seconds.")
 @click.option("--seed", default=None, show_default="random", help="Seed for the random operations.")
-@click.option("--history", type=PATH, required=True, help="File for the history of all operations.")
-@click.option("--timeout-s", type=POSITIVE, default=5.0, help="Timeout of an operation in seconds.")
+@click.option("--history", type=PATH, required=True, help="File in which to record the operation history.")
+@click.option("--timeout-s", type=POSITIVE, default=5.0, help="Timeout per operation in seconds.")
 @click.option(
-    "--pause-s", type=click.FloatRange(0), default=0.0, help="Time between two operations of one client in seconds."
+    "--pause-s", type=click.FloatRange(0), default=0.0, help="Pause between each client's operations in seconds."
 )
 def workload(config: Path | None, seed: str | None, history: Path, **plan: Any) -> None:
     """Run concurrent random operations and record their history.
 
-    The history has one JSON object per line. The result "fail" means certainly not applied. "unknown" means that the
-    operation may have been applied at any time since the call. Exit 3 if no operation got a response.
+    The history contains one JSON object per line. The result "fail" means that the operation was definitely not
+    applied, and "unknown" means that it may have been applied at any time after its invocation. Exits with 3 if no
+    operation got a response.
     """
     tag = _new_tag()
     seed = seed or tag
-    signal.signal(signal.SIGTERM, signal.default_int_handler)  # the history gets the operations without a response too
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that pending operations are recorded too
     with closing(Engine(_load(config))) as engine, HistoryWriter(_check_history(history)) as writer:
         counts = random_clients.run(engine, random_clients.Workload(tag=tag, seed=seed, **plan), writer)
     click.echo(f"{counts.total()} operations in {history}: {_listed(counts)}.")
@@ -182,30 +182,33 @@ def workload(config: Path | None, seed: str | None, history: Path, **plan: Any) 
 @client.command()
 @config_option()
 @click.option(
-    "--clients", type=click.IntRange(1, 4096), default=16, help="Number of concurrent clients, with one request each."
+    "--clients",
+    type=click.IntRange(1, 4096),
+    default=16,
+    help="Number of concurrent clients, each with one request in flight.",
 )
 @click.option(
     "--connections",
     type=click.IntRange(1, 1024),
     default=1,
-    help="Number of connections that the clients share. With several, a change of the leader ends the benchmark.",
+    help="Number of connections that the clients share. With more than one, a leader change aborts the benchmark.",
 )
-@click.option("--size", type=click.IntRange(0, VALUE_BYTES_MAX), default=256, help="Size of a value in bytes.")
+@click.option("--size", type=click.IntRange(0, VALUE_BYTES_MAX), default=256, help="Value size in bytes.")
 @click.option("--seconds", type=POSITIVE, default=5.0, help="Duration of the measurement in seconds.")
-@click.option("--op", type=click.Choice(["write", "read", "mixed"]), default="write", help="Kind of operations.")
+@click.option("--op", type=click.Choice(["write", "read", "mixed"]), default="write", help="Operation type.")
 @click.option(
-    "--warmup-s", type=click.FloatRange(0), default=1.0, help="Duration of the load before the measurement, in seconds."
+    "--warmup-s", type=click.FloatRange(0), default=1.0, help="Warm-up time before the measurement, in seconds."
 )
-@click.option("--timeout-s", type=POSITIVE, default=10.0, help="Timeout of a request in seconds.")
+@click.option("--timeout-s", type=POSITIVE, default=10.0, help="Timeout per request in seconds.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
 @retired_option("--verbose", is_flag=True)
 def bench(config: Path | None, as_json: bool, **plan: Any) -> None:
     """Measure throughput and latency in a closed loop.
 
-    A write counts after a majority has synced it to disk. Reads are linearizable. The latency is the time from the
-    submission of a successful request to its response. The output also has the number of errors of each kind, the
-    writes with an unknown outcome, and the number of cores that the benchmark itself used. Exit 1 if no request
-    succeeded, 3 if the cluster did not respond.
+    A write counts once a majority has synced it to disk. Reads are linearizable. Latency is measured from a successful
+    request's submission to its response. The output also includes error counts by kind, the number of writes with an
+    unknown outcome, and the number of cores that the benchmark itself used. Exits with 1 if no request succeeded, or
+    with 3 if the cluster did not respond.
     """
     loaded, load = _load(config), bench_run.Load(**plan)
     with closing(Engine(loaded)) as engine:
@@ -223,7 +226,7 @@ def bench(config: Path | None, as_json: bool, **plan: Any) -> None:
 
 
 def _check_history(history: Path) -> Path:
-    """Raise SettingsError if the file is something else than a history. /dev/null is allowed."""
+    """Raise SettingsError if the file is anything other than a history. /dev/null is allowed."""
     if history.is_file():
         check_target(history, b'{"client"', "a history")
     return history

@@ -1,4 +1,4 @@
-"""Steps of the scenario that check the nodes: leader, state and digest."""
+"""Scenario steps that check the nodes: leader, state and digest."""
 
 from functools import partial
 
@@ -26,14 +26,14 @@ def find_leader(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
                 step.check(True, f"{status.node_id} is the leader of term {status.term}")
                 return
             known = status and client.engine.view.resolve(status.leader_id, status.leader_address)
-            if not known or known == address:  # an old leader may not know yet that it leads no more
+            if not known or known == address:  # a deposed leader may not know it yet
                 client.host.sleep(PAUSE_S)
             address = known or log.service
         raise RaftLabError("no leader responded in time")
 
 
 def redirect(client: RaftClient, log: ScenarioLog) -> None:
-    """Send a read to a follower, which must return the ID of the leader."""
+    """Send a read to a follower, which must return the leader's ID."""
     follower = _find_follower(client)
     if follower is None:
         return  # a cluster of one node has no follower
@@ -52,7 +52,7 @@ def _find_follower(client: RaftClient) -> Surveyed | None:
 
 
 def _redirect_of(client: RaftClient, follower: Surveyed) -> str:
-    """The leader that it names for a read; "" if it knows none, or has been elected itself."""
+    """Return the leader that the follower redirects a read to, or "" if it knows none or was elected itself."""
     try:
         client.ask(partial(Read, query=msgspec.msgpack.encode(Get(b"redirect"))), Outcome, follower.address)
     except NotLeaderError as error:
@@ -63,7 +63,7 @@ def _redirect_of(client: RaftClient, follower: Surveyed) -> str:
 
 
 def compare(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
-    """Poll the nodes until all have applied the same entries, or until `ends_at`: a killed pod may need long to return.
+    """Poll the nodes until all have applied the same entries, or until `ends_at`. A killed pod may be slow to return.
 
     The digest covers all entries that a node applied.
     """
@@ -74,7 +74,7 @@ def compare(client: RaftClient, log: ScenarioLog, ends_at: float) -> None:
         for node in nodes:
             step.log(f"{node.name:<10} {describe_state(node.status)}")
         responding = sum(node.status is not None for node in nodes)
-        step.check(agreed, f"{responding} of {len(nodes)} nodes respond, {'all' if agreed else 'not all'} are equal")
+        step.check(agreed, f"{responding} of {len(nodes)} nodes responded, and {'all' if agreed else 'not all'} agree")
 
 
 def _ask(client: RaftClient, address: str) -> NodeStatus | None:
@@ -85,10 +85,10 @@ def _ask(client: RaftClient, address: str) -> NodeStatus | None:
 
 
 def describe_reply(status: NodeStatus | None) -> str:
-    """Describe how a node responded to the question who leads."""
+    """Describe a node's response to the search for the leader."""
     if status is None:
         return "no response"
-    return f"{status.node_id}: {status.role} of term {status.term}, leader {status.leader_id or 'unknown'}"
+    return f"{status.node_id}: {status.role} in term {status.term}, leader {status.leader_id or 'unknown'}"
 
 
 def describe_state(status: NodeStatus | None) -> str:
@@ -98,7 +98,7 @@ def describe_state(status: NodeStatus | None) -> str:
 
 
 def _agree(nodes: list[Surveyed]) -> bool:
-    """Whether all nodes respond, follow the same leader, and have applied the same entries: all that it committed."""
+    """Whether all nodes respond, follow the same leader, and have applied everything that it committed."""
     statuses = [node.status for node in nodes if node.status]
     leaders = [status for status in statuses if status.role == "leader"]
     if len(statuses) < len(nodes) or len(leaders) != 1:

@@ -1,7 +1,7 @@
-"""Closed-loop benchmark of separate clients, which have several connections to the leader.
+"""Closed-loop benchmark that models separate clients, with several connections to the leader.
 
-All connections belong to one socket, and no request is sent twice. So the benchmark takes little processor time from
-nodes on the same machine. A response other than a success ends it, for example after a change of the leader.
+All connections share one socket and requests are never retried, so the benchmark takes little CPU time away from nodes
+on the same machine. Any unsuccessful response aborts it, for example after a leader change.
 """
 
 import os
@@ -56,7 +56,7 @@ def _client(number: int, load: Load) -> _Client:
 
 
 class _Clients:
-    """The clients and their connections. The number of a client is also the ID of its requests."""
+    """The clients and their connections. A client's number is also its request ID."""
 
     def __init__(self, config: ClientConfig, address: str, load: Load) -> None:
         """Connect, and send the first request of each client."""
@@ -86,7 +86,7 @@ class _Clients:
             self._turn(time.monotonic() + self._timeout_s)
 
     def run(self, seconds: float) -> None:
-        """Send the next request of each client after the response to its last one."""
+        """Send each client's next request as soon as the previous one completes."""
         ends_s = time.monotonic() + seconds
         while time.monotonic() < ends_s:
             self._turn(ends_s)
@@ -111,7 +111,7 @@ class _Clients:
 
     def _next_request(self, response: Response) -> Request:
         if not isinstance(response, Done):
-            raise RejectedError("not_done", f"The leader did not execute a request, but responded {response}.")
+            raise RejectedError("not_done", f"The leader did not execute a request, and responded with {response}.")
         number = response.request_id
         self.latencies_s.append(self._heard_s - self._sent_s[number])
         return self._clients[number].send(response.body)

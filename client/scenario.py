@@ -1,4 +1,4 @@
-"""The scenario of the lab: one client checks the guarantees of the cluster, step by step.
+"""The lab's scenario, in which one client checks the cluster's guarantees step by step.
 
 It checks the operations of the key-value store, then the nodes (cluster_steps.py). After that it runs concurrent
 clients, whose history `raftlab verify` checks later, kills the leader under load, and compares the nodes again.
@@ -35,7 +35,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     writes: int = 10
     burst_clients: int = 8
     burst_s: float = 2.0
-    kill_leader: str = ""  # shell command that kills the node $LEADER during a load, and starts it again
+    kill_leader: str = ""  # shell command that kills and restarts the node $LEADER under load
     deadline_s: float = 120.0
 
 
@@ -109,8 +109,8 @@ class Scenario:
             [(Invocation("cas", swapped, "one", None), True), (Invocation("cas", swapped, "two", "one"), True)],
         )
         yield (
-            "compare-and-swap with another value",
-            "both swaps fail and the value stays",
+            "compare-and-swap with a stale value",
+            "both swaps fail and the value is unchanged",
             [
                 (Invocation("cas", swapped, "three", "one"), False),
                 (Invocation("cas", swapped, "three", None), False),
@@ -150,12 +150,12 @@ class Scenario:
         return record.output
 
     def _send_twice(self) -> None:
-        """Send a write again. This is not in the history, which has each operation once."""
+        """Resend a write. This is left out of the history, which records each operation once."""
         key = self._key("once").encode()
-        with self.log.step("send an acknowledged write again", "equal responses, and the counter is 1") as step:
+        with self.log.step("resend an acknowledged write", "identical responses, and the counter is 1") as step:
             command = self.client.open_session().next_command(Increment(key, 1))
             outputs = [self.client.send_command(command) for _ in range(3)]
-            step.log(f"increment a counter by 1, sent 3 times with equal session and number → {outputs}")
+            step.log(f"increment a counter by 1, sent 3 times with the same session and sequence number → {outputs}")
             total = self.client.get(key)
             step.check(outputs == [1, 1, 1] and total == b"1", f"responses {outputs}, the counter is {total!r}")
 
@@ -179,8 +179,8 @@ class Scenario:
         if not plan.kill_leader:
             return
         before = self.client.status()
-        title = f"kill the leader {before.node_id} while {plan.burst_clients} clients work"
-        with self.log.step(title, f"a leader of a term after {before.term}, and operations that continue") as step:
+        title = f"kill the leader {before.node_id} while {plan.burst_clients} clients are running"
+        with self.log.step(title, f"a leader in a term after {before.term}, and continued operations") as step:
             counts = self._run_clients_during(plan.kill_leader, before.node_id)
             after = self.client.status()
             step.check(
@@ -189,7 +189,7 @@ class Scenario:
             )
 
     def _run_clients_during(self, command: str, leader_id: str) -> Counter[Result]:
-        """Run concurrent clients until the command has ended, and once more after that."""
+        """Run concurrent clients until the command has exited, and once more after that."""
         counts: Counter[Result] = Counter()
         with subprocess.Popen(
             ["sh", "-c", command],
@@ -203,7 +203,7 @@ class Scenario:
             while running:
                 running = process.poll() is None
                 if self.client.host.now_s() > self._ends_at:
-                    send_signal(process)  # also to what the shell has started
+                    send_signal(process)  # including the shell's children
                 counts += self._run_clients(f"{self.plan.tag}f{counts.total()}", self.plan.burst_s / 2)
             _, problem = process.communicate()
         if process.returncode:
@@ -211,7 +211,7 @@ class Scenario:
         return counts
 
     def _run_clients(self, tag: str, seconds: float) -> Counter[Result]:
-        """Run concurrent clients with keys of their own."""
+        """Run concurrent clients on a separate set of keys."""
         workload = Workload(
             tag=tag,
             clients=self.plan.burst_clients,
@@ -231,5 +231,5 @@ def describe(invocation: Invocation) -> str:
 
 
 def describe_completed(counts: Counter[Result]) -> str:
-    """Return how many operations had a response as text for people."""
+    """Describe how many operations got a response."""
     return f"{counts['ok']} of {counts.total()} operations completed"

@@ -30,12 +30,12 @@ class Step(msgspec.Struct):
 
 
 class ScenarioLog(msgspec.Struct):
-    """Prints the steps and stores their results. GET /progress of the client returns it."""
+    """Prints the steps and stores their results. The client serves it at GET /progress."""
 
     name: str
     url: str
     service: str
-    state: str = "running"  # at the end passed or failed
+    state: str = "running"  # finally passed or failed
     steps: list[Step] = []
 
     @contextmanager

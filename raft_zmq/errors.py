@@ -1,26 +1,28 @@
-"""The errors of this project. Each message has the problem, the evidence and the fix."""
+"""The project's exceptions. Each message states the problem, the evidence and the fix."""
 
 import errno
 
 # What to do when a majority of the members lost their disks.
-RESTORE_DATA = "put the data back, or use that of the other nodes (`raftctl recover` while they run)"
+RESTORE_DATA = (
+    "restore their data directories, or recover from the remaining nodes (run `raftctl recover` while they are up)"
+)
 
-# Why a node takes no part in its cluster.
+# Why a node is excluded from its cluster.
 OUTDATED_DATA = (
-    "outdated data, because the cluster was recovered from the data of another node (`raftctl recover`). Keep a "
-    "copy of the data directory, then start the node with an empty one: it joins by itself"
+    "outdated data, because the cluster was recovered from another node (`raftctl recover`). Keep a copy of the "
+    "data directory, then restart the node with an empty one, and it will rejoin automatically"
 )
 
 
 def fix_access(error: OSError, otherwise: str = "Correct the path.") -> str:
-    """What helps if a file cannot be opened. The limit on open files says nothing about the file itself."""
+    """Suggest a fix for a file that cannot be opened. Hitting the open file limit says nothing about the file."""
     if error.errno in (errno.EMFILE, errno.ENFILE):
-        return "Close some connections, or raise the limit on open files (`ulimit -n`)."
+        return "Close some connections, or raise the open file limit (`ulimit -n`)."
     return "Fix its owner and permissions." if isinstance(error, PermissionError) else otherwise
 
 
 class RaftLabError(Exception):
-    """Base of all errors that the user can see. `exit_code` is the exit code of the command."""
+    """Base class of all user-facing errors. `exit_code` is the command's exit code."""
 
     exit_code = 1
 
@@ -36,11 +38,11 @@ class PeerError(RaftLabError):
 
 
 class StorageError(RaftLabError):
-    """The disk failed or its data is damaged. The node stops and never retries a failed sync (rule 25)."""
+    """The disk failed or its data is corrupt. The node stops and never retries a failed sync (rule 25)."""
 
 
 class NotLeaderError(RaftLabError):
-    """The node is not the leader. `leader_id` is the current leader, or "" if the node knows none."""
+    """The node is not the leader. `leader_id` is the current leader, or "" if it is unknown."""
 
     def __init__(self, leader_id: str) -> None:
         super().__init__(f"This node is not the leader. {f'Ask {leader_id}' if leader_id else 'Try again later'}.")
@@ -48,19 +50,19 @@ class NotLeaderError(RaftLabError):
 
 
 class OutcomeUnknownError(RaftLabError):
-    """No response in time. The operation may or may not take effect, so do not treat it as failed."""
+    """The request timed out. The operation may or may not take effect, so do not treat it as failed."""
 
     exit_code = 3
 
 
 class NotDoneError(RaftLabError):
-    """No leader accepted the request in time. It certainly had no effect."""
+    """No leader accepted the request in time. It definitely had no effect."""
 
     exit_code = 3
 
 
 class RejectedError(RaftLabError):
-    """A node rejected the request, which had no effect; `kind` is that of `client_messages.Rejected`."""
+    """A node rejected the request, which had no effect. See `client_messages.Rejected` for `kind`."""
 
     def __init__(self, kind: str, message: str) -> None:
         super().__init__(f"{kind.replace('_', ' ')}: {message}")
@@ -68,11 +70,11 @@ class RejectedError(RaftLabError):
         self.exit_code = 2 if kind in ("invalid", "not_allowed") else 1
 
 
-RefusedError = RejectedError  # its name in raft_zmq.client.errors, which leads to this module
+RefusedError = RejectedError  # former name, in raft_zmq.client.errors
 
 
 class OperationError(RaftLabError):
-    """The state machine could not execute the operation, for example an increment of text. Nothing was changed."""
+    """The state machine could not execute the operation, such as incrementing a non-number. Nothing was changed."""
 
 
 class LockLostError(RaftLabError):
@@ -87,7 +89,7 @@ class LockLostError(RaftLabError):
 
 
 class LockBusyError(RaftLabError):
-    """Another client held the lock for the whole waiting time."""
+    """The lock could not be acquired before the timeout."""
 
     def __init__(self, name: bytes, wait_s: float) -> None:
         super().__init__(name, wait_s)
@@ -98,4 +100,4 @@ class LockBusyError(RaftLabError):
 
 
 class InvariantError(RaftLabError):
-    """A safety property of Raft is violated (Figure 3)."""
+    """A Raft safety property was violated (Figure 3)."""

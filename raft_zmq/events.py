@@ -1,10 +1,10 @@
-"""The log events of nodes: their names, fields and sentences (docs/log-events.md).
+"""Node log events: their names, fields and human-readable sentences (docs/log-events.md).
 
-The class name in snake case is the `event` of a line. The docstring and the comments after the fields are the
-descriptions in docs/log-events.md. `words` is the sentence about the event, after the name of the node. `entry_term` is
-the term of the entry at `index`.
+The class name in snake case is a line's `event` field. The docstrings and field comments become the descriptions in
+docs/log-events.md. `words` is the sentence that follows the node's name. `entry_term` is the term of the entry at
+`index`.
 
-Fields with a default are missing in some logs: in those of older versions, or of simulated nodes.
+Fields with a default may be missing from the logs of older versions and of simulated nodes.
 """
 
 import functools
@@ -25,13 +25,13 @@ class Event(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class CoreEvent(Event, frozen=True, kw_only=True):
-    """Base of the events of the core. The lines of a node are in the order in which these happened."""
+    """Base class of core events. A node logs them in the order in which they happened."""
 
     term: int  # the server's current term
 
 
 class NodeEvent(Event, frozen=True, kw_only=True):
-    """Base of the events of the node around the core. The `term` of a line is the latest one on disk."""
+    """Base class of events from outside the core. A line's `term` is the latest one on disk."""
 
 
 class BecameFollower(CoreEvent, frozen=True, kw_only=True):
@@ -42,30 +42,30 @@ class BecameFollower(CoreEvent, frozen=True, kw_only=True):
 
 
 class BecamePreCandidate(CoreEvent, frozen=True, kw_only=True):
-    """The election timeout expired. The server asks for pre-votes, without starting a new term (thesis 9.6)."""
+    """The election timeout expired. The server requests pre-votes without starting a new term (thesis 9.6)."""
 
-    words = "asks for pre-votes: it has not heard from a leader"
-    last_log_index: int  # index of the last entry of its log
+    words = "requested pre-votes because it has not heard from a leader"
+    last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
 
 
 class BecameCandidate(CoreEvent, frozen=True, kw_only=True):
-    """The server started a new term and asks for votes (§5.2)."""
+    """The server started a new term and is requesting votes (§5.2)."""
 
     words = "became candidate of term {term} and voted for itself, with {log}"
-    last_log_index: int  # index of the last entry of its log
+    last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
-    transfer: bool  # whether the old leader requested this election to transfer its leadership (thesis 3.10)
+    transfer: bool  # whether the old leader requested this election to transfer leadership (thesis 3.10)
 
 
 class BecameLeader(CoreEvent, frozen=True, kw_only=True):
-    """The server won the election of this term (§5.2)."""
+    """The server won the election for this term (§5.2)."""
 
     words = "became leader of term {term} with the votes of {votes}"
-    last_log_index: int  # index of the last entry of its log
+    last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
     commit_index: int  # the last entry that it knows to be committed
-    votes: tuple[str, ...]  # node ids of the servers that voted for it, including itself
+    votes: tuple[str, ...]  # IDs of the servers that voted for it, including itself
 
 
 class LeaderElected(CoreEvent, frozen=True, kw_only=True):
@@ -80,15 +80,15 @@ class SteppedDown(CoreEvent, frozen=True, kw_only=True):
 
     level = "warning"
     words = "stepped down as leader of term {term}: {reason}"
-    reason: str  # higher_term, no_quorum, removed, transferred; in your own Raft also another_leader
-    last_log_index: int  # index of the last entry of its log
+    reason: str  # higher_term, no_quorum, removed or transferred; a custom Raft may also report another_leader
+    last_log_index: int  # index of its last log entry
 
 
 class VoteGranted(CoreEvent, frozen=True, kw_only=True):
     """The server voted for another server (§5.2)."""
 
     words = "voted for {candidate_id} in term {term}"
-    candidate_id: str  # node id of the candidate
+    candidate_id: str  # ID of the candidate
 
 
 class LogTruncated(CoreEvent, frozen=True, kw_only=True):
@@ -101,44 +101,44 @@ class LogTruncated(CoreEvent, frozen=True, kw_only=True):
 
 
 class MembershipChanged(CoreEvent, frozen=True, kw_only=True):
-    """The server uses another configuration (§6), because it appended or removed an entry with a configuration."""
+    """The server switched configurations (§6), because it appended or removed a configuration entry."""
 
-    words = "uses the configuration of entry {index}: voters {voters}"
+    words = "switched to the configuration in entry {index}: voters {voters}"
     index: int  # the entry that holds the configuration; 0 for the initial one
-    voters: tuple[str, ...]  # node ids of the voters
-    outgoing: tuple[str, ...]  # node ids of the old voters during a change of voters, otherwise empty
-    learners: tuple[str, ...]  # node ids of the members that receive the log but have no vote
+    voters: tuple[str, ...]  # IDs of the voters
+    outgoing: tuple[str, ...]  # IDs of the old voters during a joint configuration, otherwise empty
+    learners: tuple[str, ...]  # IDs of the non-voting members
 
 
 class SnapshotSendStarted(CoreEvent, frozen=True, kw_only=True):
-    """The leader sends a snapshot, because the follower needs entries that the leader has compacted (§7)."""
+    """The leader started sending a snapshot, because the follower needs entries that have been compacted (§7)."""
 
-    words = "sends the snapshot of entry {index} to {to}"
-    to: str  # node id of the follower
+    words = "started sending a snapshot (up to entry {index}) to {to}"
+    to: str  # ID of the follower
     index: int  # the last entry in the snapshot
 
 
 class SnapshotSent(CoreEvent, frozen=True, kw_only=True):
     """A follower has installed the snapshot that this leader sent (Figure 13)."""
 
-    words = "finished sending the snapshot of entry {index} to {to}"
-    to: str  # node id of the follower
+    words = "finished sending a snapshot (up to entry {index}) to {to}"
+    to: str  # ID of the follower
     index: int  # the last entry in the snapshot
 
 
 class TransferStarted(CoreEvent, frozen=True, kw_only=True):
-    """The leader transfers its leadership. It rejects writes until the transfer succeeds or times out."""
+    """The leader started a leadership transfer. It rejects writes until the transfer succeeds or times out."""
 
-    words = "transfers its leadership to {target}"
-    target: str  # node id of the new leader
+    words = "is transferring leadership to {target}"
+    target: str  # ID of the new leader
 
 
 class PeerReincarnated(CoreEvent, frozen=True, kw_only=True):
-    """A member returned with a new data directory. It has no vote until the leader promotes it."""
+    """A member returned with a new data directory. It cannot vote until the leader promotes it."""
 
     level = "warning"
     words = "found {peer} with a new data directory"
-    peer: str  # node id
+    peer: str  # ID of the member
     recorded: str  # its incarnation in the configuration
     found: str  # its current incarnation
 
@@ -148,12 +148,12 @@ class SyncedEntriesLost(CoreEvent, frozen=True, kw_only=True):
 
     level = "warning"
     words = "found that its disk lost entries up to {acknowledged_index}"
-    last_log_index: int  # index of the last entry of its log
+    last_log_index: int  # index of its last log entry
     acknowledged_index: int  # the last entry that it had acknowledged to the leader
 
 
 class CommittedEntryConflict(CoreEvent, frozen=True, kw_only=True):
-    """The leader lacks a committed entry of this server. The node stops, so that its data is not lost too."""
+    """The leader is missing an entry that this server has committed. The node stops to preserve its data."""
 
     level = "warning"
     words = "stopped, because the leader lacks its committed entry {index} (term {own_term})"
@@ -163,26 +163,26 @@ class CommittedEntryConflict(CoreEvent, frozen=True, kw_only=True):
 
 
 class ForeignCluster(CoreEvent, frozen=True, kw_only=True):
-    """The server ignored a message from a node of another cluster with the same name."""
+    """The server ignored a message from a node in a different cluster with the same name."""
 
-    words = "ignored a message from {peer}, a node of another cluster"
-    peer: str  # node id of the sender
-    own: str  # bootstrap id of this node's cluster
-    found: str  # bootstrap id of the sender's cluster
+    words = "ignored a message from {peer}, which belongs to a different cluster"
+    peer: str  # ID of the sender
+    own: str  # bootstrap ID of this node's cluster
+    found: str  # bootstrap ID of the sender's cluster
 
 
 class NodeStarted(NodeEvent, frozen=True, kw_only=True):
-    """The node has read its data and listens on its ports."""
+    """The node has loaded its data and is listening on its ports."""
 
     words = "started with {log}"
-    version: str  # of raft-zmq
+    version: str  # raft-zmq version
     cluster_id: str  # name of the cluster
     incarnation: str  # random ID of the data directory
-    members: tuple[str, ...]  # node ids in the newest configuration
-    last_log_index: int  # index of the last entry of its log
+    members: tuple[str, ...]  # node IDs in the latest configuration
+    last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
-    snapshot_index: int  # the last entry in the newest snapshot, 0 without one
-    lost_bytes: int = -1  # unsynced data that an injected power failure took before this start; -1 without one
+    snapshot_index: int  # the last entry in the latest snapshot, or 0
+    lost_bytes: int = -1  # unsynced bytes lost in an injected power failure before this start, otherwise -1
 
 
 class NodeStopped(NodeEvent, frozen=True, kw_only=True):
@@ -193,11 +193,11 @@ class NodeStopped(NodeEvent, frozen=True, kw_only=True):
 
 
 class Checkpoint(NodeEvent, frozen=True, kw_only=True):
-    """Base of the events that have the digest of all entries up to `index`."""
+    """Base class of events that include the digest of all entries up to `index`."""
 
     index: int  # the last applied entry, or the last one in the snapshot
     entry_term: int  # its term
-    digest: str  # hash of all entries up to it, 16 hex digits; all nodes have the same digest at the same index
+    digest: str  # hash of all entries up to it (16 hex digits); identical on all nodes at the same index
 
 
 class Applied(Checkpoint, frozen=True, kw_only=True):
@@ -210,49 +210,49 @@ class SnapshotTaken(Checkpoint, frozen=True, kw_only=True):
     """The node wrote a snapshot of its state, and can delete the log before it (§7)."""
 
     words = "wrote a snapshot of the entries up to {index}"
-    total_bytes: int = 0  # size of its file
-    seconds: float = 0.0  # from the start to the sync
+    total_bytes: int = 0  # file size
+    seconds: float = 0.0  # time taken to write and sync it
 
 
 class SnapshotInstalled(Checkpoint, frozen=True, kw_only=True):
     """The node replaced its state with a snapshot from the leader (Figure 13)."""
 
     words = "installed a snapshot of the entries up to {index}"
-    total_bytes: int = 0  # size of its file
+    total_bytes: int = 0  # file size
 
 
 class PeerEvent(NodeEvent, frozen=True, kw_only=True):
     """Base of the events about the connection to another member."""
 
-    peer: str  # node id
+    peer: str  # ID of the member
     address: str  # host:port
 
 
 class PeerConnected(PeerEvent, frozen=True, kw_only=True):
-    """The node is connected to another member."""
+    """The node connected to another member."""
 
     words = "connected to {peer}"
 
 
 class PeerLost(PeerEvent, frozen=True, kw_only=True):
-    """The connection to another member was lost. ZeroMQ reconnects."""
+    """The connection to another member was lost. ZeroMQ reconnects automatically."""
 
     level = "warning"
     words = "lost the connection to {peer}"
 
 
 class PeerRejected(NodeEvent, frozen=True, kw_only=True):
-    """The node rejected a connection or messages on the port for nodes. One line a minute for each kind."""
+    """The node rejected a connection or messages on the peer port. Logged at most once a minute per kind."""
 
     level = "warning"
     words = "rejected a connection on the peer port: {reason}"
-    peer: str  # node id of the sender, "" if unknown
+    peer: str  # ID of the sender, "" if unknown
     address: str  # IP address of the sender, "" if unknown
     reason: str  # why the node rejected it
 
 
 class ClientRejected(NodeEvent, frozen=True, kw_only=True):
-    """The node rejected a connection or requests on the port for clients. One line a minute for each kind."""
+    """The node rejected a connection or requests on the client port. Logged at most once a minute per kind."""
 
     level = "warning"
     words = "rejected a client: {reason}"
@@ -262,27 +262,27 @@ class ClientRejected(NodeEvent, frozen=True, kw_only=True):
 
 
 class StorageRepaired(NodeEvent, frozen=True, kw_only=True):
-    """The node repaired a file when it started. No synced data is lost."""
+    """The node repaired a file at startup. No synced data was lost."""
 
     level = "warning"
     words = "repaired {file}: {reason}"
     file: str  # name in the data directory
-    offset: int  # position of the repair in bytes
-    bytes: int  # number of bytes cut
+    offset: int  # byte offset of the repair
+    bytes: int  # number of bytes truncated
     reason: str  # the problem
 
 
 class SlowDisk(NodeEvent, frozen=True, kw_only=True):
-    """A sync took longer than the setting slow_disk_s."""
+    """A sync took longer than the slow_disk_s setting."""
 
     level = "warning"
     words = "has a slow disk: a sync took {sync_s} s"
     sync_s: float  # duration of the sync
-    limit_s: float  # the setting
+    limit_s: float  # value of slow_disk_s
 
 
 class DiskFull(NodeEvent, frozen=True, kw_only=True):
-    """The disk has no space for the log's next segment. As leader the node rejects writes."""
+    """The next log segment does not fit on the disk. If the node is the leader, it rejects writes."""
 
     level = "warning"
     words = "has a full disk"
@@ -290,13 +290,13 @@ class DiskFull(NodeEvent, frozen=True, kw_only=True):
 
 
 class DataDeleted(NodeEvent, frozen=True, kw_only=True):
-    """The data directory of the running node was deleted or moved, so the data is only in memory.
+    """The running node's data directory was deleted or moved, so its data exists only in memory.
 
-    The node is not ready, and as leader it rejects writes. `raftctl status` names the next step.
+    The node is not ready, and rejects writes if it is the leader. `raftctl status` suggests the next step.
     """
 
     level = "error"
-    words = "has lost its data directory, which was deleted"
+    words = "lost its data directory, which was deleted"
     free_bytes: int  # free space in the current log file
 
 
@@ -308,53 +308,53 @@ class DiskUsable(NodeEvent, frozen=True, kw_only=True):
 
 
 class DiskTransferStarted(NodeEvent, frozen=True, kw_only=True):
-    """The leader transfers its leadership to a node with a better disk."""
+    """The leader started transferring leadership to a node with a healthier disk."""
 
     level = "warning"
-    words = "transfers its leadership to {target}, because its disk is {disk}"
-    target: str  # node id
-    disk: str  # the problem of the leader's disk: slow, full or deleted
+    words = "is transferring leadership to {target}, because its disk is {disk}"
+    target: str  # ID of the new leader
+    disk: str  # state of the leader's disk: slow, full or deleted
 
 
 class MemoryStateChanged(NodeEvent, frozen=True, kw_only=True):
-    """The node's memory became full, or there is space again."""
+    """The node's memory became full, or is no longer full."""
 
     level = "warning"
-    words = "has a new state of its memory: {memory}"
-    memory: str  # full: as leader the node accepts only deletes; good: it accepts all writes
-    used_bytes: int  # memory in use, without the pages of files
-    limit_bytes: int  # limit of the control group
+    words = "changed its memory state to {memory}"
+    memory: str  # full (a leader accepts only deletes) or good (it accepts all writes)
+    used_bytes: int  # memory in use, excluding file-backed pages
+    limit_bytes: int  # cgroup memory limit
 
 
 class FaultInjected(NodeEvent, frozen=True, kw_only=True):
-    """A fault was injected for a test, for example with `raftctl fault`."""
+    """A fault was injected for testing, for example with `raftctl fault`."""
 
     level = "warning"
     words = "has an injected fault: {kind}"
     kind: str  # partition, kill, slow_disk, …
-    peers: tuple[str, ...]  # node ids of the affected peers; empty: all
-    share: float  # of messages, 0 to 1
+    peers: tuple[str, ...]  # IDs of the affected peers; empty means all
+    share: float  # fraction of messages affected, from 0 to 1
     seconds: float  # the delay
     duration_s: float = 0.0  # maximum duration of the fault
 
 
 class FaultCleared(NodeEvent, frozen=True, kw_only=True):
-    """All injected faults have ended."""
+    """All injected faults have been cleared."""
 
-    words = "has no injected fault any more"
-    messages: int = -1  # that the faults of the network lost, delayed or sent twice; -1 in older versions
+    words = "cleared all injected faults"
+    messages: int = -1  # messages dropped, delayed or duplicated by network faults; -1 in older versions
 
 
 class LogLinesDropped(NodeEvent, frozen=True, kw_only=True):
-    """Lines are missing here, because the node's standard output was not read. Written at every log level."""
+    """Lines were dropped here, because the node's standard output was not being read. Logged at every level."""
 
     level = "warning"
-    words = "dropped {lines} log lines, because its output was not read"
+    words = "dropped {lines} log lines, because its output was not being read"
     lines: int  # number of missing lines
 
 
 class Message(NodeEvent, frozen=True, kw_only=True):
-    """Any other message. The level differs."""
+    """Any other message. The level varies."""
 
     words = "{text}"
     text: str  # the message
@@ -362,7 +362,7 @@ class Message(NodeEvent, frozen=True, kw_only=True):
 
 @functools.cache
 def name_of(event: type[Event]) -> str:
-    """Return the field `event` of a line: the name of the class in snake case."""
+    """Return a line's `event` field, which is the class name in snake case."""
     return re.sub(r"(?<!^)(?=[A-Z])", "_", event.__name__).lower()
 
 

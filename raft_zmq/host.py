@@ -1,4 +1,4 @@
-"""What a client or a node takes from the machine that it runs on: time, random numbers and sockets."""
+"""The operating system services that clients and nodes depend on: time, randomness and sockets."""
 
 import os
 import random
@@ -10,7 +10,7 @@ from raft_zmq.transport import sockets
 
 
 class Host:
-    """The real machine. The simulator passes a subclass, so code that asks only its host replays exactly."""
+    """The real operating system. The simulator passes a subclass, so code that uses only its host replays exactly."""
 
     def now_s(self) -> float:
         """Seconds on a monotonic clock."""
@@ -20,7 +20,7 @@ class Host:
         time.sleep(seconds)
 
     def uniform(self, low: float, high: float) -> float:
-        """A random number for timeouts and pauses."""
+        """A random number for timeouts and backoffs."""
         return random.uniform(low, high)
 
     def random_bytes(self, count: int) -> bytes:

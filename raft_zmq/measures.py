@@ -1,6 +1,6 @@
-"""Counters and durations of a node. observability/metrics.py converts them for Prometheus when it asks.
+"""A node's counters and timings. observability/metrics.py converts them for Prometheus on each scrape.
 
-The loop changes them tens of thousands of times per second. A counter of prometheus_client would take 20 times as long.
+The loop updates them tens of thousands of times per second, and a prometheus_client counter would be 20 times slower.
 """
 
 from bisect import bisect_left
@@ -12,7 +12,7 @@ BOUNDS_S: Final = (50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3
 
 
 class Counters(msgspec.Struct):
-    """Numbers that only increase. Each name with the prefix `raft_` is a metric."""
+    """Monotonic counters. Each is exported as a metric with the prefix `raft_`."""
 
     proposals: int = 0  # commands that this node appended to the log as leader
     reads: int = 0  # linearizable reads
@@ -36,7 +36,7 @@ class Histogram:
         self.sum_s += seconds
 
     def buckets(self) -> list[tuple[str, float]]:
-        """Return each upper bound with the number of durations up to it, as Prometheus needs them."""
+        """Return the cumulative count for each upper bound, as Prometheus expects."""
         total = 0
         buckets: list[tuple[str, float]] = []
         for bound, count in zip((*map(repr, BOUNDS_S), "+Inf"), self.counts.copy(), strict=True):
@@ -51,6 +51,6 @@ class Measures:
     def __init__(self) -> None:
         self.counters = Counters()
         self.sync_s = Histogram()  # one for each sync of the log
-        self.commit_s = Histogram()  # one for each batch of writes, from the arrival of the oldest one to the commit
-        self.turn_s = Histogram()  # one for each turn of the loop, without the waiting time
-        self.backup_at_s = 0.0  # Unix time when a client last read a whole snapshot of this node; 0 if none has
+        self.commit_s = Histogram()  # per write batch, from its oldest write's arrival to the commit
+        self.turn_s = Histogram()  # per loop turn, excluding idle time
+        self.backup_at_s = 0.0  # Unix time when a client last finished a backup from this node, or 0

@@ -1,4 +1,4 @@
-"""Import modules, and what has left them, by the names that they had in earlier releases, with one warning each."""
+"""Support importing modules, and names that have moved out of them, by their old names, with one warning each."""
 
 import sys
 from collections.abc import Sequence
@@ -14,7 +14,7 @@ WITH_OLD_NAMES = frozenset(name.rpartition(".")[0] for name in MOVED)
 
 
 def new_name(old: str) -> str:
-    """The present name of a module, "" if it has not moved."""
+    """Return a module's current name, or "" if it has not moved."""
     package, rest = old, ""
     while package:
         if package in MOVED_MODULES:
@@ -32,15 +32,15 @@ def _module_with_old_names(spec: ModuleSpec) -> ModuleType:
 
 
 class OldModules:
-    """Gives an old name to the module itself, so that both names have the same classes.
+    """An import hook that aliases an old name to the same module object, so that both share the same classes.
 
-    Python needs only these methods. The base classes for them are a slow import.
+    Python needs only these methods, and their abstract base classes are slow to import.
     """
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Python asks this before it searches the folders of a package."""
+        """Called before Python searches a package's directories."""
         if fullname in WITH_OLD_NAMES and (spec := PathFinder.find_spec(fullname, path, target)):
             vars(spec.loader)["create_module"] = _module_with_old_names
             return spec
@@ -49,12 +49,12 @@ class OldModules:
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         new = new_name(spec.name)
         module = import_module(new)
-        warn(f"{spec.name} is an old name. Use {new}.")
+        warn(f"{spec.name} is deprecated. Use {new}.")
         spec.loader_state = module.__spec__
         return module
 
     def exec_module(self, module: ModuleType) -> None:
-        """Return the module's own spec, which the import system has just replaced."""
+        """Restore the module's own spec, which the import system has just replaced."""
         assert module.__spec__
         module.__spec__ = module.__spec__.loader_state
 

@@ -1,4 +1,4 @@
-"""Names of earlier releases that have changed. Each one still works, and warns once in a process.
+"""Deprecated names from earlier releases. Each one still works, and warns once per process.
 
 Commands are in raft_zmq/cli/old_commands.py. docs/upgrade.md lists both.
 """
@@ -15,7 +15,7 @@ from typing import Any
 
 import msgspec
 
-MOVED = {  # functions, classes and constants, with the present name of the module that had them
+MOVED = {  # functions, classes and constants, keyed by the current name of their former module
     "raft_zmq.client.client.RefusedError": "raft_zmq.errors.RejectedError",
     "raft_zmq.core.sending.active": "raft_zmq.core.rules.active",
     "raft_zmq.core.sending.needed_full_disks": "raft_zmq.core.backpressure.needed_full_disks",
@@ -55,7 +55,7 @@ _LEARNING_PACKAGES = {  # modules that were directly in raftlab.learning
 }
 _SCENARIOS = "election membership partitions reads recovery replication services snapshots"
 
-MOVED_MODULES = {  # with all modules below them, unless these have a line of their own
+MOVED_MODULES = {  # includes submodules, unless they have their own entry
     "client.history": "raftlab.workload.history",
     "client.loop": "raftlab.workload.loop",
     "client.workload": "raftlab.workload.clients",
@@ -117,7 +117,7 @@ MOVED_MODULES = {  # with all modules below them, unless these have a line of th
     "raftlab.site.playground": "raftlab.playground.cluster",
 }
 
-RETIRED_SETTINGS = frozenset(  # of a node; they have no effect
+RETIRED_SETTINGS = frozenset(  # node settings that no longer have any effect
     (
         "append_bytes_max",
         "check_quorum",
@@ -143,19 +143,19 @@ RETIRED_SETTINGS = frozenset(  # of a node; they have no effect
 
 
 def find(module: str, name: str) -> Any:
-    """Return what `name` of that module is now. `old_modules` makes this function its `__getattr__`."""
+    """Look up a name that has moved out of `module`. `old_modules` installs this as the module's `__getattr__`."""
     old = f"{module}.{name}"
     if old not in MOVED:
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
     place, _, new_name = MOVED[old].rpartition(".")
-    warn(f"{old} is an old name. Use {place}.{new_name}.")
+    warn(f"{old} is deprecated. Use {place}.{new_name}.")
     return getattr(import_module(place), new_name)
 
 
 def drop_retired_settings(sources: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
     """Return the settings of each source that still have an effect."""
     if retired := sorted(RETIRED_SETTINGS & set(chain.from_iterable(sources.values()))):
-        warn(f"Settings without effect: {', '.join(retired)}. Remove them.")
+        warn(f"These settings no longer have any effect: {', '.join(retired)}. Remove them.")
     return {
         source: {name: value for name, value in values.items() if name not in RETIRED_SETTINGS}
         for source, values in sources.items()
@@ -164,13 +164,13 @@ def drop_retired_settings(sources: Mapping[str, Mapping[str, Any]]) -> dict[str,
 
 def ask_node(client: Any, request: Callable[[int], Any], address: str, *, timeout_s: float | None = None) -> bytes:
     """Return the encoded response of a node."""
-    warn("RaftClient.ask_node is an old name. Use RaftClient.ask, which decodes the response.")
+    warn("RaftClient.ask_node is deprecated. Use RaftClient.ask, which decodes the response.")
     return bytes(client.ask(request, msgspec.Raw, address, timeout_s))
 
 
 def open_engine(config: Any) -> Any:
     """Return an engine whose requests accept `lane`, the number of a connection. All requests share one connection."""
-    warn("raft_zmq.client.client.open_engine is an old name. Use raft_zmq.client.engine.Engine.")
+    warn("raft_zmq.client.client.open_engine is deprecated. Use raft_zmq.client.engine.Engine.")
     engine: Any = import_module("raft_zmq.client.engine").Engine(config)
     write, read, turn = engine.write, engine.read, engine.turn
     engine.write = lambda command, timeout_s, on_end=None, lane=0: write(command, timeout_s, on_end)  # noqa: ARG005
@@ -181,7 +181,7 @@ def open_engine(config: Any) -> Any:
 
 def belief(engine: Any) -> SimpleNamespace:
     """`Engine.belief`: the current leader and the addresses."""
-    warn("Engine.belief is an old name. Use Engine.view.")
+    warn("Engine.belief is deprecated. Use Engine.view.")
     view = engine.view
     return SimpleNamespace(
         leader=view.leader, resolve=view.resolve, addresses=view.addresses, account=view.describe_responses
@@ -194,17 +194,20 @@ def apply_function(machine: Any) -> Callable[[bytes], bytes]:
     parameter = next(iter(inspect.signature(apply).parameters.values()))
     if parameter.name != "operations" and "[bytes]" not in str(parameter.annotation):
         return apply
-    warn(f"{type(machine).__name__}.apply executes a list. Define `apply(self, operation: bytes) -> bytes`.")
+    warn(
+        f"{type(machine).__name__}.apply takes a list, which is deprecated. Define `apply(self, operation: bytes) -> "
+        "bytes`."
+    )
     return lambda operation: apply([operation])[0]
 
 
 def apply_each(apply: Callable[[bytes], bytes], operations: Any) -> Any:
-    """Execute a list of operations with the function for one of them."""
-    warn("KeyValueStore.apply has a list of operations. Call it for each operation.")
+    """Apply a list of operations one at a time."""
+    warn("Passing a list to KeyValueStore.apply is deprecated. Call it once per operation.")
     return [apply(operation) for operation in operations]
 
 
 @cache
 def warn(message: str) -> None:
-    """Warn once in this process. Python shows a FutureWarning by default, also for names that a library uses."""
+    """Warn once per process. Python shows a FutureWarning by default, even when a library triggers it."""
     warnings.warn(message, FutureWarning, stacklevel=3)

@@ -1,4 +1,4 @@
-"""Replace only what this project wrote: a typing mistake must not cost another file of the user."""
+"""Overwrite only files that this project wrote, so that a typo cannot destroy one of the user's files."""
 
 import contextlib
 import itertools
@@ -9,20 +9,20 @@ from raft_zmq.errors import SettingsError
 
 
 def check_target(file: Path, begins: bytes, what: str) -> None:
-    """Raise SettingsError if a command would replace another file. `what` it writes begins with these bytes."""
+    """Raise SettingsError if `file` exists and is not `what`, which is recognized by the prefix `begins`."""
     if file.is_dir():
-        raise SettingsError(f"{file} is a folder. Add the name of a file for {what}.")
+        raise SettingsError(f"{file} is a directory. Specify a file name for {what}.")
     if not file.exists():
         return
     if not file.is_file():
         raise SettingsError(f"{file} is not a regular file. Choose another name for {what}.")
     with file.open("rb") as content:
         if content.read(len(begins)) not in (b"", begins):
-            raise SettingsError(f"{file} exists, and is not {what}. Choose another name.")
+            raise SettingsError(f"{file} exists and is not {what}. Choose another name.")
 
 
 def new_beside(file: Path, mode: int = 0o666) -> Path:
-    """Create an empty FILE.part, or FILE.1.part and so on: one that exists may be the user's. Raises OSError."""
+    """Create an empty FILE.part, or FILE.1.part and so on, without overwriting anything. Raises OSError."""
     for number in itertools.count():
         new = file.with_name(f"{file.name}.{number}.part" if number else f"{file.name}.part")
         with contextlib.suppress(FileExistsError):
@@ -33,7 +33,7 @@ def new_beside(file: Path, mode: int = 0o666) -> Path:
 
 @contextlib.contextmanager
 def replacing(file: Path, mode: int = 0o666, new: Path | None = None) -> Iterator[Path]:
-    """Yield a new file, which replaces this one after the block, so that nobody reads a part. An error deletes it."""
+    """Yield a new file that atomically replaces `file` after the block, or is deleted on error."""
     new = new or new_beside(file, mode)
     try:
         yield new

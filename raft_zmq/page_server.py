@@ -1,4 +1,4 @@
-"""A small HTTP server for probes, Prometheus and people, used by the nodes and by the lab's client."""
+"""A small HTTP server for probes, Prometheus and browsers, used by the nodes and by the lab's client."""
 
 import contextlib
 import socket
@@ -12,18 +12,18 @@ from typing import Any, Final
 
 from raft_zmq.errors import SettingsError
 
-REQUESTS_MAX: Final = 32  # at the same time
+REQUESTS_MAX: Final = 32  # concurrent requests
 REQUEST_TIMEOUT_S: Final = 5.0  # for a client that sends or reads too slowly
-POLL_S: Final = 1.0  # only macOS needs this time to stop the server
+POLL_S: Final = 1.0  # only macOS waits this long to stop the server
 TEXT: Final = "text/plain; charset=utf-8"
 JSON: Final = "application/json"
 
 Response = tuple[HTTPStatus, str, bytes]  # status, content type and body
-Page = Callable[[str], Response]  # receives the query, the text after "?"
+Page = Callable[[str], Response]  # receives the query string
 
 
 class PageServer(ThreadingTCPServer):
-    """Responds from its creation until `close`. Each request has a thread of its own.
+    """Serves requests from creation until `close`, with one thread per request.
 
     The number of requests is limited. Slow clients cannot delay others, because probes must get a response.
     """
@@ -34,7 +34,7 @@ class PageServer(ThreadingTCPServer):
     def __init__(self, host: str, port: int, pages: Mapping[str, Page], fix: str) -> None:
         """Bind the port. Host "*" means all interfaces, port 0 any free port.
 
-        Raises SettingsError, which ends with `fix`, if that is not possible.
+        If that fails, raises a SettingsError whose message ends with `fix`.
         """
         self._pages = pages
         self._open: dict[Any, None] = {}  # the sockets of pending requests, the oldest first
@@ -50,7 +50,7 @@ class PageServer(ThreadingTCPServer):
 
     def close(self) -> None:
         """Stop listening, without waiting for pending requests."""
-        with contextlib.suppress(OSError):  # ends the wait for the next request, but not on macOS
+        with contextlib.suppress(OSError):  # interrupts accept(), except on macOS
             self.socket.shutdown(socket.SHUT_RDWR)
         self.shutdown()
         self.server_close()
@@ -59,13 +59,11 @@ class PageServer(ThreadingTCPServer):
         name, _, query = path.partition("?")
         page = self._pages.get(name)
         if page is None:
-            return text_response(
-                HTTPStatus.NOT_FOUND, f"This page does not exist. The pages are {' '.join(self._pages)}"
-            )
+            return text_response(HTTPStatus.NOT_FOUND, f"Not found. Available pages: {' '.join(self._pages)}")
         try:
             return page(query)
         except TimeoutError:
-            return text_response(HTTPStatus.SERVICE_UNAVAILABLE, "The main loop has not responded in time.")
+            return text_response(HTTPStatus.SERVICE_UNAVAILABLE, "The main loop did not respond in time.")
 
     def server_bind(self) -> None:
         """Bind the port. An IPv6 socket accepts IPv4, too."""
@@ -74,7 +72,7 @@ class PageServer(ThreadingTCPServer):
         super().server_bind()
 
     def process_request(self, request: Any, client_address: object) -> None:
-        """Start a thread for the request. If there are too many, end the oldest one."""
+        """Start a thread for the request. If there are too many, close the oldest connection."""
         if len(self._open) >= REQUESTS_MAX:
             for oldest in list(self._open)[:1]:  # a copy, because threads remove their requests
                 self._open.pop(oldest, None)

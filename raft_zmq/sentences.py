@@ -1,4 +1,4 @@
-"""Log events of nodes as short sentences without the node's name, for the report and for terminals."""
+"""Render node log events as short sentences without the node's name, for the report and the terminal."""
 
 from collections.abc import Mapping
 from typing import Any
@@ -9,7 +9,7 @@ HEAD = ("ts", "level", "event", "node", "term")  # fields of every event
 
 
 class _Fields(dict[str, str]):
-    """Missing fields appear as "?": a log may be of another version."""
+    """Missing fields appear as "?", because a log may come from another version."""
 
     def __missing__(self, name: str) -> str:
         return "?"
@@ -26,9 +26,9 @@ def sentence(event: Mapping[str, Any]) -> str:
     if event.get("learners"):
         text += f", learners {in_words(event['learners'])}"
     if event.get("outgoing"):
-        text += f", until the change is complete also {in_words(event['outgoing'])}"
+        text += f", outgoing voters {in_words(event['outgoing'])}"
     if event.get("peers"):
-        text += f" towards {in_words(event['peers'])}"
+        text += f" toward {in_words(event['peers'])}"
     return text
 
 
@@ -38,7 +38,7 @@ def _log(event: Mapping[str, Any]) -> str:
 
 
 def in_words(value: object) -> str:
-    """The value of a field as it reads in a sentence."""
+    """Format a field's value for use in a sentence."""
     if isinstance(value, list | tuple):
         return ", ".join(map(str, value)) or "all"
     if isinstance(value, float):

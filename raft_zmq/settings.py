@@ -1,4 +1,4 @@
-"""The settings of a node, read from flags, RAFT_* variables and a YAML file, in this order of precedence.
+"""Node settings, read from flags, RAFT_* variables and a YAML file, in that order of precedence.
 
 Each setting has one name in three spellings. For example, the field `heartbeat_interval_s` is the flag
 --heartbeat-interval-s, the variable RAFT_HEARTBEAT_INTERVAL_S and the key `heartbeat_interval_s` in the file. The
@@ -23,11 +23,11 @@ from raft_zmq.yaml_file import quotes_hint, read_yaml
 
 ENVIRONMENT_PREFIX = "RAFT_"
 NOT_SETTINGS = ("RAFT_CONFIG", "RAFT_SEED")  # the path of the settings file, and a seed for the simulator
-SERVICE_VARIABLE = re.compile("_(SERVICE_HOST|SERVICE_PORT|PORT)(_|$)")  # Kubernetes sets them for each Service
+SERVICE_VARIABLE = re.compile("_(SERVICE_HOST|SERVICE_PORT|PORT)(_|$)")  # Kubernetes sets these for each Service
 _WILDCARDS = ("0.0.0.0", "::", "[::]")  # noqa: S104  # rejected here, not bound
 _LOCAL_HOST = re.compile(r"localhost|127\.[\d.]+|0\.0\.0\.0|\[?::1?\]?")
 
-_CORE = Config(node_id="", incarnation="")  # has the defaults of the settings that the core uses
+_CORE = Config(node_id="", incarnation="")  # provides the defaults of the core's settings
 
 Seconds = Annotated[float, Meta(gt=0, le=3600)]
 Bytes = Annotated[int, Meta(ge=1)]
@@ -35,36 +35,39 @@ Port = Annotated[int, Meta(ge=1, le=65535)]
 
 
 class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """The settings of one node. `load` creates the object and also checks settings against each other."""
+    """A node's settings. `load` creates the object and also validates settings against each other."""
 
     node_id: Annotated[str, Meta(description="unique name of this node in the cluster (default: the host name)")] = ""
     cluster_id: Annotated[
         str,
-        Meta(min_length=1, max_length=63, description="name of the cluster; nodes reject messages of other clusters"),
+        Meta(min_length=1, max_length=63, description="name of the cluster; nodes reject messages from other clusters"),
     ] = "raft"
     members: Annotated[str, Meta(description="initial members as comma-separated id=host:peer_port:client_port")] = ""
     address: Annotated[
-        str, Meta(description="advertised host name; with it, a node outside `members` joins automatically")
+        str, Meta(description="advertised host name; if set, a node that is not in `members` joins automatically")
     ] = ""
-    data_dir: Annotated[str, Meta(min_length=1, description="directory of the log, snapshots and identity")] = "data"
+    data_dir: Annotated[str, Meta(min_length=1, description="directory for the log, snapshots and node identity")] = (
+        "data"
+    )
     bind_host: Annotated[str, Meta(min_length=1, description="address to listen on; * for all interfaces")] = "*"
     client_port: Annotated[Port, Meta(description="port for clients")] = 6000
     peer_port: Annotated[Port, Meta(description="port for the other nodes")] = 6001
     http_port: Annotated[Port, Meta(description="port for the cluster page, /livez, /readyz, /metrics and /status")] = (
         8080
     )
-    log_level: Annotated[
-        Literal["debug", "info", "warning", "error"], Meta(description="minimum level of the log lines to write")
-    ] = "info"
+    log_level: Annotated[Literal["debug", "info", "warning", "error"], Meta(description="minimum log level")] = "info"
 
     auth: Annotated[
         Literal["curve", "none"],
-        Meta(description="curve: encrypt connections and accept only known keys; none: no encryption, accept all"),
+        Meta(
+            description="curve: encrypt connections and accept only known keys; none: no encryption or authentication"
+        ),
     ] = "curve"
     keys_dir: Annotated[
         str,
         Meta(
-            description="directory of cluster.secret and clients.yaml, reloaded on changes; see `raftctl keys generate`"
+            description="directory containing cluster.secret and clients.yaml, reloaded on change; see `raftctl keys "
+            "generate`"
         ),
     ] = ""
 
@@ -78,41 +81,40 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         Seconds, Meta(description="interval between a leader's heartbeats in seconds (§5.2)")
     ] = _CORE.heartbeat_interval_s
     lease_reads: Annotated[
-        bool, Meta(description="serve reads on a lease, which assumes bounded clock drift (thesis 6.4.1)")
+        bool, Meta(description="serve reads under a leader lease, which assumes bounded clock drift (thesis 6.4.1)")
     ] = _CORE.lease_reads
 
     snapshot_log_bytes: Annotated[Bytes, Meta(description="log size in bytes at which the node writes a snapshot")] = (
         _CORE.snapshot_log_bytes
     )
     trailing_entries: Annotated[
-        int, Meta(ge=0, description="number of entries to keep before a snapshot, for slow followers")
+        int, Meta(ge=0, description="number of entries to retain after compaction, for slow followers")
     ] = _CORE.trailing_entries
-    segment_bytes: Annotated[int, Meta(ge=4096, description="size of one log file in bytes")] = 16 << 20
+    segment_bytes: Annotated[int, Meta(ge=4096, description="size of each log segment in bytes")] = 16 << 20
 
     session_ttl_s: Annotated[Seconds, Meta(description="idle time in seconds after which a client session expires")] = (
         900.0
     )
     requests_max: Annotated[
-        int, Meta(ge=1, description="maximum number of pending requests; the node rejects more as busy")
+        int, Meta(ge=1, description="maximum number of pending requests; further requests are rejected as busy")
     ] = 50_000
-    client_requests_max: Annotated[
-        int, Meta(ge=1, description="maximum number of pending requests for each client key")
-    ] = 20_000
+    client_requests_max: Annotated[int, Meta(ge=1, description="maximum number of pending requests per client key")] = (
+        20_000
+    )
     slow_disk_s: Annotated[
         Seconds,
-        Meta(
-            description="a sync above this time in seconds is slow; a leader with 3 slow ones of 5 transfers leadership"
-        ),
+        Meta(description="slow-sync threshold in seconds; 3 slow syncs out of 5 trigger a leadership transfer"),
     ] = 0.1
     state_machine: Annotated[
         str, Meta(description="custom state machine as FILE.py:CLASS or MODULE:CLASS (default: the key-value store)")
     ] = ""
     on_apply_error: Annotated[
         Literal["stop", "continue"],
-        Meta(description="after an exception of a custom state machine: stop the node, or report it to the client"),
+        Meta(description="if a custom state machine raises an exception: stop the node, or report it to the client"),
     ] = "stop"
     implementation: Annotated[
-        str, Meta(description="Python file or program with your own Raft, to replace the built-in one")
+        str,
+        Meta(description="Python file or program with your own Raft implementation, which replaces the built-in one"),
     ] = ""
     fault_injection: Annotated[bool, Meta(description="allow `raftctl fault` to inject faults into this node")] = False
 
@@ -138,15 +140,15 @@ def parse_members(text: str) -> tuple[Member, ...]:
                 "Example: raft-0=raft-0.raft-headless:6001:6000"
             )
         if node_id in members:
-            raise SettingsError(f"members: expected unique ids, found {node_id!r} twice. Remove one of them.")
+            raise SettingsError(f"members: expected unique IDs, found {node_id!r} twice. Remove one of them.")
         members[node_id] = Member(node_id, f"{host}:{peer_port}", f"{host}:{ports}")
     return tuple(members[node_id] for node_id in sorted(members))
 
 
 def ports_hint(settings: Settings) -> str:
-    """Warn of ports in `members` on which this node does not listen; "" if they are equal.
+    """Warn about ports in `members` that this node does not listen on. Returns "" if they all match.
 
-    This is no error, because a container can have other ports outside.
+    This is not an error, because a container's ports may be mapped to different ones.
     """
     own = next((one for one in parse_members(settings.members) if one.node_id == settings.node_id), None)
     if own is None:
@@ -154,8 +156,8 @@ def ports_hint(settings: Settings) -> str:
     named = {"peer_port": own.peer_address, "client_port": own.client_address}
     wrong = {name: address for name, address in named.items() if not address.endswith(f":{getattr(settings, name)}")}
     return " ".join(
-        f"members: others connect to {address}, but this node listens on {name} {getattr(settings, name)}. Set {name} "
-        f"to {address.rpartition(':')[2]}, unless something forwards the port."
+        f"members: other nodes connect to {address}, but this node listens on {name} {getattr(settings, name)}. Set "
+        f"{name} to {address.rpartition(':')[2]}, unless the port is forwarded."
         for name, address in wrong.items()
     )
 
@@ -188,10 +190,10 @@ def load(
 
 
 def _merge(sources: dict[str, dict[str, Any]]) -> Settings:
-    """Use each value of the first source that has it. An error contains the setting's name and source."""
+    """Take each value from the first source that defines it. Errors include the setting's name and source."""
     merged = dict(ChainMap(*sources.values()))
     try:
-        return msgspec.convert(merged, Settings, strict=False)  # flags and variables are text
+        return msgspec.convert(merged, Settings, strict=False)  # flags and variables are strings
     except msgspec.ValidationError as error:
         problem, _, place = str(error).partition(" - at ")
         name = next(name for name in merged if f"`$.{name}`" == place or f"`{name}`" in problem)
@@ -204,7 +206,10 @@ def _merge(sources: dict[str, dict[str, Any]]) -> Settings:
 
 
 def _check_together(settings: Settings, joins: bool) -> None:
-    """Check settings that depend on each other. A node with the retired setting `join` needs no initial members."""
+    """Check settings that depend on each other.
+
+    A node with the retired setting `join` does not need initial members.
+    """
     needed_s = round(3 * settings.heartbeat_interval_s, 9)  # in floating point, 3 x 0.05 is slightly more than 0.15
     if settings.election_timeout_s_min < needed_s:
         raise SettingsError(

@@ -1,4 +1,4 @@
-"""Read text as people save it: UTF-8 or UTF-16, with or without a byte-order mark."""
+"""Read text files in the encodings that editors produce: UTF-8 or UTF-16, with or without a byte-order mark."""
 
 import codecs
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 from raft_zmq.errors import SettingsError
 
 HEAD_BYTES = 6  # enough for `encoding_of` and `check_unpacked`
-UNPACK = {  # the first bytes of packed files, and the programs that write their contents to the output
+UNPACK = {  # magic numbers of compressed files, and the commands that decompress them to stdout
     b"\x1f\x8b": "gzip -dc",
     b"\xfd7zXZ\0": "xz -dc",
     b"\x28\xb5\x2f\xfd": "zstd -dc",
@@ -16,7 +16,7 @@ UNPACK = {  # the first bytes of packed files, and the programs that write their
 
 
 def encoding_of(head: bytes) -> str:
-    """Return the encoding of a file from its first bytes. No text of this project contains a NUL character."""
+    """Detect a file's encoding from its first bytes. None of this project's text files contain NUL."""
     if head.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         return "utf-16"
     if 0 in head[:2]:  # half of an ASCII character in UTF-16
@@ -25,15 +25,15 @@ def encoding_of(head: bytes) -> str:
 
 
 def check_unpacked(file: Path, head: bytes) -> None:
-    """Raise SettingsError for a file that was packed, for example for a download."""
+    """Raise SettingsError if the file is compressed."""
     if head.startswith(tuple(UNPACK)):
         raise SettingsError(f"{file} is compressed. Decompress it first.")
 
 
 def read_text(file: Path) -> str:
-    """Return the text with \\n at the end of each line.
+    """Return the file's text, with line endings normalized to \\n.
 
-    Raises OSError, and SettingsError with the first line that is no text.
+    Raises OSError, and SettingsError with the first line that cannot be decoded.
     """
     content = file.read_bytes()
     check_unpacked(file, content)
@@ -46,12 +46,12 @@ def read_text(file: Path) -> str:
 
 
 def not_text(place: str, byte: int) -> str:
-    """The message for text in a code page, such as Windows-1252: its other characters cannot be known."""
-    return f"{place}: expected text in UTF-8, found the byte 0x{byte:02X}. Save the file as UTF-8."
+    """Return the error message for a legacy code page, such as Windows-1252, which cannot be detected reliably."""
+    return f"{place}: expected UTF-8 text, found the byte 0x{byte:02X}. Save the file as UTF-8."
 
 
 def find_wrong_space(text: str) -> str:
-    """Name the first line with a character that looks like a space, but is none in YAML."""
+    """Report the first line with a character that looks like a space but is not one in YAML."""
     for number, line in enumerate(text.splitlines(), start=1):
         if "\N{NO-BREAK SPACE}" in line:
             return f" Line {number} contains a no-break space (U+00A0). Replace it with a space."

@@ -1,4 +1,4 @@
-"""Wait for what nobody announces."""
+"""Poll for a condition."""
 
 import time
 from collections.abc import Callable

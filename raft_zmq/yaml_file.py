@@ -1,4 +1,4 @@
-"""Read YAML as people write it: an error names the line, and nothing that was written is ignored."""
+"""Read hand-written YAML strictly: errors give the line number, and nothing is silently ignored."""
 
 import contextlib
 import re
@@ -63,17 +63,17 @@ def parse_documents(text: str, place: object) -> Iterator[Any]:
     """Yield the value of each document, as `parse_yaml` does."""
     lines = 0
     for document in re.split(r"(?m)^(?=---(?:\s|$))", text):
-        yield parse_yaml("\n" * lines + document, place)  # an error names the line in the whole file
+        yield parse_yaml("\n" * lines + document, place)  # keep line numbers relative to the whole file
         lines += document.count("\n")
 
 
 def quotes_hint(problem: str) -> str:
-    """What to do about a message of msgspec, if YAML took a text for something else, such as a number or a date."""
+    """Suggest quoting if a msgspec error shows that YAML parsed a string as a number, boolean or date."""
     return " Quote this string." * bool(re.search("Expected `str.*`, got `(int|float|bool|date.*)`", problem))
 
 
 def _find_curly_quote(lines: Sequence[str]) -> str:
-    """Name the first curly quote in these lines, which YAML takes for a part of the text."""
+    """Report the first curly quote in these lines, which YAML treats as part of the string."""
     found = next((char for line in lines for char in line if char in _CURLY_QUOTES), "")
     return f" Replace the curly quotes {found} and {_CURLY_QUOTES[found]} with straight ones." if found else ""
 
@@ -85,7 +85,7 @@ def _count_keys(value: Any) -> int:
 
 
 def _load(text: str, kind: Any) -> Any:
-    """Parse the text with a loader of PyYAML, which ignores all but the last of equal keys. Raises YAMLError."""
+    """Parse with a PyYAML loader, adding a check for duplicate keys, which PyYAML ignores. Raises YAMLError."""
     loader = kind(text)
     try:
         root = loader.get_single_node()
@@ -102,7 +102,7 @@ def _load(text: str, kind: Any) -> Any:
 
 
 def _nodes(root: Any) -> Iterator[Any]:
-    """All nodes of the document, each one once."""
+    """Yield each node of the document once."""
     seen, waiting = {id(root)}, [root]
     while waiting:
         node = waiting.pop()
@@ -117,7 +117,7 @@ def _nodes(root: Any) -> Iterator[Any]:
 
 def _correct_scalar(loader: Any, node: Any) -> None:
     """Accept what word processors and web pages put around a value: no-break spaces and curly quotes."""
-    if node.id != "scalar" or node.style:  # the style is empty for text without quotes
+    if node.id != "scalar" or node.style:  # unquoted scalars have no style
         return
     value = node.value.strip()
     if value != node.value:
@@ -130,12 +130,12 @@ def _correct_scalar(loader: Any, node: Any) -> None:
 
 
 def _check_keys(node: Any) -> None:
-    """Raise an error if a mapping has a key twice: only the last one would count."""
+    """Raise an error if a mapping has a duplicate key, because only the last one would count."""
     lines: dict[tuple[str, str], int] = {}
     for key in (key for key, _ in node.value) if node.id == "mapping" else ():
         name = key.tag, key.value if key.id == "scalar" else ""
         if name in lines and name[1] not in ("", "<<"):  # `<<` merges a mapping into this one
-            _fail(key, f"{key.value!r} appears twice, first in line {lines[name]}. Remove one of them")
+            _fail(key, f"{key.value!r} appears twice, first on line {lines[name]}. Remove one of them")
         lines[name] = key.start_mark.line + 1
 
 

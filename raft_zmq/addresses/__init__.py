@@ -1,1 +1,1 @@
-"""Where the nodes are, and whether a connection leads to the right one. Without I/O: the simulator uses it too."""
+"""Track node addresses, and verify who is behind a connection. There is no I/O, so the simulator uses it too."""

@@ -1,8 +1,8 @@
-"""The addresses of all nodes.
+"""The address book, which tracks the addresses of all nodes.
 
-A node may move while others are down, or while their settings and the configuration in the log name its old address.
-Its addresses are therefore no decision of the cluster. Each node reports its own, with a number that grows with each
-start and each change, and nodes pass on the newest reports that they know.
+A node may move while others are down, or while their settings and the logged configuration still list its old address.
+Addresses are therefore gossiped rather than agreed on by consensus. Each node reports its own, with a sequence number
+that increases at each start and each change, and nodes pass on the newest reports that they know.
 
 An address can be wrong. The transport checks which node answers there, and calls `failed` if it is not the right one.
 The book then returns the next address: the node's own report, the one in the settings, or the one in the configuration.
@@ -15,10 +15,10 @@ import msgspec
 from raft_zmq.core.membership import Member
 from raft_zmq.wire.frames import CONTACTS_MAX, Contact
 
-TRY_S = 1.0  # time for an attempt to connect, if there are other addresses. It doubles after each round …
-TRY_S_MAX = 4.0  # … up to this time, for slow name servers
-ANNOUNCE_S = 5.0  # interval at which a node repeats what it knows, because messages can be lost
-CORRECTION_S = 1.0  # between two corrections; the time doubles, because two nodes with the same name would never agree
+TRY_S = 1.0  # connection timeout while there are other addresses to try; doubles after each round …
+TRY_S_MAX = 4.0  # … up to this limit, for slow DNS servers
+ANNOUNCE_S = 5.0  # interval for repeating announcements, because messages can be lost
+CORRECTION_S = 1.0  # delay between corrections; it doubles, because two nodes with the same name never agree
 
 
 class AddressBook:
@@ -32,9 +32,9 @@ class AddressBook:
         *,
         own_is_fixed: bool = False,
     ) -> None:
-        """`own` has the addresses from the node's settings, and `known` the contacts that the node saved last.
+        """`own` holds the addresses from the node's settings, and `known` the contacts that it last saved.
 
-        `own_is_fixed`: the settings name this address explicitly, so other nodes cannot correct it.
+        `own_is_fixed`: the settings specify this address explicitly, so other nodes cannot correct it.
         """
         self._reported = {contact.node_id: contact for contact in known}
         self._settings = {member.node_id: _contact(member) for member in settings}
@@ -43,18 +43,18 @@ class AddressBook:
         before = self._reported.pop(own.node_id, own)
         self.own = msgspec.structs.replace(own if own.peer_address else before, number=before.number + 1)
         self._is_certain = own_is_fixed  # otherwise, the nodes that reach this one confirm or correct `own`
-        self._contradicted_by = 0  # number of another report about this node
+        self._contradicted_by = 0  # sequence number of a conflicting report about this node
         self._correct_at_s, self._correction_s = 0.0, CORRECTION_S
         self._announce_at_s = 0.0
         self.changed = True
 
     @property
     def contacts(self) -> tuple[Contact, ...]:
-        """The newest report of this node and of the others."""
+        """The latest reports for this node and the others."""
         return (self.own, *self._reported.values())
 
     def use_members(self, members: Iterable[Member]) -> None:
-        """Use the addresses in the configuration as the last choice, and forget the reports of former members."""
+        """Use the addresses in the configuration as a last resort, and forget the reports of former members."""
         self._members = {member.node_id: _contact(member) for member in members}
         self._reported = {name: found for name, found in self._reported.items() if name in self._members}
         recorded = self._members.get(self.own.node_id)
@@ -62,7 +62,7 @@ class AddressBook:
             self.own = msgspec.structs.replace(recorded, number=self.own.number)
 
     def add(self, node_id: str, address: str) -> None:
-        """Use the address in a message of a node that may become a member."""
+        """Use the address from a message sent by a node that may become a member."""
         self._members[node_id] = Contact(node_id, address)
 
     def contact(self, node_id: str) -> Contact:
@@ -73,22 +73,22 @@ class AddressBook:
         return choices[self._attempts.get(node_id, 0) % len(choices)] if choices else Contact(node_id)
 
     def client_address(self, node_id: str) -> str:
-        """The address of the node for clients; "" if it is unknown."""
+        """Return the node's client address, or "" if it is unknown."""
         contacts = (self.contact(node_id), *self.choices(node_id))
         return next((contact.client_address for contact in contacts if contact.client_address), "")
 
     def failed(self, node_id: str) -> None:
-        """Use the next address, because the current one does not lead to the node."""
+        """Use the next address, because the current one does not reach the node."""
         self._attempts[node_id] = self._attempts.get(node_id, 0) + 1
 
     def try_s(self, node_id: str) -> float:
-        """Maximum time for an attempt to connect to the current address; infinity if there is no other one."""
+        """Return the connection timeout for the current address, or infinity if there is no alternative."""
         choices = len(self.choices(node_id))
         rounds = min(self._attempts.get(node_id, 0) // max(choices, 1), 10)
         return min(TRY_S * 2**rounds, TRY_S_MAX) if choices > 1 else float("inf")
 
     def learn(self, contacts: Iterable[Contact]) -> None:
-        """Store the newer ones of these reports."""
+        """Store any of these reports that are newer than the known ones."""
         for contact in contacts:
             known = self._reported.get(contact.node_id)
             if contact.node_id == self.own.node_id:
@@ -112,7 +112,7 @@ class AddressBook:
             self._is_certain = self.changed = True
 
     def tick(self, now_s: float) -> None:
-        """Repeat the contacts from time to time.
+        """Reannounce the contacts periodically.
 
         Correct the others if they have a wrong report about this node, for example from before it lost its disk.
         """
@@ -126,7 +126,7 @@ class AddressBook:
             self.changed = True
 
     def choices(self, node_id: str) -> list[Contact]:
-        """All contacts that may lead to the node, the best one first."""
+        """Return all candidate contacts for the node, best first."""
         choices: dict[str, Contact] = {}
         for source in (self._reported, self._settings, self._members):
             contact = source.get(node_id)

@@ -1,14 +1,14 @@
-"""Whether a connection leads to the node that it is meant for.
+"""Verify that a connection reaches the intended node.
 
-An address can lead to another node for a moment, for example because two pods have swapped their IP addresses. libzmq
+An address can briefly point to the wrong node, for example because two pods have swapped their IP addresses. libzmq
 resolves a host name only when it connects, so the connection would stay with the wrong node. Each connection therefore
 begins with a greeting, and the node at the other end answers with its name. Older versions do not answer.
 """
 
 import enum
 
-ANSWER_S = 0.5  # after this time without an answer, the node has an older version
-RETRY_S = 0.5  # time after which to connect again, if another node answered
+ANSWER_S = 0.5  # no answer within this time means that the node runs an older version
+RETRY_S = 0.5  # delay before reconnecting after the wrong node answered
 
 
 class Stage(enum.Enum):
@@ -37,7 +37,7 @@ class Reach:
             self._enter(Stage.REACHED if by_right_node else Stage.MISLED, now_s)
 
     def has_failed(self, now_s: float, try_s: float) -> bool:
-        """Whether to connect again: another node answered, or none has accepted the connection within `try_s`."""
+        """Whether to reconnect: the wrong node answered, or the connection was not accepted within `try_s`."""
         waited_s = now_s - self._since_s
         if self.stage is Stage.GREETED and waited_s >= ANSWER_S:
             self._enter(Stage.REACHED, now_s)

@@ -1,5 +1,5 @@
-"""The commands `raft-node` and `raftctl`."""
+"""The `raft-node` and `raftctl` commands."""
 
 import gc
 
-gc.set_threshold(100_000)  # otherwise Python looks for garbage while it imports, which takes 20 ms
+gc.set_threshold(100_000)  # avoid garbage collections during imports, which take 20 ms

@@ -1,4 +1,4 @@
-"""The commands `raftctl backup` and `raftctl restore`."""
+"""The `raftctl backup` and `raftctl restore` commands."""
 
 import sys
 from functools import partial
@@ -18,15 +18,15 @@ from raft_zmq.storage.snapshot_file import verify
 from raft_zmq.wire.client_messages import RestoreCluster
 
 PART_BYTES = 256 << 10
-JOIN_S = 30.0  # for the nodes to join, and in addition …
-JOIN_BYTES_PER_S = 2 << 20  # … for the first one to rebuild the data, and for the others to copy it
+JOIN_S = 30.0  # base timeout for the nodes to join, plus …
+JOIN_BYTES_PER_S = 2 << 20  # … time for the first node to rebuild the data and for the others to copy it
 _EMPTY_DISKS = (
-    "Restore the backup into nodes with empty data directories, before `raftctl init`. On one machine, use "
-    "`raftctl local up --dir NEW_FOLDER --restore FILE`."
+    "Restore the backup into nodes with empty data directories, before running `raftctl init`. For a local cluster, "
+    "use `raftctl local up --dir NEW_DIR --restore FILE`."
 )
 _JOINING = (
-    "The other nodes are still joining it, as after a restore. Delete nothing, and follow the progress with "
-    "`raftctl status`."
+    "The other nodes are still joining, probably after an earlier restore. Do not delete anything; follow the "
+    "progress with `raftctl status`."
 )
 
 
@@ -35,26 +35,28 @@ _JOINING = (
 @click.option(
     "--keep",
     type=click.IntRange(1),
-    help="Maximum number of backups to keep. FILE is a folder, in which each backup gets the time as its name.",
+    help="Number of backups to keep. With this option, FILE is a directory, and each backup is named by its timestamp.",
 )
 @click.option(
     "--node",
     default="",
     show_default="the cluster",
-    help="Node whose data to save as it is, for a cluster without a leader. Later writes of other nodes are missing.",
+    help="Node to back up directly, for a cluster without a leader. Newer writes held only by other nodes are not "
+    "included.",
 )
 @click.option(
     "--state-machine",
     default="",
     show_default="the key-value store",
-    help="Custom state machine of the nodes, as FILE.py:CLASS or MODULE:CLASS, with which `check` restores the backup.",
+    help="Custom state machine (FILE.py:CLASS or MODULE:CLASS) that `check` uses to restore the backup.",
 )
 @pass_control
 def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str, state_machine: str) -> None:
-    """Write all data and client sessions to FILE, while the cluster works.
+    """Back up all data and client sessions to FILE while online.
 
-    The backup contains every write that was acknowledged before the command. `raftctl backup check FILE` proves that a
-    backup can be restored, and needs no cluster. `-` writes to standard output, for example from a container.
+    The backup contains every write that was acknowledged before the command started. `raftctl backup check FILE`
+    verifies that a backup can be restored, and works without a cluster. Use `-` as FILE to write to standard output,
+    for example from a container.
     """
     if len(names) == 2 and names[0] == "check" and not keep:
         click.echo(_describe(Path(names[1]), state_machine))
@@ -71,17 +73,17 @@ def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str
         file, meta = save_to_folder(control.client(), file, keep, node)
     else:
         meta = save(control.client(), file, node)
-    click.echo(f"Saved {file}: all data{f' of {node}' if node else ''} up to entry {meta.index:,}, {_size(file)}.")
+    click.echo(f"Saved {file}: all data{f' from {node}' if node else ''} up to entry {meta.index:,}, {_size(file)}.")
 
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False, allow_dash=True))
 @pass_control
 def restore(control: Control, file: Path) -> None:
-    """Create a new cluster with the data of a backup. All nodes must run with empty disks.
+    """Create a new cluster from a backup.
 
-    Clients that wait for a response must open new connections. A cluster that holds data is left as it is. `-` reads
-    the backup from standard input.
+    All nodes must be running with empty data directories; a cluster that already holds data is left unchanged. Clients
+    that are waiting for a response must reconnect. Use `-` as FILE to read from standard input.
     """
     if str(file) == "-":
         check_no_terminal(sys.stdin, "kubectl exec -i POD -- raftctl restore - < FILE")
@@ -99,7 +101,7 @@ def check_file(file: Path) -> None:
 
 
 def restore_file(file: Path, client: RaftClient, timeout_s: float) -> None:
-    """Create a cluster with the data of this backup. Raises SettingsError if a node has data."""
+    """Create a cluster from this backup. Raises SettingsError if a node already has data."""
     with file.open("rb") as content:
         _restore(client, content, timeout_s)
 
@@ -108,14 +110,14 @@ def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     founder = _choose_founder(client, timeout_s)
     _wait_until_accepted(client, founder, timeout_s)
     size_bytes = _send(client, founder, content)
-    click.echo("The first node has the data. Waiting until all of them have joined …")
+    click.echo("The first node has the data. Waiting for the other nodes to join …")
     leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S + size_bytes / JOIN_BYTES_PER_S)
     if leader is None:
         raise NotDoneError(
-            "The data is restored, but this command does not see that all nodes have joined. A forwarded port can end "
-            "when the node starts again. Forward the port again, and run `raftctl status`."
+            "The data was restored, but this command could not confirm that all nodes have joined. A port forward "
+            "can break when the node restarts. Forward the port again and run `raftctl status`."
         )
-    click.echo(f"The cluster runs. Leader: {leader.node_id}")
+    click.echo(f"The cluster is running. Leader: {leader.node_id}")
 
 
 def _send(client: RaftClient, founder: str, content: BinaryIO) -> int:
@@ -135,15 +137,15 @@ def _choose_founder(client: RaftClient, timeout_s: float) -> str:
     nodes = client.survey(timeout_s=timeout_s)
     if silent := [node.name for node in nodes if node.status is None]:
         raise NotDoneError(
-            f"No response from {', '.join(silent)}. Start all nodes: one of them may have data. If a machine is gone "
-            "for good, remove its node from `members` in the settings of the others, and from `endpoints` in "
-            "client.yaml. Then restart them."
+            f"No response from {', '.join(silent)}. Start all nodes, because any of them may hold data. If a machine "
+            "is permanently lost, remove its node from `members` in the other nodes' settings and from `endpoints` "
+            "in client.yaml. Then restart them."
         )
     if holders := [node.name for node in nodes if node.status and node.status.voters]:
         is_joining = any(node.status and len(node.status.voters) == 1 and node.status.learners for node in nodes)
         raise SettingsError(
-            f"{', '.join(holders)} {'has' if len(holders) == 1 else 'have'} data of a cluster, which stays as it is. "
-            f"{_JOINING if is_joining else _EMPTY_DISKS}"
+            f"{', '.join(holders)} already {'has' if len(holders) == 1 else 'have'} cluster data, so nothing was "
+            f"changed. {_JOINING if is_joining else _EMPTY_DISKS}"
         )
     return nodes[0].address
 
@@ -163,13 +165,15 @@ def _wait_until_accepted(client: RaftClient, founder: str, timeout_s: float) -> 
 
 
 def _describe(file: Path, state_machine: str) -> str:
-    """Restore the backup in memory, and describe it. Raises SettingsError without one, and InvalidBackupError."""
+    """Restore the backup in memory and describe it. Raises SettingsError and InvalidBackupError."""
     _check_no_pipe(file)
     if not file.exists():
-        raise SettingsError(f"There is no file {file}. Check its name.")
+        raise SettingsError(f"{file} does not exist. Check the path.")
     if file.is_dir():
         newest = max(file.glob(NAMES), default=None)
-        raise SettingsError(f"{file} is a folder {f'with the backup {newest}' if newest else 'without backups'}.")
+        raise SettingsError(
+            f"{file} is a directory {f'whose latest backup is {newest}' if newest else 'with no backups'}."
+        )
     with explained_damage(file):
         replica, _ = read_backup(file, replica=new_replica(Settings(state_machine=state_machine)))
     keys = "" if replica.store is None else f"{len(replica.store):,} keys and "
@@ -181,7 +185,7 @@ def _describe(file: Path, state_machine: str) -> str:
 
 def _check_no_pipe(file: Path) -> None:
     if str(file) == "-" or file.is_fifo():
-        raise SettingsError(f"{file} is a pipe, but the check reads a backup from both ends. Save it to a file first.")
+        raise SettingsError(f"{file} is a pipe, but the check needs a seekable file. Save the backup to a file first.")
 
 
 def _size(file: Path) -> str:

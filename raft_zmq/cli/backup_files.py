@@ -1,4 +1,4 @@
-"""Save backups to files. A folder keeps a limited number of them, and fewer if its disk is small."""
+"""Save backups to files, and rotate them in a directory by count and by available disk space."""
 
 import contextlib
 import fcntl
@@ -20,11 +20,11 @@ from raft_zmq.storage.disk import Disk, is_out_of_space
 from raft_zmq.storage.snapshot_file import META, SnapshotMeta, SnapshotReader, meta_in, verify
 from raft_zmq.wire.client_messages import CopyData, ReadSnapshot, SnapshotPart
 
-SNAPSHOT_S = 3600.0  # maximum duration of writing a snapshot of all data
-MODE = 0o600  # a backup has all data and sessions
+SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
+MODE = 0o600  # a backup contains all data and session IDs
 MakeSpace = Callable[[SnapshotMeta, int], bool]
-NAMES = "????????T??????Z.backup"  # in a folder with a limited number of backups
-_WITHOUT_LEADER = "To save the data of one node without a leader, use `raftctl backup --node NODE FILE`."
+NAMES = "????????T??????Z.backup"  # file names in a rotated backup directory
+_WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
 
 
 def save(
@@ -34,28 +34,28 @@ def save(
     make_space: MakeSpace = lambda _meta, _bytes: False,
     claimed: Path | None = None,
 ) -> SnapshotMeta:
-    """Write a backup to a file, which appears under its name when it is complete. Until then, it is in `claimed`.
+    """Write a backup to a temporary file (`claimed`, if given), and rename it to `file` when it is complete.
 
-    `node` is as for `download`. While the disk has no space for the bytes of this backup, `make_space` is called. It
-    returns False if it cannot help.
+    See `download` for `node`. While the disk is too full for the backup, `make_space` is called; it returns False if it
+    cannot free anything.
     """
     check_target(file, META, "a backup")
     try:
-        with replacing(Path(os.path.realpath(file)), MODE, claimed) as new:  # a link stays
+        with replacing(Path(os.path.realpath(file)), MODE, claimed) as new:  # preserve a symlink
             while not _write(client, new, node, make_space):
                 pass
             return verify(new)
     except OSError as error:
-        fix = "Free some space there, or choose another disk." if is_out_of_space(error) else "Choose another file."
+        fix = "Free up some space, or choose another disk." if is_out_of_space(error) else "Choose another file."
         raise SettingsError(f"Cannot write {file}: {str(error.strerror).lower()}. {fix}") from error
 
 
 def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") -> tuple[Path, SnapshotMeta]:
-    """Write a backup with the time as its name, and delete the oldest ones."""
+    """Write a backup named by its timestamp, and delete the oldest ones."""
     try:
         folder.mkdir(exist_ok=True)
     except OSError as error:
-        raise SettingsError(f"Cannot create the folder {folder}: {str(error.strerror).lower()}.") from error
+        raise SettingsError(f"Cannot create the directory {folder}: {str(error.strerror).lower()}.") from error
     _delete_interrupted(folder)
     with _new_name(folder) as (file, claimed):
         meta = save(client, file, node, partial(_delete_oldest, folder), claimed)
@@ -66,9 +66,9 @@ def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") 
 
 
 def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
-    """Yield the parts of a backup with all acknowledged writes, or with all data of one `node`.
+    """Yield the parts of a backup with all acknowledged writes, or of a single `node`'s data.
 
-    A follower writes it, so that the leader keeps its time for clients. A single node needs no leader.
+    A follower writes the snapshot, to keep the load off the leader. Backing up a single node needs no leader.
     """
     if not node:
         try:
@@ -96,14 +96,14 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
 
 
 def _newest_in_memory(client: RaftClient) -> str:
-    """If the directories of a majority were deleted, its newest log has all acknowledged writes (§5.4.1). Else ""."""
+    """Return the node with all acknowledged writes if a majority lost their directories (§5.4.1), else ""."""
     deleted = [node.status for node in client.survey() if node.status and node.status.disk == "deleted"]
     newest = max(deleted, key=lambda status: (status.last_log_term, status.last_log_index), default=None)
     return newest.node_id if newest and newest.spare_voters({status.node_id for status in deleted}) >= 0 else ""
 
 
 def _write(client: RaftClient, file: Path, node: str, make_space: MakeSpace) -> bool:
-    """Write the parts to a file, and sync it. Returns False if a newer snapshot has replaced this one meanwhile."""
+    """Write the parts to a file and sync it. Returns False if a newer snapshot replaced this one midway."""
     with file.open("w+b") as output:
         try:
             for part in download(client, node):
@@ -120,7 +120,7 @@ def _write(client: RaftClient, file: Path, node: str, make_space: MakeSpace) -> 
 
 
 def _allocate(output: BinaryIO, size_bytes: int, make_space: Callable[[int], bool]) -> None:
-    """Reserve the space of the whole file. Raises OSError if there is none."""
+    """Preallocate the whole file. Raises OSError if there is not enough space."""
     while True:
         try:
             Disk().allocate(output.fileno(), size_bytes)
@@ -130,12 +130,12 @@ def _allocate(output: BinaryIO, size_bytes: int, make_space: Callable[[int], boo
                 if make_space(size_bytes):
                     continue
                 raise
-        return  # a disk that cannot reserve space may still have some
+        return  # the file system does not support preallocation
 
 
 @contextlib.contextmanager
 def _new_name(folder: Path) -> Iterator[tuple[Path, Path]]:
-    """The time as the name of a new backup, and its incomplete file, whose lock keeps other commands away."""
+    """Yield a timestamped name for a new backup, and its partial file, locked against other commands."""
     for second in itertools.count(int(time.time())):
         file = folder / f"{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime(second))}.backup"
         part = file.with_name(f"{file.name}.part")
@@ -146,15 +146,15 @@ def _new_name(folder: Path) -> Iterator[tuple[Path, Path]]:
         if claimed is None:
             continue  # another command has saved a backup in the same second
         with claimed:
-            with contextlib.suppress(OSError):  # some disks of a network have no locks
-                fcntl.flock(claimed, fcntl.LOCK_EX)  # waits for another command that deletes it, because it had no lock
+            with contextlib.suppress(OSError):  # some network file systems do not support locks
+                fcntl.flock(claimed, fcntl.LOCK_EX)  # another command may be deleting it as abandoned
             if _is_at(part, claimed):
                 yield file, part
                 return
 
 
 def _is_at(path: Path, file: BinaryIO) -> bool:
-    """Whether the path still leads to this open file."""
+    """Whether the path still refers to this open file."""
     try:
         return os.path.samestat(path.stat(), os.fstat(file.fileno()))
     except FileNotFoundError:
@@ -162,7 +162,7 @@ def _is_at(path: Path, file: BinaryIO) -> bool:
 
 
 def _backups(folder: Path, of: SnapshotMeta) -> list[Path]:
-    """The complete backups of this cluster, the oldest first. Another cluster may use the same folder."""
+    """Return this cluster's complete backups, oldest first. Another cluster may share the directory."""
     same = {of.membership.bootstrap_id, *of.membership.predecessors}
     return [
         file for file in sorted(folder.glob(NAMES)) if (meta := _meta(file)) and meta.membership.bootstrap_id in same
@@ -176,7 +176,7 @@ def _delete_oldest(folder: Path, of: SnapshotMeta, needed_bytes: int) -> bool:
     if not others or free_bytes < needed_bytes:
         return False
     others[0].unlink()
-    click.echo(f"Deleted {others[0]}, because the disk has no space for another backup.")
+    click.echo(f"Deleted {others[0]} to make room for the new backup.")
     return True
 
 
@@ -190,7 +190,7 @@ def _meta(file: Path) -> SnapshotMeta | None:
 
 
 def _delete_interrupted(folder: Path) -> None:
-    """Delete the files of commands that were killed. A running one has a lock."""
+    """Delete partial files left by killed commands. A running command holds a lock on its file."""
     for part in folder.glob(f"{NAMES}.part"):
         with contextlib.suppress(OSError), part.open("rb") as file:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -198,7 +198,7 @@ def _delete_interrupted(folder: Path) -> None:
 
 
 def _written(address: str, ask: Callable[[], int]) -> int:
-    """Let a node write a snapshot, and return its index. Raises NotDoneError if the node cannot, for lack of space."""
+    """Have a node write a snapshot, and return its index. Raises NotDoneError if the node is out of space."""
     try:
         return ask()
     except RejectedError as error:

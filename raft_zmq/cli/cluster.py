@@ -25,10 +25,11 @@ _NODE_HELP = "NODE is a node ID or HOST:PORT (default: the leader)."
 @json_option
 @pass_control
 def status(control: Control) -> None:
-    """Show the state of every node.
+    """Show the status of every node.
 
-    A line below the table says how many failures the cluster tolerates, or why it has no majority. DIGEST is a hash of
-    all applied entries: nodes with the same applied index must have the same digest. Exit 3 if no node responds.
+    A summary below the table reports how many failures the cluster can tolerate, or why it has lost quorum. DIGEST is a
+    hash of all applied entries, so nodes with the same applied index must have the same digest. Exits with 3 if no node
+    responds.
     """
     client = control.client()
     nodes = client.survey(timeout_s=min(control.timeout_s, 1.0))
@@ -37,8 +38,8 @@ def status(control: Control) -> None:
         _show_health(nodes)
     if all(node.status is None for node in nodes):
         raise NotDoneError(
-            f"No node responds: {client.engine.view.describe_responses()}. "
-            "Check that the nodes run, and the addresses and keys in the configuration."
+            f"No node responded: {client.engine.view.describe_responses()}. Check that the nodes are running and "
+            "that the configured addresses and keys are correct."
         )
 
 
@@ -52,7 +53,7 @@ def _show_health(nodes: list[Surveyed]) -> None:
 @click.option("--rounds", type=click.IntRange(1), show_default="until Ctrl-C", help="Number of refreshes.")
 @pass_control
 def top(control: Control, interval_s: float, rounds: int | None) -> None:
-    """Show the state of every node and refresh it continuously."""
+    """Show the status of every node, refreshing continuously."""
     client = control.client()
     for shown in itertools.count(1):
         nodes = client.survey(timeout_s=min(interval_s, 1.0))
@@ -67,34 +68,34 @@ def top(control: Control, interval_s: float, rounds: int | None) -> None:
 @click.command()
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 @click.option(
-    "--all-nodes", is_flag=True, help="Wait until all nodes respond, because their disks may have data of a cluster."
+    "--all-nodes", is_flag=True, help="Wait until every node responds, in case one of them holds existing cluster data."
 )
 @pass_control
 def init(control: Control, yes: bool, all_nodes: bool) -> None:
-    """Start a new cluster from nodes with empty disks.
+    """Bootstrap a new cluster from nodes with empty disks.
 
-    Run this once. `raftctl local up` and the Helm chart run it for you. The command waits until a majority of the
-    initial members has formed the cluster. If it finds a cluster, it changes nothing. It cannot find one whose nodes
-    are all down.
+    Run this once; `raftctl local up` and the Helm chart run it for you. The command waits until a majority of the
+    initial members have formed the cluster. If it finds an existing cluster, it changes nothing, but it cannot detect a
+    cluster whose nodes are all down.
     """
     if not yes:
         _confirm_new_cluster()
     leader_id = bootstrap(control.client(), control.timeout_s, all_nodes=all_nodes)
-    click.echo(f"The cluster runs. Leader: {leader_id}")
+    click.echo(f"The cluster is running. Leader: {leader_id}")
 
 
 def _confirm_new_cluster() -> None:
-    """Ask on the terminal, or read the answer from a script. Raises SettingsError without one."""
+    """Prompt on the terminal, or read the answer from standard input. Raises SettingsError if there is none."""
     if sys.stdin.isatty():
         click.confirm(
-            "This starts a new, empty cluster. If these nodes have lost the disks of an earlier one, start its other "
-            "nodes instead.\nHas this cluster never run before?",
+            "This creates a new, empty cluster. If these nodes belonged to a cluster and lost\ntheir disks, start "
+            "that cluster's other nodes instead.\nCreate a new cluster?",
             abort=True,
         )
     elif sys.stdin.readline().strip().lower() not in ("y", "yes"):
         raise SettingsError(
-            "`raftctl init` starts a new, empty cluster, so it needs a confirmation, and there is no terminal to ask. "
-            "If this cluster has never run before, use `raftctl init --yes`."
+            "`raftctl init` creates a new, empty cluster and requires confirmation, but standard input is not a "
+            "terminal. If this cluster has never run before, use `raftctl init --yes`."
         )
 
 
@@ -111,9 +112,9 @@ def _confirm_new_cluster() -> None:
 @json_option
 @pass_control
 def log(control: Control, node: str, first_index: int | None, limit: int) -> None:
-    """Show the log entries of NODE.
+    """Show NODE's log entries.
 
-    An entry is the same on two nodes if its term and checksum are equal.
+    Two nodes hold the same entry if its term and checksum match.
     """
     client = control.client()
     address = client.address_of(node)
@@ -142,7 +143,7 @@ def snapshot(control: Control, node: str) -> None:
 @json_option
 @pass_control
 def transfer(control: Control, node: str) -> None:
-    """Transfer the leadership to NODE.
+    """Transfer leadership to NODE.
 
     NODE is the ID of a voter (default: the leader chooses one).
     """
@@ -160,35 +161,35 @@ def transfer(control: Control, node: str) -> None:
     metavar="ID",
     help="Node ID of an affected peer; may be repeated (default: all peers).",
 )
-@click.option("--share", type=click.FloatRange(0, 1), default=1.0, help="Share of affected messages, 0 to 1.")
+@click.option("--share", type=click.FloatRange(0, 1), default=1.0, help="Fraction of messages affected, from 0 to 1.")
 @click.option(
-    "--seconds", type=click.FloatRange(0, 3600), default=0.0, help="Duration of a delay or a slow sync in seconds."
+    "--seconds", type=click.FloatRange(0, 3600), default=0.0, help="Latency added by delay or slow_disk, in seconds."
 )
 @click.option(
     "--direction",
     type=click.Choice(["both", "from", "to"]),
     default="both",
-    help="Messages that a partition blocks: from the node, to it, or both.",
+    help="Direction that a partition blocks: from the node, to it, or both.",
 )
 @click.option(
     "--for",
     "duration_s",
     type=click.FloatRange(0, 3600),
-    help="Time in seconds after which the fault ends by itself (default: 600, or 0 if it ends the process).",
+    help="Duration of the fault in seconds (default: 600, or 0 for faults that terminate the process).",
 )
 @pass_control
 def fault(control: Control, /, node: str, kind: str, duration_s: float | None, **options: Any) -> None:
-    """Inject a fault into NODE for a test.
+    """Inject a fault into NODE for testing.
 
-    NODE is a node ID or HOST:PORT. The kind `clear` ends all faults. The node needs the setting fault_injection.
+    NODE is a node ID or HOST:PORT. Use `clear` to remove all faults. The node must have fault_injection enabled.
     """
     client = control.client()
     if duration_s is None:
         duration_s = 0.0 if kind in PROCESS_FAULTS and kind != "pause" else FAULT_S
     client.fault(client.address_of(node), kind, duration_s=duration_s, **options)
     if kind == "clear":
-        click.echo("All faults ended.")
+        click.echo("Cleared all faults.")
     elif kind in PROCESS_FAULTS:
-        click.echo(f"Fault {kind} started.")
+        click.echo(f"Injected fault {kind}.")
     else:
-        click.echo(f"Fault {kind} started for {duration_s:g} s. End it earlier with `raftctl fault {node} clear`.")
+        click.echo(f"Injected fault {kind} for {duration_s:g} s. To clear it early, run `raftctl fault {node} clear`.")

@@ -1,4 +1,4 @@
-"""Shared by all commands of raftctl: configuration, timeout and output format."""
+"""Shared by all raftctl commands: configuration, timeout and output format."""
 
 import contextlib
 import os
@@ -24,7 +24,7 @@ _WIDTH_WITHOUT_TERMINAL = 160
 
 
 class Control:
-    """Options before the command name."""
+    """Global options, given before the command name."""
 
     def __init__(self, host: Host = REAL_HOST) -> None:
         self.host = host
@@ -36,7 +36,7 @@ class Control:
         """Return a client that closes when the command ends; raises SettingsError without a configuration."""
         if self.config is not None:
             config = load(self.config)
-        elif node_settings := os.environ.get("RAFT_CONFIG"):  # in the pod of a node
+        elif node_settings := os.environ.get("RAFT_CONFIG"):  # inside a node's pod
             from raft_zmq.cli.keys import config_beside_node  # slow import
 
             config = config_beside_node(Path(node_settings))
@@ -62,7 +62,7 @@ pass_control = click.make_pass_decorator(Control)
 
 
 def show_table(table: "Table") -> None:
-    """Print a table for the width of the terminal. Without a terminal, there is space for every table."""
+    """Print a table that fits the terminal. When output is redirected, the table is never split."""
     from rich.console import Console
 
     from raft_zmq.cli.tables import print_table
@@ -72,7 +72,7 @@ def show_table(table: "Table") -> None:
 
 
 def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool], timeout_s: float) -> NodeStatus | None:
-    """Return the state of the leader when it meets the condition, None after the timeout."""
+    """Return the leader's status once it meets the condition, or None on timeout."""
     until_s = client.host.now_s() + timeout_s
     while client.host.now_s() < until_s:
         with contextlib.suppress(RaftLabError):
@@ -83,9 +83,9 @@ def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool],
 
 
 def check_no_terminal(stream: TextIO, command: str) -> None:
-    """Raise SettingsError if data would go through a terminal, which changes some bytes, as `kubectl exec -t` does."""
+    """Raise SettingsError if data would go through a terminal, which alters some bytes, as `kubectl exec -t` does."""
     if stream.isatty():
-        raise SettingsError(f"A terminal would damage the data. Redirect it, without the option -t: `{command}`.")
+        raise SettingsError(f"A terminal would corrupt the data. Redirect it, and omit -t: `{command}`.")
 
 
 def _store_json(context: click.Context, parameter: click.Parameter, value: bool) -> None:  # noqa: ARG001  # click requires it
@@ -104,7 +104,7 @@ def printable(value: bytes) -> str:
 
 
 def readable(value: bytes, keep: str = "\n\t") -> str:
-    """Decode bytes for a terminal. Control characters could change it, so they are escaped, except those in `keep`."""
+    """Decode bytes for display on a terminal, escaping all control characters except those in `keep`."""
     text = printable(value)
     if text.isprintable():
         return text

@@ -1,4 +1,4 @@
-"""The command `raftctl`."""
+"""The `raftctl` command."""
 
 from pathlib import Path
 
@@ -10,24 +10,24 @@ from raft_zmq.client.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.command_line import CommandGroup
 
 COMMANDS = {  # title: {name: module}
-    "Use the store": {
+    "Read and write keys": {
         **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr", "scan", "watch"), "raft_zmq.cli.values"),
         "lock": "raft_zmq.cli.lock",
     },
     "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.cluster"),
-    "Change the cluster": {
+    "Manage the cluster": {
         "init": "raft_zmq.cli.cluster",
         "members": "raft_zmq.cli.members",
         "transfer": "raft_zmq.cli.cluster",
         "snapshot": "raft_zmq.cli.cluster",
         "keys": "raft_zmq.cli.keys",
     },
-    "Save and repair the data": {
+    "Back up and recover": {
         "backup": "raft_zmq.cli.backup",
         "restore": "raft_zmq.cli.backup",
         "recover": "raft_zmq.cli.recover",
     },
-    "Try and test": {"local": "raft_zmq.cli.local", "fault": "raft_zmq.cli.cluster"},
+    "Develop and test": {"local": "raft_zmq.cli.local", "fault": "raft_zmq.cli.cluster"},
 }
 
 
@@ -37,13 +37,13 @@ COMMANDS = {  # title: {name: module}
     type=click.Path(path_type=Path),
     envvar="RAFTCTL_CONFIG",
     show_envvar=True,
-    help="Client configuration (client.yaml) with the addresses of the nodes and the keys.",
+    help="Client configuration (client.yaml) with the node addresses and keys.",
 )
 @click.option(
     "--timeout-s",
     type=click.FloatRange(min=0, min_open=True),
     default=DEFAULT_TIMEOUT_S,
-    help="Timeout of the command in seconds.",
+    help="Timeout in seconds.",
 )
 @json_option
 @command_line.version_option()
@@ -51,9 +51,8 @@ COMMANDS = {  # title: {name: module}
 def raftctl(context: click.Context, config: Path | None, timeout_s: float) -> None:
     """Read and write keys, and manage a Raft cluster.
 
-    Exit codes: 0 success, 1 a condition is not met (for example a missing key or a failed compare), 2 invalid usage or
-    configuration, 3 no response from the cluster in time. After exit code 3 a write may have been applied; the message
-    says so.
+    Exit codes: 0 success, 1 condition not met (such as a missing key or a failed compare-and-swap), 2 invalid usage or
+    configuration, 3 timeout. After a timeout, the error message says whether a write may still have been applied.
     """
     control = context.ensure_object(Control)
     control.config = config

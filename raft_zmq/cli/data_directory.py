@@ -1,4 +1,4 @@
-"""Work on the data directory of a stopped node: `raft-node --check-data DIR` and `raft-node --recover DIR`."""
+"""Offline operations on a stopped node's data directory: `raft-node --check-data` and `raft-node --recover`."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -24,23 +24,24 @@ from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 
 def new_replica(settings: Settings) -> Replica:
-    """An empty replica with the state machine of these settings. Raises SettingsError."""
+    """Create an empty replica with the configured state machine. Raises SettingsError."""
     replica = Replica(new_machine(settings.state_machine), survives_errors=settings.on_apply_error == "continue")
-    replica.history.bytes_max = 0  # nobody watches it
+    replica.history.bytes_max = 0  # there are no watchers
     return replica
 
 
 def check_data(directory: Path, disk: Disk = REAL_DISK) -> str:
     """Read all files without changing anything, and describe the result.
 
-    Raises CorruptionError for damage, and DataDirectoryError if this is no data directory or a node uses it.
+    Raises CorruptionError if the data is corrupt, and DataDirectoryError if this is not a data directory or it is in
+    use.
     """
     descriptor = identities.lock(directory, read_only=True, disk=disk)
     try:
         if disk.exists(directory / DISCARDED_FILE):
             raise DataDirectoryError(
-                f"{directory} lacks entries that its node acknowledged. Start the node: it deletes this data, and "
-                "copies it from the others."
+                f"{directory} is missing entries that its node acknowledged. Start the node: it will discard this "
+                "data and copy it from the other nodes."
             )
         snapshots = SnapshotStore(directory, disk)
         if snapshots.newest.index:
@@ -49,21 +50,21 @@ def check_data(directory: Path, disk: Disk = REAL_DISK) -> str:
         check_complete(directory, identities.read(directory, disk), replay, snapshots.newest.index)
     finally:
         disk.close_file(descriptor)
-    return f"No damage found. The last entry has index {replay.last[0]} and term {replay.last[1]}."
+    return f"No corruption found. The last entry has index {replay.last[0]} and term {replay.last[1]}."
 
 
 def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, replica: Replica | None = None) -> str:
-    """Continue a cluster that lost half or more of its disks with the data of one node, and describe the result.
+    """Recover a cluster that lost half or more of its disks from one node's data, and describe the result.
 
-    The node becomes the only voter. The other members become learners without data, which it promotes when they have
-    caught up. A new bootstrap ID keeps nodes with data of the old cluster away. The command deletes the log, as its
-    configurations have the old ID. `replica` is an empty one with the node's state machine, by default the key-value
-    store. Raises DataDirectoryError if there is no data or a node uses it, and CorruptionError for damage.
+    The node becomes the only voter. The other members become empty learners, which are promoted once they have caught
+    up. A new bootstrap ID fences off nodes that still hold the old cluster's data. The log is deleted, because its
+    configurations carry the old ID. `replica` is an empty replica of the node's state machine (default: the key-value
+    store). Raises DataDirectoryError if the directory is empty or in use, and CorruptionError if the data is corrupt.
     """
     check_data(directory, disk)
     identity = identities.read(directory, disk)
     if identity is None:
-        raise DataDirectoryError(f"{directory} holds no data of a node. Choose the data directory of a stopped node.")
+        raise DataDirectoryError(f"{directory} contains no node data. Choose the data directory of a stopped node.")
     replica = replica or new_replica(Settings())
     with Storage(
         directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk, replica=replica, old_bytes_max=0
@@ -77,8 +78,8 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
     disk.unlink(directory / OUTDATED_FILE)
     names = ", ".join(member.node_id for member in new.learners) or "no other node"
     return (
-        f"{identity.node_id} continues the cluster with its data up to entry {last_index}. "
-        f"Start it, and then {names} with empty data directories."
+        f"Recovered the cluster from the data on {identity.node_id}, up to entry {last_index}. Start that node, then "
+        f"start {names} with empty data directories."
     )
 
 
@@ -87,7 +88,7 @@ def use_backup(
 ) -> None:
     """If the node has received a backup, make it the only voter of a new cluster with this data.
 
-    The other initial members become learners without data, as after `recover`, which also explains `replica`.
+    The other initial members become empty learners. See `recover`, which also describes `replica`.
     """
     directory = Path(settings.data_dir)
     backup = directory / BACKUP_FILE
@@ -103,7 +104,7 @@ def use_backup(
 
 
 def read_backup(file: Path, disk: Disk = REAL_DISK, replica: Replica | None = None) -> tuple[Replica, int]:
-    """Restore the state in a backup. Returns it with the term of its last entry. Raises CorruptionError."""
+    """Restore the state from a backup. Returns the replica and its last entry's term. Raises CorruptionError."""
     replica = replica or new_replica(Settings())
     with SnapshotReader(file, disk) as reader:
         replica.restore(reader.chunks(), reader.meta.membership)
@@ -125,11 +126,13 @@ def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Memb
 def _led_by(
     identity: identities.Identity, members: Iterable[Member], host: Host, predecessors: tuple[str, ...] = ()
 ) -> Membership:
-    """A new cluster of these members, of which only this node has a vote and data."""
+    """Return a new configuration of these members, in which only this node is a voter."""
     others = {member.node_id: msgspec.structs.replace(member, incarnation="") for member in members}
     own = others.pop(identity.node_id, None)
     if own is None:
-        raise DataDirectoryError(f"{identity.node_id} was no member of the cluster. Choose the data of a member.")
+        raise DataDirectoryError(
+            f"{identity.node_id} was not a member of the cluster. Choose a member's data directory."
+        )
     voter = msgspec.structs.replace(own, incarnation=identity.incarnation)
     learners = tuple(others[node_id] for node_id in sorted(others))
     bootstrap_id = host.random_bytes(BOOTSTRAP_ID_BYTES).hex()

@@ -1,4 +1,4 @@
-"""The commands `raftctl keys`."""
+"""The `raftctl keys` commands."""
 
 import os
 from pathlib import Path
@@ -16,10 +16,10 @@ from raft_zmq.settings import load, parse_members
 
 @click.group(cls=CommandGroup)
 def keys() -> None:
-    """Create the cluster secret and the configuration of clients.
+    """Create the cluster secret and client configurations.
 
-    Running nodes apply changes of their keys folder within a second. To revoke a client, set its role to none
-    in clients.yaml. To revoke all keys, replace cluster.secret.
+    Running nodes pick up changes to their keys directory within a second. To revoke a client, set its role to none in
+    clients.yaml. To revoke all keys, replace cluster.secret.
     """
 
 
@@ -37,7 +37,7 @@ def _client(text: str) -> tuple[str, Role]:
     "folder",
     required=True,
     type=click.Path(path_type=Path, file_okay=False),
-    help="Folder for cluster.secret and clients.yaml.",
+    help="Directory for cluster.secret and clients.yaml.",
 )
 @click.option(
     "--client",
@@ -45,24 +45,24 @@ def _client(text: str) -> tuple[str, Role]:
     multiple=True,
     type=_client,
     metavar="NAME=ROLE",
-    help="Client to accept, with its role; may be repeated.",
+    help="Client to authorize, with its role; may be repeated.",
 )
 @retired_option("--nodes")
 def generate(folder: Path, clients: tuple[tuple[str, Role], ...]) -> None:
-    """Create a cluster secret and the list of clients.
+    """Create a cluster secret and the client list.
 
-    ROLE is admin (everything), read-write or read-only. Copy the folder to every node. In the keys folder of an older
-    version, the command keeps the clients and their roles.
+    ROLE is admin (full access), read-write or read-only. Copy the directory to every node. If it was created by an
+    older version, the existing clients and their roles are kept.
     """
     roles = dict(clients)
     if len(roles) < len(clients):
         raise click.BadParameter("expected each name once.", param_hint="--client")
     names = key_folder.generate(folder, roles)
-    click.echo(f"Wrote the keys folder {folder}. Copy it to every node and set keys_dir to it.")
+    click.echo(f"Wrote the keys directory {folder}. Copy it to every node and set keys_dir to it.")
     if kept := [name for name in names if name not in roles]:
         click.echo(
-            f"Kept from clients.yaml: {', '.join(kept)}. Each client needs a new configuration, which "
-            "`raftctl keys client NAME` prints."
+            f"Kept from clients.yaml: {', '.join(kept)}. Each client needs a new configuration; print it with "
+            "`raftctl keys client NAME`."
         )
 
 
@@ -79,13 +79,13 @@ def generate(folder: Path, clients: tuple[tuple[str, Role], ...]) -> None:
 @click.option(
     "--endpoint",
     metavar="HOST:PORT",
-    show_default="addresses of the nodes",
-    help="Address for the file, for example a forwarded port.",
+    show_default="the nodes' addresses",
+    help="Address to put in the file, such as a forwarded port.",
 )
 def client(name: str, settings_file: Path | None, endpoint: str | None) -> None:
     """Print client.yaml for the client NAME.
 
-    The file contains the addresses of the nodes and the keys of the client. Keep it secret.
+    The file contains the node addresses and the client's keys. Keep it secret.
     """
     found = config_beside_node(settings_file, name)
     if endpoint is not None:
@@ -94,8 +94,9 @@ def client(name: str, settings_file: Path | None, endpoint: str | None) -> None:
 
 
 def config_beside_node(settings_file: Path | None, name: str = "") -> ClientConfig:
-    """Return the configuration of the client `name`; without a name, with the administrator's key of the nodes."""
-    # Kubernetes also changes the file of a running node. A mistake in another setting must not stop its operator.
+    """Return the configuration for client `name`, or an admin configuration that uses the nodes' own key."""
+    # Kubernetes updates this file while the node is running. A mistake in another setting must not lock out the
+    # operator.
     settings = load({}, os.environ, settings_file, only=("cluster_id", "members", "join", "auth", "keys_dir"))
     endpoints = tuple(Endpoint(m.node_id, m.client_address) for m in parse_members(settings.members))
     keys = None

@@ -1,4 +1,4 @@
-"""The commands `raftctl local`."""
+"""The `raftctl local` commands."""
 
 import contextlib
 import shlex
@@ -24,7 +24,7 @@ _dir_option = click.option(
     "directory",
     required=True,
     type=click.Path(path_type=Path, file_okay=False),
-    help="Folder for the settings, keys, logs and data of the cluster.",
+    help="Directory for the cluster's settings, keys, logs and data.",
 )
 
 
@@ -35,27 +35,27 @@ def local() -> None:
 
 @local.command()
 @_dir_option
-@click.option("--nodes", type=click.IntRange(1, 99), show_default="3", help="Number of nodes of a new cluster.")
-@click.option("--names", default="", show_default="n1,n2,…", help="Node IDs, separated by commas.")
+@click.option("--nodes", type=click.IntRange(1, 99), show_default="3", help="Number of nodes in a new cluster.")
+@click.option("--names", default="", show_default="n1,n2,…", help="Comma-separated node IDs.")
 @click.option("--set", "settings", multiple=True, metavar="NAME=VALUE", help="Setting for every node; may be repeated.")
 @click.option(
     "--state-machine",
     metavar="FILE.py:CLASS",
     default="",
     show_default="the key-value store",
-    help="Custom state machine of the nodes; MODULE:CLASS also works.",
+    help="Custom state machine; MODULE:CLASS also works.",
 )
 @click.option(
     "--raft",
     type=click.Path(path_type=Path, exists=True, dir_okay=False),
-    help="Python file or program with a Raft of your own, which the nodes run.",
+    help="Python file or program with your own Raft implementation for the nodes to run.",
 )
-@click.option("--raft-on", default="", show_default="all", help="IDs of the nodes that run it, separated by commas.")
+@click.option("--raft-on", default="", show_default="all", help="Comma-separated IDs of the nodes that run --raft.")
 @click.option(
     "--restore",
     "backup",
     type=click.Path(path_type=Path, exists=True, dir_okay=False),
-    help="Backup with the data of a new cluster, or of one that has lost all of its data.",
+    help="Backup to restore into a new cluster, or into one that has lost all of its data.",
 )
 def up(
     directory: Path,
@@ -70,17 +70,17 @@ def up(
     """Start the nodes and wait for a leader.
 
     The nodes use free loopback ports. DIR/client.yaml is the configuration for `raftctl --config`. If DIR contains a
-    stopped cluster, the command starts it again with its data and settings; --set adds settings.
+    stopped cluster, the command restarts it with its existing data and settings, plus any given with --set.
     """
     node_ids = [name.strip() for name in names.split(",") if name.strip()]
     if len(set(node_ids)) < len(node_ids):
-        raise click.UsageError(f"--names has a name twice: {names}. Each node needs its own.")
+        raise click.UsageError(f"--names contains a duplicate: {names}. Node names must be unique.")
     if node_ids and len(node_ids) != (nodes or len(node_ids)):
-        raise click.UsageError(f"--nodes is {nodes}, but --names has {len(node_ids)} names.")
+        raise click.UsageError(f"--nodes is {nodes}, but --names lists {len(node_ids)} names.")
     if nodes and not node_ids:
         node_ids = numbered(nodes)
     if raft_on and not raft:
-        raise click.UsageError("--raft-on needs --raft.")
+        raise click.UsageError("--raft-on requires --raft.")
     common = dict(_parse_setting(text) for text in settings)
     if state_machine:
         loading.new_machine(state_machine)  # report a mistake before any node starts
@@ -101,9 +101,9 @@ def up(
 @local.command()
 @_dir_option
 def down(directory: Path) -> None:
-    """Stop all nodes of the cluster.
+    """Stop all nodes in the cluster.
 
-    The data and logs stay in the folder.
+    The data and logs remain in the directory.
     """
     stopped = local_cluster.down(directory)
     click.echo(f"Stopped {', '.join(stopped)}." if stopped else "No node was running.")
@@ -115,7 +115,7 @@ def down(directory: Path) -> None:
 def add(directory: Path, node: str) -> None:
     """Start an additional node with the ID NODE.
 
-    The node joins the cluster after `raftctl members add`.
+    The node joins the cluster once you run `raftctl members add`.
     """
     new = local_cluster.add(directory, node)
     member = f"{node}={HOST}:{new.peer_port}:{new.client_port}"
@@ -128,7 +128,7 @@ def _raftctl(directory: Path) -> str:
 
 
 def _add_command(action: Callable[[Path, str], None], done: str, description: str) -> None:
-    """Add a command for one node, with the name of the function."""
+    """Add a command that acts on one node, named after the function."""
 
     @local.command(action.__name__, help=description)
     @_dir_option
@@ -138,19 +138,19 @@ def _add_command(action: Callable[[Path, str], None], done: str, description: st
         click.echo(done.format(node=node))
 
 
-_add_command(local_cluster.kill, "Killed {node}.", "Kill the process of NODE (SIGKILL).")
-_add_command(local_cluster.stop, "Stopped {node}.", "Stop NODE cleanly (SIGTERM).")
-_add_command(local_cluster.start, "Started {node}.", "Start NODE again after kill or stop.")
+_add_command(local_cluster.kill, "Killed {node}.", "Kill NODE's process (SIGKILL).")
+_add_command(local_cluster.stop, "Stopped {node}.", "Shut down NODE gracefully (SIGTERM).")
+_add_command(local_cluster.start, "Started {node}.", "Restart NODE after kill or stop.")
 _add_command(
     local_cluster.pause,
-    "Paused {node}. Continue it with `raftctl local resume`.",
-    "Suspend the process of NODE (SIGSTOP).",
+    "Paused {node}. Resume it with `raftctl local resume`.",
+    "Suspend NODE's process (SIGSTOP).",
 )
-_add_command(local_cluster.resume, "Resumed {node}.", "Continue the paused process of NODE (SIGCONT).")
+_add_command(local_cluster.resume, "Resumed {node}.", "Resume a paused NODE (SIGCONT).")
 
 
 def _parse_setting(text: str) -> tuple[str, str | int | float | bool]:
-    """Parse NAME=VALUE; the node checks whether it knows the setting."""
+    """Parse NAME=VALUE; the node validates the name."""
     name, equals, value = text.partition("=")
     parsed = None
     with contextlib.suppress(SettingsError):

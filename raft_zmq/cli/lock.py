@@ -1,4 +1,4 @@
-"""The command `raftctl lock`."""
+"""The `raftctl lock` command."""
 
 import contextlib
 import math
@@ -14,7 +14,7 @@ from raft_zmq.cli.context import Control, pass_control
 from raft_zmq.client.lock import DEFAULT_TTL_S, VALID_SHARE, Lock
 from raft_zmq.errors import SettingsError
 
-CHECK_S = 0.1  # between two checks of the lock
+CHECK_S = 0.1  # polling interval
 _ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 
 
@@ -25,7 +25,7 @@ _ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
     "--ttl-s",
     type=click.FloatRange(1, 3600),
     default=DEFAULT_TTL_S,
-    help="Time in seconds after which the lock of a dead holder expires.",
+    help="Time in seconds after which the lock expires if its holder dies.",
 )
 @click.option(
     "--wait-s",
@@ -37,9 +37,9 @@ _ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 def lock(control: Control, name: str, command: tuple[str, ...], ttl_s: float, wait_s: float | None) -> None:
     """Run COMMAND while holding the lock NAME.
 
-    COMMAND finds the fencing token in RAFTCTL_LOCK_TOKEN, and raftctl exits with its exit code. If the lock may be
-    lost, COMMAND is killed and the exit code is 1, as it is when --wait-s ends. Without COMMAND, print the token and
-    hold the lock until interrupted.
+    COMMAND receives the fencing token in RAFTCTL_LOCK_TOKEN, and raftctl exits with COMMAND's exit code. If the lock
+    may have been lost, COMMAND is killed and the exit code is 1. The exit code is also 1 if --wait-s expires. Without
+    COMMAND, raftctl prints the token and holds the lock until interrupted.
     """
     for number in _ENDING_SIGNALS:
         signal.signal(number, lambda number, _: sys.exit(128 + number))  # an exception releases the lock
@@ -56,7 +56,7 @@ def _hold(held: Lock) -> int:
 
 
 def _run(command: tuple[str, ...], held: Lock) -> int:
-    """Return the exit code of the command. It has a process group of its own, unless it may read the terminal."""
+    """Run the command and return its exit code. It gets its own process group unless it needs the terminal."""
     in_terminal = os.isatty(0)
     environment = {**os.environ, "RAFTCTL_LOCK_TOKEN": str(held.token)}
     try:

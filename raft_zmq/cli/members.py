@@ -1,4 +1,4 @@
-"""The commands `raftctl members`: list and change the members (§6)."""
+"""The `raftctl members` commands: list and change the membership (§6)."""
 
 import click
 import msgspec
@@ -15,9 +15,9 @@ _MEMBER = "ID=HOST:PEER_PORT:CLIENT_PORT"
 @json_option
 @click.pass_context
 def members(context: click.Context) -> None:
-    """List or change the members of the cluster.
+    """List or change the cluster's members.
 
-    Each command makes one configuration change, also for several nodes. It returns when the new configuration is
+    Each command makes a single configuration change, even for several nodes, and returns once the new configuration is
     committed.
     """
     if context.invoked_subcommand is None:
@@ -28,7 +28,7 @@ def members(context: click.Context) -> None:
 @json_option
 @pass_control
 def show(control: Control) -> None:
-    """List the members and their replication state, as the leader reports them."""
+    """List the members and their replication progress."""
     status = control.client().status()
     control.show(list_members(status), members_table(status))
 
@@ -40,8 +40,8 @@ def show(control: Control) -> None:
 def add(control: Control, servers: tuple[str, ...], learner: bool) -> None:
     """Add nodes to the cluster.
 
-    The nodes must already run, with empty data directories. They start as learners and become voters once they have
-    caught up.
+    The nodes must already be running with empty data directories. They start as learners and become voters once they
+    have caught up.
     """
     new = parse_members(",".join(servers))
     new = tuple(msgspec.structs.replace(member, auto_promote=not learner) for member in new)
@@ -67,7 +67,7 @@ def promote(control: Control, nodes: tuple[str, ...]) -> None:
 def remove(control: Control, nodes: tuple[str, ...]) -> None:
     """Remove nodes from the cluster.
 
-    A removed leader stays leader until the change is committed.
+    A leader that is being removed remains leader until the change is committed.
     """
     control.client().change_members(remove=nodes)
     click.echo(f"Removed {', '.join(nodes)}.")
@@ -81,8 +81,8 @@ def remove(control: Control, nodes: tuple[str, ...]) -> None:
 @click.option("--remove", "removed", multiple=True, metavar="ID", help="Node to remove; may be repeated.")
 @pass_control
 def change(control: Control, added: tuple[str, ...], promoted: tuple[str, ...], removed: tuple[str, ...]) -> None:
-    """Add, promote and remove nodes in one configuration change."""
+    """Add, promote and remove nodes in a single change."""
     if not (added or promoted or removed):
         raise click.UsageError("No change given. Use --add, --promote or --remove.")
     control.client().change_members(parse_members(",".join(added)), promoted, removed)
-    click.echo("Changed the members.")
+    click.echo("Changed the membership.")

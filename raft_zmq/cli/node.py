@@ -1,4 +1,4 @@
-"""The command `raft-node`: run one node of a cluster."""
+"""The `raft-node` command, which runs one node of a cluster."""
 
 import gc
 import json
@@ -28,7 +28,7 @@ from raft_zmq.storage.errors import RestartError
 
 GC_THRESHOLDS = (50_000, 50, 1000)  # a full collection traverses the whole log and state, so it must be rare
 _METAVARS = {"boolean": "true|false", "integer": "INT", "number": "FLOAT", "string": "TEXT"}
-RECOVER = "NODE_RECOVER"  # environment variable of the next start, which continues the cluster with this node's data
+RECOVER = "NODE_RECOVER"  # environment variable that tells the next start to recover from this node's data
 MACHINE_SETTINGS = ("state_machine", "on_apply_error")  # all that --recover needs
 GIL_SWITCH_S = 0.0005  # limits how long snapshot and HTTP threads delay the main loop
 
@@ -47,9 +47,9 @@ def _options(command: click.Command) -> click.Command:
 
 @click.command(
     name="raft-node",
-    help="Run one node of a Raft cluster.\n\nSettings come from options, from environment variables (RAFT_NODE_ID for "
-    "--node-id) and from the YAML file of --config, in this order of precedence. The node writes JSON log lines to "
-    "standard output. On SIGTERM it transfers its leadership and stops.",
+    help="Run one node of a Raft cluster.\n\nSettings are taken from options, environment variables (RAFT_NODE_ID "
+    "for --node-id) and the YAML file given by --config, in that order of precedence. The node logs JSON lines "
+    "to standard output. On SIGTERM, it transfers leadership and exits.",
 )
 @click.option(
     "--config",
@@ -65,16 +65,17 @@ def _options(command: click.Command) -> click.Command:
     "directory",
     metavar="DIR",
     type=click.Path(path_type=Path),
-    help="Check the data directory of a stopped node for damage, without starting a node. Needs no settings.",
+    help="Check a stopped node's data directory for corruption, and exit. No other settings are required.",
 )
 @click.option(
     "--recover",
     "recovered",
     metavar="DIR",
     type=click.Path(path_type=Path),
-    help="Continue a cluster that lost half or more of its disks, with the data directory of one stopped node. First "
-    "stop all nodes, and use --check-data: choose the data whose last entry has the highest term, then index. "
-    "Writes that it lacks are lost. With a custom state machine, also pass --config or --state-machine.",
+    help="Recover a cluster that has lost half or more of its disks, using one stopped node's data directory. First "
+    "stop all nodes and run --check-data on each, then choose the directory whose last entry has the highest "
+    "term and, within that term, the highest index. Writes missing from it are lost. With a custom state "
+    "machine, also pass --config or --state-machine.",
 )
 @command_line.version_option()
 def run(config: Path | None, check_config: bool, directory: Path | None, recovered: Path | None, **flags: Any) -> None:
@@ -97,7 +98,7 @@ def run(config: Path | None, check_config: bool, directory: Path | None, recover
     gc.set_threshold(*GC_THRESHOLDS)
     node = _new_node(settings)
     sys.setswitchinterval(GIL_SWITCH_S)
-    gc.freeze()  # exclude the objects that exist until the end
+    gc.freeze()  # exclude long-lived objects from garbage collection
     try:
         node.run()
     except RestartError as error:
@@ -105,10 +106,10 @@ def run(config: Path | None, check_config: bool, directory: Path | None, recover
 
 
 class _RebuildingHost(NodeHost):
-    """Responds to /livez until the node does.
+    """Serves /livez until the node can.
 
-    A restore or a recovery starts the node again inside its container, so the liveness probe applies instead of the
-    startup probe. It would kill a node with much data before it is done.
+    A restore or recovery restarts the node inside its container, so the liveness probe applies instead of the startup
+    probe. That probe would otherwise kill a node with a large data set before it finishes.
     """
 
     def __init__(self, settings: Settings) -> None:
@@ -128,7 +129,7 @@ def _new_node(settings: Settings) -> Node:
         if recovers:
             recover(Path(settings.data_dir), replica=new_replica(settings))
         use_backup(settings)
-        gc.collect()  # a state machine may refer to itself, and the memory is too small for a second copy
+        gc.collect()  # a state machine may contain cycles, and a second copy may not fit in memory
     node = Node(settings, make_raft=_implementation(settings.implementation), host=host)
     for name in (signal.SIGTERM, signal.SIGINT):
         signal.signal(name, lambda number, _: node.stop(signal.Signals(number).name))
@@ -147,7 +148,7 @@ _options(run)
 
 
 def main() -> None:
-    """Entry point. Exit codes: 2 invalid settings, 1 a failed disk."""
+    """Entry point. Exit codes: 2 invalid settings, 1 disk failure."""
     if sys.argv[1:2] in (["check"], ["repair"]):
         from raft_zmq.cli import old_commands
 

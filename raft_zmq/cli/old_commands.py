@@ -1,4 +1,4 @@
-"""Commands of earlier releases. Each one still works, or names what to do instead. docs/upgrade.md lists them.
+"""Deprecated commands, listed in docs/upgrade.md. Each one either still works or points to its replacement.
 
 For an unknown command, such as `cont` in the group `local`, a CommandGroup looks here for `local_cont`.
 """
@@ -25,13 +25,13 @@ _dir_option = click.option("--dir", "directory", required=True, type=PATH)
 @_dir_option
 @click.argument("node")
 def local_cont(directory: Path, node: str) -> None:
-    """Continue NODE after `raftctl local stop`, which suspended its process, and now ends it."""
-    warn("`raftctl local cont` is an old name. Use `resume` after `pause`, and `start` after `stop`.")
+    """Resume or restart NODE. `raftctl local stop` used to suspend the process, and now terminates it."""
+    warn("`raftctl local cont` is deprecated. Use `resume` after `pause`, and `start` after `stop`.")
     if process_id(directory, folder.load(directory).node(node)):
         local_cluster.resume(directory, node)
     else:
         local_cluster.start(directory, node)
-    click.echo(f"{node} continues.")
+    click.echo(f"Resumed {node}.")
 
 
 @click.command()
@@ -39,8 +39,8 @@ def local_cont(directory: Path, node: str) -> None:
 @json_option
 @pass_control
 def local_status(control: Control, directory: Path) -> None:
-    """Show the state of every node. Exit 1 if one does not run."""
-    warn("`raftctl local status --dir DIR` is an old name. Use `raftctl --config DIR/client.yaml status`.")
+    """Show the status of every node. Exits with 1 if any node is not running."""
+    warn("`raftctl local status --dir DIR` is deprecated. Use `raftctl --config DIR/client.yaml status`.")
     control.config = directory / "client.yaml"
     ended = [node.node_id for node in folder.load(directory).nodes if not process_id(directory, node)]
     try:
@@ -57,7 +57,7 @@ def local_status(control: Control, directory: Path) -> None:
 @click.option("--json", "as_json", is_flag=True)
 def client_verify(directory: Path, as_json: bool) -> None:
     """Check the logs and histories of one run."""
-    warn("`python -m client verify` is an old name. Use `raftlab verify`, which writes verdict.json.")
+    warn("`python -m client verify` is deprecated. Use `raftlab verify`, which writes verdict.json.")
     checker = plugin("verify")
     if not as_json:
         click.get_current_context().invoke(checker.verify, folder=directory)
@@ -70,15 +70,15 @@ def client_verify(directory: Path, as_json: bool) -> None:
 @click.argument("directory", metavar="DIR", type=PATH)
 def client_report(directory: Path) -> None:
     """Write a report about one run."""
-    warn("`python -m client report` is an old name. Use `raftlab report`.")
+    warn("`python -m client report` is deprecated. Use `raftlab report`.")
     click.get_current_context().invoke(plugin("report"), folder=directory)
 
 
 @click.command()
 @click.argument("directory", metavar="DIR", type=PATH, envvar="RAFT_DATA_DIR")
 def node_check(directory: Path) -> None:
-    """Check a data directory for damage."""
-    warn("`raft-node check` is an old name. Use `raft-node --check-data`.")
+    """Check a data directory for corruption."""
+    warn("`raft-node check` is deprecated. Use `raft-node --check-data`.")
     click.echo(check_data(directory))
 
 
@@ -86,8 +86,8 @@ def node_check(directory: Path) -> None:
 @click.argument("directory", metavar="DIR", type=PATH, envvar="RAFT_DATA_DIR")
 @click.argument("options", nargs=-1)
 def node_repair(directory: Path, options: tuple[str, ...]) -> None:  # noqa: ARG001  # a check needs none of them
-    """Check a data directory. An error names the damage and the fix."""
-    warn("`raft-node repair` is an old name. `raft-node --check-data` says how to repair a directory.")
+    """Check a data directory. Errors describe the corruption and the fix."""
+    warn("`raft-node repair` is deprecated. `raft-node --check-data` explains how to repair a directory.")
     click.echo(check_data(directory))
 
 
@@ -95,16 +95,18 @@ def _without_successor(instead: str) -> click.Command:
     @click.command(context_settings={"ignore_unknown_options": True})
     @click.argument("arguments", nargs=-1)
     def removed(arguments: tuple[str, ...]) -> None:  # noqa: ARG001  # the same error for all of them
-        raise SettingsError(f"This command no longer exists, because all keys follow from cluster.secret. {instead}")
+        raise SettingsError(
+            f"This command no longer exists, because all keys are derived from cluster.secret. {instead}"
+        )
 
     return removed
 
 
-_CLIENTS = "clients.yaml in the keys folder"
-keys_add = _without_successor(f"To add a client, write a line such as `shop: {{role: read-write}}` to {_CLIENTS}.")
-keys_list = _without_successor(f"The clients are in {_CLIENTS}.")
+_CLIENTS = "clients.yaml in the keys directory"
+keys_add = _without_successor(f"To add a client, add a line such as `shop: {{role: read-write}}` to {_CLIENTS}.")
+keys_list = _without_successor(f"The clients are listed in {_CLIENTS}.")
 keys_revoke = _without_successor(f"To revoke a client, set its role to none in {_CLIENTS}.")
 keys_rotate = _without_successor(
-    f"To rotate the key of a client, add it to {_CLIENTS} under a new name, and then revoke the old one. To rotate all "
-    "keys, add the line `next NEW` to cluster.secret, where NEW is a new random text."
+    f"To rotate a client's key, add it to {_CLIENTS} under a new name, and then revoke the old one. To rotate all "
+    "keys, add the line `next NEW` to cluster.secret, where NEW is a new random string."
 )

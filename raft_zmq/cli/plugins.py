@@ -1,4 +1,4 @@
-"""Parts of other packages that the commands use. A package registers them as entry points, such as raftlab does."""
+"""Plugins that other packages, such as raftlab, register as entry points."""
 
 from importlib.metadata import entry_points
 from typing import Any
@@ -9,7 +9,7 @@ GROUP = "raft_zmq.plugins"
 
 
 def plugin(name: str) -> Any:
-    """Import a registered function or module. Raises SettingsError without it."""
+    """Import a registered function or module. Raises SettingsError if it is missing."""
     for found in entry_points(group=GROUP, name=name):
         return found.load()
-    raise SettingsError(f"This needs the package raftlab, which registers {name!r}. Install raft-zmq again with pip.")
+    raise SettingsError(f"This requires the raftlab package, which provides {name!r}. Reinstall raft-zmq with pip.")

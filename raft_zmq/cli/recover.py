@@ -1,4 +1,4 @@
-"""The command `raftctl recover`."""
+"""The `raftctl recover` command."""
 
 import shlex
 import sys
@@ -10,47 +10,49 @@ from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.wire.client_messages import NodeStatus, RecoverCluster
 
-LEADER_S = 60.0  # until the node leads, and in addition …
-KEYS_PER_S = 20_000  # … to rebuild its data twice
+LEADER_S = 60.0  # base timeout for the node to become leader, plus …
+KEYS_PER_S = 20_000  # … time to rebuild its data twice
 
 
 @click.command()
 @click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 @pass_control
 def recover(control: Control, yes: bool) -> None:
-    """Continue a cluster whose majority has lost its disks for good.
+    """Recover a cluster that has permanently lost quorum.
 
-    The command chooses the running node with the newest log. Writes that this node does not have are lost. Other nodes
-    join with empty disks. The command changes nothing while a majority has its data.
+    Use this when half or more of the voters have lost their disks. The command chooses the running node with the most
+    recent log; writes missing from that node are lost. The other nodes rejoin with empty disks. If a majority still has
+    its data, nothing is changed.
     """
     client = control.client()
     nodes = client.survey(timeout_s=control.timeout_s)  # a slow node may have the newest data
     chosen = _choose(nodes)
     _explain(nodes, chosen)
     if not yes:
-        click.echo(f"To save a copy of this data first: {_copy_command(control, chosen.node_id)}")
+        click.echo(f"To back up this data first: {_copy_command(control, chosen.node_id)}")
         _confirm(chosen.node_id)
     client.ask(RecoverCluster, type(None), client.address_of(chosen.node_id), retry=False)
     timeout_s = LEADER_S + chosen.keys // KEYS_PER_S
     if not wait_for_leader(client, lambda leader: leader.node_id == chosen.node_id, timeout_s):
         raise NotDoneError(
-            f"{chosen.node_id} does not lead the cluster after {timeout_s:g} s. Its log shows the reason."
+            f"{chosen.node_id} did not become leader within {timeout_s:g} s. Check its log for the reason."
         )
-    click.echo(f"The cluster runs with the data of {chosen.node_id}. Nodes with empty disks join it by themselves.")
+    click.echo(f"The cluster was recovered from {chosen.node_id}. Nodes with empty disks will join automatically.")
 
 
 def _choose(nodes: list[Surveyed]) -> NodeStatus:
-    """The node with the newest log. Raises SettingsError if there is none, or if there can be a leader without this."""
+    """Return the node with the most recent log. Raises SettingsError if there is none, or no need to recover."""
     found = _with_data(nodes)
     if not found:
         raise SettingsError(
-            "No running node has data of a cluster. Start the nodes that still have it. If there are none, restore a "
+            "No running node has cluster data. Start the nodes that still have it. If there are none, restore a "
             "backup with `raftctl restore`."
         )
     newest = max(found, key=lambda status: (status.last_log_term, status.last_log_index))
     if newest.spare_voters({status.node_id for status in found}) >= 0:
         raise SettingsError(
-            "A majority of the voters has its data, so the cluster needs no recovery. `raftctl status` shows its state."
+            "A majority of the voters still have their data, so the cluster does not need recovery. Run `raftctl "
+            "status` to see its state."
         )
     return newest
 
@@ -60,22 +62,24 @@ def _with_data(nodes: list[Surveyed]) -> list[NodeStatus]:
 
 
 def _explain(nodes: list[Surveyed], chosen: NodeStatus) -> None:
-    """Say what is lost, and what could still save it."""
+    """Explain what will be lost, and how it might still be saved."""
     running = {node.node_id for node in nodes if node.status}
     with_data = {status.node_id for status in _with_data(nodes)}
     others = [name for name in chosen.every_voter() if name != chosen.node_id]
     if lost := [name for name in others if name in running - with_data]:
         click.echo(f"Empty disk: {', '.join(lost)}.")
     if silent := [name for name in others if name not in running]:
-        click.echo(f"No response: {', '.join(silent)}. If a disk of these still exists, start its node instead.")
+        click.echo(f"No response: {', '.join(silent)}. If any of them still has its disk, start that node instead.")
     if older := [name for name in others if name in with_data]:
         click.echo(f"Older data: {', '.join(older)}. Afterwards, give each of these nodes an empty disk.")
-    last = f"entry {chosen.last_log_index} of term {chosen.last_log_term}"
-    click.echo(f"Newest data: {chosen.node_id}, up to {last}. Later writes are lost, even if they were acknowledged.")
+    last = f"entry {chosen.last_log_index} from term {chosen.last_log_term}"
+    click.echo(
+        f"Newest data: {chosen.node_id}, up to {last}. Later writes will be lost, even if they were acknowledged."
+    )
 
 
 def _copy_command(control: Control, node_id: str) -> str:
-    """The command that saves the data of the node, and brings it out of a pod."""
+    """Return the command that backs up the node's data, including from inside a pod."""
     if control.config is None:
         return f"kubectl exec {node_id} -n NAMESPACE -- raftctl backup --node {node_id} - > last.backup"
     return shlex.join(["raftctl", "--config", str(control.config), "backup", "--node", node_id, "last.backup"])
@@ -84,6 +88,7 @@ def _copy_command(control: Control, node_id: str) -> str:
 def _confirm(node_id: str) -> None:
     if not sys.stdin.isatty():
         raise SettingsError(
-            "`raftctl recover` can lose writes, and there is no terminal to ask. To confirm, add --yes."
+            "`raftctl recover` can lose writes and requires confirmation, but standard input is not a terminal. To "
+            "confirm, add --yes."
         )
-    click.confirm(f"Continue the cluster with the data of {node_id}?", abort=True)
+    click.confirm(f"Recover the cluster from {node_id}?", abort=True)

@@ -14,20 +14,20 @@ from raft_zmq.core.messages import EntryKind
 from raft_zmq.wire.client_messages import LogEntry, NodeStatus
 
 COLUMN_SPACE = 2
-FOLDED_WIDTH = 20  # minimum width of a column whose text continues on the next line
+FOLDED_WIDTH = 20  # minimum width of a column that wraps
 
 _ROLE_STYLES = {"leader": "bold green", "candidate": "yellow", "pre_candidate": "yellow"}
 
 
 def print_table(console: Console, table: Table) -> None:
-    """Print the table. If the terminal is too narrow, print it in parts that all begin with the first column."""
+    """Print the table. If the terminal is too narrow, split it, repeating the first column."""
     name, *others = table.columns
     parts: list[list[Column]] = [[name]]
     for column in others:
         if len(parts[-1]) > 1 and _width(console, [*parts[-1], column]) > console.width:
             parts.append([name])
         parts[-1].append(column)
-    console.width = max(console.width, *(_width(console, part) for part in parts))  # rich would cut longer lines
+    console.width = max(console.width, *(_width(console, part) for part in parts))  # rich would truncate longer lines
     for number, columns in enumerate(parts):
         if number:
             console.print()
@@ -35,7 +35,7 @@ def print_table(console: Console, table: Table) -> None:
 
 
 def _width(console: Console, columns: Sequence[Column]) -> int:
-    """Return the width that the columns need. A column with long text can be folded."""
+    """Return the width that the columns need. A column with long text can wrap."""
     unlimited = console.options.update(max_width=sys.maxsize)
 
     def width(column: Column) -> int:
@@ -55,7 +55,7 @@ def _table_of(columns: Sequence[Column]) -> Table:
 
 
 def nodes_table(nodes: Sequence[Surveyed]) -> Table:
-    """Return one row for each node, with its version if they differ. `--json` and the cluster page show more."""
+    """Return one row for each node, with versions if they differ. `--json` and the cluster page show more."""
     upgrading = len({node.status.version for node in nodes if node.status}) > 1
     version = ["version"] if upgrading else []
     table = new_table("node", "role", ">term", "leader", ">log", ">applied", "digest", "ready", *version)

@@ -1,4 +1,4 @@
-"""The commands of the key-value store: put, get, delete, cas, append, incr, scan and watch."""
+"""The key-value commands: put, get, delete, cas, append, incr, scan and watch."""
 
 import base64
 import re
@@ -13,7 +13,7 @@ from raft_zmq.cli.context import Control, check_no_terminal, json_option, pass_c
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import VALUE_BYTES_MAX
 
-_CONTROL = re.compile(rb"[\0-\x08\x0b\x0c\x0e-\x1f\x7f]")  # bytes that are in no text
+_CONTROL = re.compile(rb"[\0-\x08\x0b\x0c\x0e-\x1f\x7f]")  # bytes that do not occur in text
 
 
 def _encoded(text: str) -> bytes:
@@ -35,7 +35,7 @@ def _json_fields(**fields: bytes | None) -> dict[str, str | None]:
 
 
 def _needs_new_line(value: str | bytes) -> bool:
-    """Whether this is text without a new line at its end. Shell scripts read lines."""
+    """Whether this is text without a trailing newline, which shell scripts need in order to read a line."""
     if isinstance(value, bytes):
         if _CONTROL.search(value):
             return False
@@ -52,12 +52,12 @@ class _ValueCommand(click.Command):
     ignore_unknown_options = True
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Reject misspelled options, which click would take for a key or a value."""
+        """Reject misspelled options, which click would mistake for a key or a value."""
         options = {name for parameter in self.get_params(ctx) for name in parameter.opts}
         for argument in takewhile(lambda argument: argument != "--", args):
             if argument.startswith("--") and argument.partition("=")[0] not in options:
                 raise click.UsageError(
-                    f"No such option: {argument}. If it is a key or a value, write `--` before the key.", ctx
+                    f"No such option: {argument}. If it is a key or a value, put `--` before the key.", ctx
                 )
         return super().parse_args(ctx, args)
 
@@ -76,21 +76,20 @@ def _key_command(function: Callable[..., None]) -> click.Command:
 def put(control: Control, key: bytes, value: bytes) -> None:
     """Set KEY to VALUE.
 
-    With "-" as VALUE, the command reads the value from standard input. If KEY or VALUE starts with two minus signs,
-    write `--` before KEY.
+    If VALUE is "-", it is read from standard input. If KEY or VALUE starts with two hyphens, put `--` before KEY.
     """
     control.client().put(key, value)
     control.show({**_json_fields(key=key), "ok": True}, "ok")
 
 
 @_key_command
-@click.option("--raw", is_flag=True, help="Print exactly the bytes of the value, without a new line.")
+@click.option("--raw", is_flag=True, help="Print the exact bytes of the value, without a trailing newline.")
 def get(control: Control, raw: bool, key: bytes) -> None:
     """Print the value of KEY.
 
-    Text ends with a new line, which the command adds if the value has none. A file or pipe receives all other values
-    as they are, and a terminal receives readable characters. Exit 1 if the key does not exist. The read is
-    linearizable: it sees all writes that were acknowledged before.
+    Text values are printed with a trailing newline. Binary values are written unchanged to a file or pipe, and escaped
+    on a terminal. Exits with 1 if the key does not exist. The read is linearizable: it sees every previously
+    acknowledged write.
     """
     if raw:
         check_no_terminal(sys.stdout, "raftctl get --raw KEY > FILE")
@@ -112,13 +111,13 @@ def delete(control: Control, key: bytes) -> None:
 
 
 @_key_command
-@click.option("--absent", is_flag=True, help="Set KEY only if it does not exist, without EXPECTED.")
+@click.option("--absent", is_flag=True, help="Set KEY only if it does not exist; omit EXPECTED.")
 @click.argument("values", nargs=-1, required=True, metavar="[EXPECTED] VALUE")
 def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> None:
     """Set KEY to VALUE if its current value is EXPECTED.
 
     This is an atomic compare-and-swap. If the current value is different, the command changes nothing and exits with 1.
-    With "-" as VALUE, the command reads the value from standard input.
+    If VALUE is "-", it is read from standard input.
     """
     if len(values) != (1 if absent else 2):
         wanted = "KEY VALUE with --absent" if absent else "KEY EXPECTED VALUE"
@@ -127,7 +126,7 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> 
     swapped = control.client().cas(key, expected, _value(values[-1]))
     control.show({**_json_fields(key=key), "swapped": swapped}, "swapped" if swapped else None)
     if not swapped:
-        what = "exists already" if expected is None else f"does not have the value {printable(expected)!r}"
+        what = "already exists" if expected is None else f"does not have the value {printable(expected)!r}"
         raise RaftLabError(f"The key {printable(key)!r} {what}. Nothing was changed.")
 
 
@@ -136,7 +135,7 @@ def cas(control: Control, absent: bool, key: bytes, values: tuple[str, ...]) -> 
 def append(control: Control, key: bytes, value: bytes) -> None:
     """Append VALUE to the value of KEY.
 
-    Prints the new length in bytes. With "-" as VALUE, the command reads the value from standard input.
+    Prints the new length in bytes. If VALUE is "-", it is read from standard input.
     """
     length = control.client().append(key, value)
     control.show({**_json_fields(key=key), "bytes": length}, str(length))
@@ -156,14 +155,14 @@ def incr(control: Control, key: bytes, amount: int) -> None:
 @_value_command()
 @click.argument("prefix", type=_encoded, default="")
 @click.option("--limit", type=click.IntRange(1), show_default="all", help="Maximum number of pairs to print.")
-@click.option("--after", metavar="KEY", type=_encoded, default="", show_default=False, help="Print only later keys.")
+@click.option("--after", metavar="KEY", type=_encoded, default="", show_default=False, help="Start after this key.")
 @json_option
 @pass_control
 def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> None:
-    """Print keys and values, sorted by key, with one pair on each line.
+    """Print keys and values in key order, one pair per line.
 
-    With PREFIX, print only keys that start with it. Control characters become escapes, for example \\n for a new line.
-    With --json, a key or value that is not valid UTF-8 is also given exactly, in key_base64 or value_base64.
+    With PREFIX, only keys that start with it are printed. Control characters are escaped, such as \\n for a newline.
+    With --json, a key or value that is not valid UTF-8 is also included losslessly as key_base64 or value_base64.
     """
     parts = control.client().scan_parts(prefix, limit=limit, after=after)
     if control.as_json:
@@ -183,10 +182,10 @@ def scan(control: Control, prefix: bytes, limit: int | None, after: bytes) -> No
 @json_option
 @pass_control
 def watch(control: Control, prefix: bytes, after: int | None) -> None:
-    """Print every change of the keys that start with PREFIX.
+    """Stream changes to the keys that start with PREFIX.
 
-    Each line has the revision, put or delete, the key and the new value. The command runs until it is interrupted. It
-    exits with 1 if the cluster no longer has the changes that come next.
+    Each line contains the revision, the operation (put or delete), the key and the new value. The command runs until
+    interrupted, and exits with 1 if the requested changes are no longer available.
     """
     for change in control.client().watch(prefix, after=after):
         key = readable(change.key, keep="")

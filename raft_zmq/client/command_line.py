@@ -143,7 +143,7 @@ def _show_error(message: str) -> None:
 def _describe(error: OSError) -> str:
     """Describe a file error and how to fix it."""
     if error.filename is None:  # Python names the file only if it cannot be opened
-        return f"Cannot write a file: {str(error.strerror).lower()}. Free some disk space."
+        return f"Cannot write a file: {str(error.strerror).lower()}. Free up some disk space."
     file = Path(os.fsdecode(error.filename))
     problem = f"Cannot use {file}: {(error.strerror or type(error).__name__).lower()}."
     owner = _other_owner(file.absolute()) if isinstance(error, PermissionError) else ""

@@ -1,1 +1,1 @@
-"""CURVE keys of nodes and clients, and the folder that holds their secret."""
+"""CURVE keys for nodes and clients, and the directory that holds their secret."""

@@ -31,7 +31,7 @@ class KeyPair(msgspec.Struct, frozen=True):
 class Role(enum.StrEnum):
     """The permissions of a client. ADMIN also allows membership changes, transfers, snapshots and faults.
 
-    NONE marks a revoked client. Its line stays, because a new client with that name would get the old key.
+    NONE marks a revoked client. Its entry must remain, because a new client with that name would get the old key.
     """
 
     NONE = "none"
@@ -47,8 +47,8 @@ class ClientUser(msgspec.Struct, frozen=True):
     role: Role
 
 
-ANONYMOUS = ClientUser("anonymous", Role.ADMIN)  # every client, where auth is "none"
-NODE = ClientUser("node", Role.ADMIN)  # `raftctl` next to a node: the cluster secret gives the role admin
+ANONYMOUS = ClientUser("anonymous", Role.ADMIN)  # every client, when auth is "none"
+NODE = ClientUser("node", Role.ADMIN)  # `raftctl` on a node's host; the cluster secret grants the admin role
 
 
 class ClientKeys(msgspec.Struct, frozen=True):
@@ -76,7 +76,7 @@ def client_pair(cluster_secret: str, name: str) -> KeyPair:
 
 
 def _derived(cluster_secret: str, owner: str) -> KeyPair:
-    import hmac  # slow import, which most commands of raftctl do not need
+    import hmac  # slow import, which most raftctl commands do not need
 
     secret = z85.encode(hmac.digest(cluster_secret.encode(), owner.encode(), "sha256"))
     return KeyPair(zmq.curve_public(secret), secret)
@@ -94,7 +94,7 @@ def client_keys(server_public: str, next_server_public: str, public: str, secret
 
 
 def checked_key(what: str, text: str) -> bytes:
-    """Return the key as bytes. Raises SettingsError without the text, which may be a secret."""
+    """Return the key as bytes. Raises SettingsError without quoting the key, which may be a secret."""
     if len(text) != Z85_KEY_CHARACTERS:
         raise SettingsError(
             f"{what}: expected {Z85_KEY_CHARACTERS} characters of Z85, found {len(text)}. Copy the whole key again."

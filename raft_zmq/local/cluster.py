@@ -1,4 +1,4 @@
-"""The operations on a local cluster, for `raftctl local`, experiments and tests."""
+"""Operations on a local cluster, for `raftctl local`, experiments and tests."""
 
 import shlex
 import signal
@@ -18,7 +18,7 @@ from raft_zmq.local.readiness import START_TIMEOUT_S, check_running, wait_for_re
 from raft_zmq.waiting import wait
 
 NODES = 3  # default size of a new cluster
-PORT_TIMEOUT_S = 2.0  # the kernel closes the ports of a killed node a moment after its PID file
+PORT_TIMEOUT_S = 2.0  # the kernel frees a killed node's ports slightly after its PID file lock
 
 
 def up(
@@ -28,14 +28,14 @@ def up(
     settings_of: Mapping[str, Mapping[str, Setting]] | None = None,
     restore: Callable[[RaftClient], object] | None = None,
 ) -> LocalCluster:
-    """Start the nodes and return when they are ready; a stopped cluster in the folder is started again.
+    """Start the nodes and wait until they are ready. A stopped cluster in the directory is restarted.
 
     Without `names`, start the nodes of that cluster, or NODES new ones. `settings` are added to the settings file of
-    every node, and `settings_of` to that of single nodes. `restore` starts the Raft cluster with a backup. If the start
-    fails, the function stops the nodes and removes the added settings.
+    every node, and `settings_of` to those of individual nodes. `restore` bootstraps the cluster from a backup. If
+    startup fails, the function stops the nodes and removes the added settings.
 
-    Raises SettingsError if the folder contains a running cluster or a cluster with other nodes, and OutcomeUnknownError
-    if the nodes are not ready in time.
+    Raises SettingsError if the directory contains a running cluster or a cluster with different nodes, and
+    OutcomeUnknownError if the nodes are not ready in time.
     """
     cluster = _existing(directory, names) or folder.create(directory, names or folder.numbered(NODES))
     folder.create_keys(directory)
@@ -62,7 +62,7 @@ def up(
 
 
 def down(directory: Path) -> list[str]:
-    """Stop the nodes of this cluster and return the IDs of those that ran. Data and logs stay."""
+    """Stop the cluster's nodes, keeping data and logs. Returns the IDs of those that were running."""
     running = [node for node in folder.load(directory).nodes if process_id(directory, node)]
     stop_processes(directory, running)
     return [node.node_id for node in running]
@@ -72,7 +72,7 @@ def add(directory: Path, node_id: str) -> LocalNode:
     """Start an additional node; it joins the cluster after `raftctl members add`."""
     cluster = folder.load(directory)
     if any(node.node_id == node_id for node in cluster.nodes):
-        raise SettingsError(f"The node {node_id!r} exists already. Choose another ID.")
+        raise SettingsError(f"Node {node_id!r} already exists. Choose another ID.")
     _check_ports(directory, cluster)
     node = folder.new_nodes([node_id], cluster.nodes)[0]
     node.joins = True
@@ -85,15 +85,17 @@ def add(directory: Path, node_id: str) -> LocalNode:
 
 
 def kill(directory: Path, node_id: str) -> None:
-    """Kill the process of the node (SIGKILL)."""
+    """Kill the node's process (SIGKILL)."""
     node = _running_node(directory, node_id)
     send_signal(directory, node, signal.SIGKILL)
     if not wait(lambda: not process_id(directory, node), STOP_TIMEOUT_S):
-        raise OutcomeUnknownError(f"Node {node_id} still runs {STOP_TIMEOUT_S:g} s after SIGKILL. Check its disk.")
+        raise OutcomeUnknownError(
+            f"Node {node_id} is still running {STOP_TIMEOUT_S:g} s after SIGKILL. Check its disk."
+        )
 
 
 def stop(directory: Path, node_id: str) -> None:
-    """Stop the node cleanly (SIGTERM): a leader transfers its leadership first."""
+    """Shut down the node gracefully (SIGTERM). A leader transfers leadership first."""
     stop_processes(directory, [_running_node(directory, node_id)])
 
 
@@ -103,44 +105,46 @@ def pause(directory: Path, node_id: str) -> None:
 
 
 def resume(directory: Path, node_id: str) -> None:
-    """Continue the process of a paused node (SIGCONT)."""
+    """Resume a paused node (SIGCONT)."""
     send_signal(directory, _running_node(directory, node_id), signal.SIGCONT)
 
 
 def start(directory: Path, node_id: str) -> None:
-    """Start a node again after `kill` or `stop`; returns when it responds, which may be before it has a leader."""
+    """Restart a node after `kill` or `stop`. Returns once it responds, possibly before it has a leader."""
     cluster = folder.load(directory)
     node = cluster.node(node_id)
     if pid := process_id(directory, node):
-        raise SettingsError(f"Node {node_id} runs already, as process {pid}. Stop it first with `raftctl local stop`.")
+        raise SettingsError(
+            f"Node {node_id} is already running as process {pid}. Stop it first with `raftctl local stop`."
+        )
     _check_ports(directory, cluster)
     spawn(directory, cluster, node)
     wait_for_response(directory, node)
 
 
 def _existing(directory: Path, names: Sequence[str]) -> LocalCluster | None:
-    """Return the stopped cluster in the folder, None if there is none."""
+    """Return the stopped cluster in the directory, or None if there is none."""
     if not (directory / "cluster.yaml").exists():
         return None
     cluster = folder.load(directory)
     running = [node.node_id for node in cluster.nodes if process_id(directory, node)]
     if running:
         raise SettingsError(
-            f"The nodes {', '.join(running)} in {directory} run already. "
-            f"Stop them with `raftctl local down --dir {shlex.quote(str(directory))}`, or choose another folder."
+            f"Nodes {', '.join(running)} in {directory} are already running. Stop them with `raftctl local down "
+            f"--dir {shlex.quote(str(directory))}`, or choose another directory."
         )
     found = [node.node_id for node in cluster.nodes]
     if names and list(names) != found:
         raise SettingsError(
-            f"{directory} contains a cluster with other nodes: {', '.join(found)}. "
-            "To start that cluster, omit --nodes and --names. For a new cluster, choose another folder."
+            f"{directory} contains a cluster with different nodes: {', '.join(found)}. To start that cluster, omit "
+            "--nodes and --names. For a new cluster, choose another directory."
         )
     _check_ports(directory, cluster)
     return cluster
 
 
 def _bootstrap(directory: Path, cluster: LocalCluster, restore: Callable[[RaftClient], object] | None) -> None:
-    """Start the Raft cluster, only once: nodes that lose their disks later must not start another one (rule 29)."""
+    """Bootstrap the cluster only once, so that nodes that later lose their disks cannot create another (rule 29)."""
     with RaftClient(config.load(directory / "client.yaml")) as client:
         if restore:
             for node in cluster.nodes:
@@ -153,9 +157,9 @@ def _bootstrap(directory: Path, cluster: LocalCluster, restore: Callable[[RaftCl
 
 
 def _check_ports(directory: Path, cluster: LocalCluster) -> None:
-    """Raise SettingsError if another program uses a port of a stopped node, such as the original of a copy.
+    """Raise SettingsError if a stopped node's port is in use, for example by the cluster this one was copied from.
 
-    The data contains the addresses of the members, so the nodes of a copy would join the running original cluster.
+    The data contains the members' addresses, so the nodes of a copy would join the running original cluster.
     """
     for node in cluster.nodes:
         if process_id(directory, node):
@@ -163,14 +167,14 @@ def _check_ports(directory: Path, cluster: LocalCluster) -> None:
         for port in (node.client_port, node.peer_port, node.http_port):
             if not wait(partial(is_free, port), PORT_TIMEOUT_S):
                 raise SettingsError(
-                    f"Cannot start nodes in {directory}: another program uses port {port} of node {node.node_id}. "
-                    "Stop that program. If this folder is a copy, stop the original cluster with "
-                    "`raftctl local down --dir ORIGINAL`: the two cannot run at the same time."
+                    f"Cannot start nodes in {directory}: port {port} of node {node.node_id} is in use by another "
+                    "program. Stop that program. If this directory is a copy, stop the original cluster with "
+                    "`raftctl local down --dir ORIGINAL`, because the two cannot run at the same time."
                 )
 
 
 def _running_node(directory: Path, node_id: str) -> LocalNode:
     node = folder.load(directory).node(node_id)
     if not process_id(directory, node):
-        raise RaftLabError(f"Node {node_id} does not run. Start it with `raftctl local start`.")
+        raise RaftLabError(f"Node {node_id} is not running. Start it with `raftctl local start`.")
     return node

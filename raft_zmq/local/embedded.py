@@ -1,4 +1,4 @@
-"""Run a node inside an asyncio program. It has a thread of its own, because it blocks while it syncs its log."""
+"""Run a node inside an asyncio program. The node has its own thread, because it blocks while syncing its log."""
 
 import asyncio
 import io
@@ -27,18 +27,19 @@ from raft_zmq.settings import Settings, load, parse_members
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.loading import checked
 
-REMINDER_S = 10.0  # between two warnings that there is no leader yet
+REMINDER_S = 10.0  # interval between warnings that there is no leader yet
 
 _logger = logging.getLogger("raft_zmq.node")
 
 
 @asynccontextmanager
 async def embedded_node(machine: StateMachine | None = None, **settings: Any) -> AsyncIterator[AsyncClient]:
-    """Run a node during the block, and return a client of its cluster as soon as that has a leader.
+    """Run a node for the duration of the block, yielding a client as soon as the cluster has a leader.
 
-    `settings` are those of `raft-node`. The ports default to those in `members`, a loopback address there is also
-    `bind_host`, and there is no HTTP server without `http_port`. When all members run with empty data directories, they
-    create the cluster. If the node fails, the block is cancelled and raises its error.
+    `settings` are the same as for `raft-node`. The ports default to those in `members`, a loopback address there is
+    also used as `bind_host`, and the HTTP server runs only if `http_port` is given. Once all members are running with
+    empty data directories, they bootstrap the cluster. If the node fails, the block is cancelled and raises the node's
+    error.
     """
     loaded = _load(settings)
     host = _EmbeddedHost(serves_pages="http_port" in settings)
@@ -60,7 +61,7 @@ async def embedded_node(machine: StateMachine | None = None, **settings: Any) ->
 
 
 class _StoppedError(RaftLabError):
-    """The embedded node no longer runs."""
+    """The embedded node has stopped."""
 
 
 class _Runner:
@@ -80,7 +81,7 @@ class _Runner:
     def stop(self) -> None:
         self._is_wanted = False
         if self._node is not None:
-            self._node.stop("the program has left embedded_node")
+            self._node.stop("the embedded_node block exited")
 
     def check_wanted(self) -> None:
         if not self._is_wanted:
@@ -100,7 +101,7 @@ class _EmbeddedHost(NodeHost):
 
 
 class _LoggingStream(io.RawIOBase):
-    """Passes log lines to `logging` as sentences. The attribute `raft` of a record has the fields of its line."""
+    """Passes log lines to `logging` as sentences. Each record's `raft` attribute holds the event's fields."""
 
     def write(self, lines: Any) -> int:
         for line in map(msgspec.json.decode, bytes(lines).splitlines()):
@@ -129,7 +130,7 @@ def _client_config(settings: Settings) -> ClientConfig:
 
 
 def _await_leader(config: ClientConfig, check: Callable[[], None]) -> None:
-    """A member that does not respond may have data, so only all members together create a cluster (rule 29)."""
+    """Wait for a leader. Bootstrapping requires all members, because an absent one may hold data (rule 29)."""
     with RaftClient(config) as client:
         while True:
             try:

@@ -32,11 +32,11 @@ class LocalNode(msgspec.Struct):
 
 
 class LocalCluster(msgspec.Struct):
-    """Content of cluster.yaml."""
+    """The contents of cluster.yaml."""
 
     nodes: list[LocalNode]
     settings: dict[str, Setting] = {}
-    settings_of: dict[str, dict[str, Setting]] = {}  # settings of single nodes, by ID
+    settings_of: dict[str, dict[str, Setting]] = {}  # per-node settings, by ID
     bootstrapped: bool = False
 
     def node(self, node_id: str) -> LocalNode:
@@ -45,7 +45,7 @@ class LocalCluster(msgspec.Struct):
             if node.node_id == node_id:
                 return node
         names = ", ".join(node.node_id for node in self.nodes)
-        raise SettingsError(f"There is no node {node_id!r}. The nodes are {names}.")
+        raise SettingsError(f"Unknown node {node_id!r}. The nodes are {names}.")
 
 
 def numbered(count: int) -> list[str]:
@@ -54,28 +54,30 @@ def numbered(count: int) -> list[str]:
 
 
 def new_nodes(names: Sequence[str], others: Iterable[LocalNode] = ()) -> list[LocalNode]:
-    """Choose free ports for new nodes, beside the others of the cluster."""
+    """Choose free ports for new nodes, avoiding those of the cluster's other nodes."""
     taken = {port for node in others for port in (node.client_port, node.peer_port, node.http_port)}
     ports = free_ports(3 * len(names), taken)
     return [LocalNode(name, ports.pop(), ports.pop(), ports.pop()) for name in names]
 
 
 def create(directory: Path, names: Sequence[str]) -> LocalCluster:
-    """Write the files of a new cluster. Raises SettingsError if the folder has files with the same names."""
+    """Write the files of a new cluster. Raises SettingsError if that would overwrite existing files."""
     try:
         directory.mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise SettingsError(f"Cannot create the folder {directory}: {error.strerror}. Choose another one.") from error
+        raise SettingsError(
+            f"Cannot create the directory {directory}: {error.strerror}. Choose another one."
+        ) from error
     for file in (directory / "client.yaml", *(directory / f"{name}.yaml" for name in names)):
         if file.exists():
-            raise SettingsError(f"The new cluster would replace {file}. Choose another folder.")
+            raise SettingsError(f"The new cluster would overwrite {file}. Choose another directory.")
     cluster = LocalCluster(new_nodes(names))
     save(directory, cluster)
     return cluster
 
 
 def create_keys(directory: Path) -> None:
-    """Create the keys folder, or upgrade that of an older version."""
+    """Create the keys directory, or upgrade one from an older version."""
     keys = directory / "keys"
     if not keys.exists() or key_folder.is_outdated(keys):
         key_folder.generate(keys, {"admin": Role.ADMIN})
@@ -87,7 +89,7 @@ def load(directory: Path) -> LocalCluster:
     if not path.exists():
         command = f"raftctl local up --dir {shlex.quote(str(directory))}"
         raise SettingsError(f"{directory} contains no cluster. Create one with `{command}`.")
-    fix = "Restore the file, or create a new cluster in another folder."
+    fix = "Restore the file, or create a new cluster in another directory."
     cluster: LocalCluster = read_yaml(path, LocalCluster, "The list of nodes", fix)
     return cluster
 
@@ -97,7 +99,7 @@ def save(directory: Path, cluster: LocalCluster) -> None:
 
 
 def write_client_config(directory: Path, cluster: LocalCluster) -> None:
-    """Write client.yaml with the addresses of all nodes and the keys of an administrator."""
+    """Write client.yaml with the addresses of all nodes and admin keys."""
     encrypted = cluster.settings.get("auth") != "none"
     client = config.ClientConfig(
         cluster_id=CLUSTER_ID,

@@ -12,21 +12,21 @@ from itertools import islice
 from pathlib import Path
 
 HOST = "127.0.0.1"
-# Well-known services use lower ports. Outgoing connections use higher ones, on Linux, macOS and Windows. An outgoing
-# connection of another program could otherwise take the port of a stopped node.
+# Well-known services use lower ports, and Linux, macOS and Windows use higher ones as ephemeral ports. Outside this
+# range, another program's outgoing connection could take a stopped node's port.
 PORTS = range(10_000, 32_768)
-# A lock of its byte N reserves port N until the process ends: nodes listen only later, and not while they are stopped.
+# A lock on byte N reserves port N until the process exits, which covers the time when the node is not listening.
 RESERVATIONS = "raft-zmq-ports"
 
 
 def free_ports(count: int, taken: Collection[int] = ()) -> list[int]:
-    """Return that many free ports, and none of `taken`, which belong to nodes that may be stopped."""
+    """Return `count` free ports, excluding `taken`, whose nodes may be stopped."""
     ports = (port for port in random.sample(PORTS, len(PORTS)) if port not in taken)
     return list(islice((port for port in ports if is_free(port) and _reserve(port)), count))
 
 
 def _reserve(port: int) -> bool:
-    """Keep other commands of this project from choosing the port. Returns False if one has reserved it."""
+    """Reserve the port against this project's other commands. Returns False if it is already reserved."""
     try:
         fcntl.lockf(_reservations(), fcntl.LOCK_EX | fcntl.LOCK_NB, 1, port)
     except BlockingIOError:
@@ -38,7 +38,7 @@ def _reserve(port: int) -> bool:
 
 @cache
 def _reservations() -> int:
-    """Open the file of all users. It stays open: to close it would release all locks."""
+    """Open the file shared by all users. It stays open, because closing it would release all locks."""
     path = Path(tempfile.gettempdir(), RESERVATIONS)
     try:
         return os.open(path, os.O_RDWR)

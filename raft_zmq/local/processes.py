@@ -1,7 +1,7 @@
 """Start and stop the processes of a local cluster.
 
-A running node has a lock on its PID file. A copy of the folder has no such locks, so its commands never stop the
-processes of the original.
+A running node holds a lock on its PID file. A copy of the directory has no such locks, so commands run on the copy
+never stop the original's processes.
 """
 
 import contextlib
@@ -23,7 +23,7 @@ LOCK_TIMEOUT_S = 1.0
 
 
 def spawn(directory: Path, cluster: LocalCluster, node: LocalNode) -> None:
-    """Start the process of a node. It continues after this command."""
+    """Start a node's process, which outlives this command."""
     settings_file = write_node_settings(directory, cluster, node)
     environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")}
     with _locked_pid_file(directory, node) as pid_file, (directory / f"{node.node_id}.log").open("ab") as log:
@@ -33,15 +33,15 @@ def spawn(directory: Path, cluster: LocalCluster, node: LocalNode) -> None:
             stdout=log,
             stderr=log,
             env=environment,
-            pass_fds=[pid_file.fileno()],  # the node keeps the lock until it ends
+            pass_fds=[pid_file.fileno()],  # the node holds the lock until it exits
             start_new_session=True,  # Ctrl-C must stop this command, not the nodes
         )
         pid_file.write(str(process.pid))
-    process.returncode = 0  # prevents a warning of Python about a process that still runs
+    process.returncode = 0  # suppresses Python's warning about a still-running subprocess
 
 
 def process_id(directory: Path, node: LocalNode) -> int:
-    """Return the process ID of the node; 0 if its PID file is not locked, because then the node does not run."""
+    """Return the node's process ID, or 0 if it is not running (its PID file is not locked)."""
     try:
         file = (directory / f"{node.node_id}.pid").open()
     except FileNotFoundError:
@@ -54,12 +54,12 @@ def process_id(directory: Path, node: LocalNode) -> int:
             return pid
     if pid:
         with contextlib.suppress(ChildProcessError):
-            os.waitpid(pid, os.WNOHANG)  # an ended child stays in the process table until its parent waits for it
+            os.waitpid(pid, os.WNOHANG)  # reap the zombie
     return 0
 
 
 def send_signal(directory: Path, node: LocalNode, name: signal.Signals) -> None:
-    """Send a signal to the node, if it runs."""
+    """Send a signal to the node, if it is running."""
     if pid := process_id(directory, node):
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, name)
@@ -88,7 +88,7 @@ def _locked_pid_file(directory: Path, node: LocalNode) -> IO[str]:
     if not wait(locked, LOCK_TIMEOUT_S):
         file.close()
         raise OutcomeUnknownError(
-            f"Another command is starting node {node.node_id} in {directory}. Wait until it has ended."
+            f"Another command is starting node {node.node_id} in {directory}. Wait for it to finish."
         )
     file.truncate(0)
     return file

@@ -18,17 +18,17 @@ _WITHOUT_PROXY = urllib.request.build_opener(urllib.request.ProxyHandler({}))  #
 
 
 def get_status(node: LocalNode, timeout_s: float = 1.0) -> dict[str, Any] | None:
-    """Return the response of GET /status, None without one."""
+    """Return the response to GET /status, or None if there is none."""
     try:
         with _WITHOUT_PROXY.open(f"http://{HOST}:{node.http_port}/status", timeout=timeout_s) as response:
             found = json.load(response)
-    except (OSError, ValueError, http.client.HTTPException):  # the node may end during its response
+    except (OSError, ValueError, http.client.HTTPException):  # the node may exit mid-response
         return None
     return found if isinstance(found, dict) else None
 
 
 def wait_for_response(directory: Path, node: LocalNode) -> None:
-    """Wait until the node responds. Raises RaftLabError if it ends, and OutcomeUnknownError after the timeout."""
+    """Wait until the node responds. Raises RaftLabError if it exits, and OutcomeUnknownError on timeout."""
     _wait(directory, [node], lambda: get_status(node) is not None)
 
 
@@ -41,8 +41,9 @@ def wait_until_ready(directory: Path, nodes: Sequence[LocalNode]) -> None:
         lost = [status["node_id"] for status in found if not status["voters"] and status["node_id"] in voters]
         if len(found) == len(nodes) and 2 * len(lost) >= len(voters) and not any(one["leader_id"] for one in found):
             raise RaftLabError(
-                f"{', '.join(lost)} lost their data, so the cluster in {directory} has no majority. To continue, "
-                f"{RESTORE_DATA}. If you have a backup, add --restore FILE. For a new cluster, choose another folder."
+                f"{', '.join(lost)} lost their data, so the cluster in {directory} has lost quorum. To continue, "
+                f"{RESTORE_DATA}. If you have a backup, add --restore FILE. For a new cluster, choose another "
+                "directory."
             )
         return not _unready(nodes)
 
@@ -50,7 +51,7 @@ def wait_until_ready(directory: Path, nodes: Sequence[LocalNode]) -> None:
 
 
 def check_running(directory: Path, nodes: Sequence[LocalNode]) -> None:
-    """Raise RaftLabError if a node has ended."""
+    """Raise RaftLabError if a node has exited."""
     for node in nodes:
         if not process_id(directory, node):
             log = directory / f"{node.node_id}.log"

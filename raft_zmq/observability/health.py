@@ -1,4 +1,4 @@
-"""The health of a cluster in sentences, for `raftctl status` and the cluster page."""
+"""A human-readable summary of cluster health, for `raftctl status` and the cluster page."""
 
 from collections.abc import Iterator, Sequence
 
@@ -7,7 +7,7 @@ from raft_zmq.wire.client_messages import NodeStatus
 
 
 def health(statuses: Sequence[NodeStatus]) -> list[str]:
-    """Describe the majority of the cluster, then the problems of single nodes; `statuses` has the state of each one."""
+    """Describe the cluster's quorum, then any problems with individual nodes, given each node's status."""
     outdated = [status.node_id for status in statuses if status.outdated]
     problems = [f"{', '.join(outdated)}: {OUTDATED_DATA}."] if outdated else []
     return [*_health([status for status in statuses if not status.outdated]), *problems]
@@ -42,30 +42,32 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
 
 
 def _other_keys(newest: NodeStatus) -> Iterator[str]:
-    """Explain nodes that run, but cannot communicate with this one."""
+    """Explain nodes that are running but cannot communicate with this one."""
     if newest.other_keys:
         yield (
-            f"Other keys: {', '.join(newest.other_keys)}. All nodes need the same `cluster.secret` and the same `auth`."
+            f"Mismatched keys: {', '.join(newest.other_keys)}. All nodes need the same `cluster.secret` and `auth` "
+            "setting."
         )
 
 
 def _without_data(newest: NodeStatus, names: list[str]) -> Iterator[str]:
-    """Explain what members with empty disks wait for."""
+    """Explain what members with empty disks are waiting for."""
     if members := [name for name in names if name in newest.every_voter()]:
-        yield f"Empty disk: {', '.join(members)}. The node has no vote until a leader has sent it the data."
+        yield f"Empty disk: {', '.join(members)}. The node cannot vote until a leader has sent it the data."
 
 
 def _deleted(newest: NodeStatus, intact: set[str], names: list[str]) -> Iterator[str]:
-    """Explain nodes that run without their data directories. A restart loses the data that they have in memory."""
+    """Explain nodes whose data directories were deleted. A restart loses the data that they hold in memory."""
     if names and newest.spare_voters(intact) >= 0:
         yield (
-            f"Deleted data directory: {', '.join(names)}. Restart the node: it copies the data from the others. With "
-            "several, wait after each one until it is a voter again."
+            f"Deleted data directory: {', '.join(names)}. Restart the node, and it will copy the data from the "
+            "others. Restart one node at a time, and wait until it is a voter again."
         )
     elif names:
         yield (
-            f"Deleted data directory: {', '.join(names)}. The data is only in memory, so do not stop these nodes. Save "
-            "it now with `raftctl backup FILE`. Then stop all nodes, and restore it into empty data directories."
+            f"Deleted data directory: {', '.join(names)}. The data exists only in memory, so do not stop these "
+            "nodes. Back it up now with `raftctl backup FILE`. Then stop all nodes and restore the backup into "
+            "empty data directories."
         )
 
 
@@ -75,11 +77,12 @@ def _outside(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Iterator[str
     own = ("", newest.bootstrap_id)
     outside = [one.node_id for one in statuses if one.node_id not in members and one.bootstrap_id in own]
     if outside and newest.voters:
-        yield f"In no cluster: {', '.join(outside)}. Add it with `raftctl members add`."
+        yield f"Not in a cluster: {', '.join(outside)}. Add it with `raftctl members add`."
     elif outside:
         yield (
-            f"In no cluster: {', '.join(outside)}. If the cluster has never run, start it with `raftctl init`. "
-            "Otherwise, start the nodes that have its data. If there are none, restore a backup with `raftctl restore`."
+            f"Not in a cluster: {', '.join(outside)}. If the cluster has never run, start it with `raftctl init`. "
+            "Otherwise, start the nodes that have its data. If there are none, restore a backup with `raftctl "
+            "restore`."
         )
 
 
@@ -87,9 +90,9 @@ def _second_cluster(newest: NodeStatus, others: list[str]) -> Iterator[str]:
     """Explain nodes that ignore each other, for example after a repeated `raftctl init` or after a recovery."""
     if others:
         yield (
-            f"Two clusters: {', '.join(others)} and {newest.node_id} belong to different ones, with different data. "
-            "Stop writing, and keep a copy of all data directories. Then decide which cluster to keep, and give the "
-            "nodes of the other one empty directories."
+            f"Two clusters: {', '.join(others)} and {newest.node_id} belong to different clusters with different "
+            "data. Stop writing, and keep a copy of all data directories. Then decide which cluster to keep, and "
+            "give the nodes of the other cluster empty directories."
         )
 
 
@@ -103,8 +106,8 @@ def _different_data(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Itera
     ]
     if different:
         yield (
-            f"Different data: {', '.join(different)} and {newest.node_id} have different digests at index "
-            f"{newest.last_applied}. Probably, a node was started with an old copy of its data directory. Stop "
+            f"Diverged data: {', '.join(different)} and {newest.node_id} have different digests at index "
+            f"{newest.last_applied}. A node was probably started from a stale copy of its data directory. Stop "
             "writing, and keep a copy of all data directories."
         )
 
@@ -117,32 +120,34 @@ def _majority(
     explained: set[str],
     deleted: list[str],
 ) -> str:
-    """Describe the voters, and what to do about silent ones. Other sentences describe the `explained` ones.
+    """Describe the voters, and what to do about unresponsive ones, except those `explained` elsewhere.
 
-    No failure is tolerated on account of a node whose data directory was `deleted`.
+    A node whose data directory was `deleted` does not count toward fault tolerance.
     """
     voters = newest.every_voter()
     responding = running - cut_off
     silent = [name for name in voters if name not in responding]
     unexplained = [name for name in silent if name not in explained]
     spare = newest.spare_voters(responding.difference(without_data))
-    found = f"{len(voters) - len(silent)} of {len(voters)} voters respond"
+    found = f"{len(voters) - len(silent)} of {len(voters)} voters responding"
     if spare < 0 and not silent:
         lost = [name for name in voters if name in without_data]
-        return f"No majority: {', '.join(lost)} lost the data. To continue, {RESTORE_DATA}."
+        return f"No majority: {', '.join(lost)} lost their data. To continue, {RESTORE_DATA}."
     if spare < 0:
         fix = f" Start {' or '.join(unexplained)}, or repair the network." if unexplained else ""
-        return f"No majority: {found}, {-spare} more must respond before the cluster accepts reads and writes.{fix}"
+        return f"No majority: {found}; {-spare} more must respond before the cluster accepts reads and writes.{fix}"
     if not newest.leader_id:
-        return f"No leader, although {found}. If this lasts, check that the nodes reach each other on their peer ports."
+        return f"No leader ({found}). If this persists, check that the nodes can reach each other on their peer ports."
     spare = max(0, newest.spare_voters(responding.difference(without_data, deleted)))
     lines = [f"{found}. The cluster tolerates {spare or 'no'} {'failure' if spare == 1 else 'failures'}."]
     if stopped := [name for name in unexplained if name not in running]:
-        lines.append(f"Start {' and '.join(stopped)}. If a node never returns, run `raftctl members remove NODE`.")
+        lines.append(
+            f"Start {' and '.join(stopped)}. If a node is permanently lost, run `raftctl members remove NODE`."
+        )
     if unreachable := [name for name in unexplained if name in running]:
         lines.append(
-            f"{' and '.join(unreachable)}: running, but without a connection to the leader {newest.leader_id}. If this "
-            "lasts, check the network between their peer ports."
+            f"{' and '.join(unreachable)}: running, but not connected to the leader, {newest.leader_id}. If this "
+            "persists, check the network between their peer ports."
         )
     return " ".join(lines)
 
@@ -152,22 +157,22 @@ def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:
         used, limit = status.memory_bytes >> 20, status.memory_limit_bytes >> 20
         if status.memory == "full" and status.role == "follower" and status.behind and not status.ready:
             yield (
-                f"{status.node_id}: memory is too small for the data ({used} of {limit} MiB in use), so the node gets "
-                "no new entries. Raise its memory limit, or delete keys and then give it an empty disk."
+                f"{status.node_id}: not enough memory for the data ({used} of {limit} MiB in use), so the node "
+                "receives no new entries. Raise its memory limit, or delete keys and then give it an empty disk."
             )
         elif status.memory == "full":
             yield (
-                f"{status.node_id}: memory is full ({used} of {limit} MiB in use). As leader the node rejects writes. "
-                "Delete keys, or raise the memory limit of all nodes."
+                f"{status.node_id}: memory is full ({used} of {limit} MiB in use). If it is the leader, it rejects "
+                "writes. Delete keys, or raise the memory limit of all nodes."
             )
         if status.disk == "full":
-            yield f"{status.node_id}: the disk is full. As leader the node rejects writes. Free disk space."
+            yield f"{status.node_id}: the disk is full. If it is the leader, it rejects writes. Free up disk space."
 
 
 def _invalid_keys(statuses: Sequence[NodeStatus]) -> Iterator[str]:
     """Warn an operator who believes that a client is revoked."""
     if names := [status.node_id for status in statuses if status.invalid_keys]:
         yield (
-            f"Invalid keys folder: {', '.join(names)}. The old keys and clients stay in use. The log of the node names "
-            "the mistake."
+            f"Invalid keys directory: {', '.join(names)}. The old keys and clients are still in use. See the node's "
+            "log for the error."
         )

@@ -1,4 +1,4 @@
-"""The HTTP pages of a node: the cluster page at /, /livez, /readyz, /metrics and /status."""
+"""A node's HTTP endpoints: the cluster page at /, /livez, /readyz, /metrics and /status."""
 
 import time
 from collections.abc import Callable, Sequence
@@ -14,8 +14,8 @@ from raft_zmq.page_server import JSON, Page, PageServer, Response, text_response
 from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.node_messages import LoggedEvent
 
-CLUSTER_PAGE: Final = Path(__file__).with_name("cluster.html")  # refreshes every second with the data of GET /cluster
-REPLY_TIMEOUT_S: Final = 1.5  # longer than the time between two refreshes of the page
+CLUSTER_PAGE: Final = Path(__file__).with_name("cluster.html")  # polls GET /cluster every second
+REPLY_TIMEOUT_S: Final = 1.5  # longer than the page's refresh interval
 _PORT_FIX: Final = "Set RAFT_HTTP_PORT to a free port, or stop the other program."
 
 
@@ -31,8 +31,8 @@ class MemberReport(msgspec.Struct, frozen=True):
 class HttpServer(PageServer):
     """Serves the pages of one node.
 
-    `status` asks the loop of the node, and raises TimeoutError if it does not respond. `metrics` returns the page
-    /metrics, and `reports` the data of the cluster page. Any thread may call them.
+    `status` queries the node's loop, and raises TimeoutError if it does not respond. `metrics` renders /metrics, and
+    `reports` returns the data for the cluster page. Any thread may call them.
     """
 
     def __init__(
@@ -56,7 +56,7 @@ class HttpServer(PageServer):
 
 
 def starting_pages(bind_host: str, http_port: int) -> PageServer:
-    """Serve a node that is alive, but still rebuilds its data. Raises SettingsError."""
+    """Serve the endpoints of a node that is alive but still rebuilding its data. Raises SettingsError."""
     busy = text_response(HTTPStatus.SERVICE_UNAVAILABLE, "not ready: the node is restoring its data")
     pages: dict[str, Page] = dict.fromkeys(("/", "/cluster", "/readyz", "/metrics", "/status"), lambda _: busy)
     pages["/livez"] = lambda _: text_response(HTTPStatus.OK, "ok")
@@ -71,7 +71,7 @@ def _ready(status: NodeStatus, query: str) -> Response:
     if status.ready or _keys_change(status) or time.time() < _repair_until_s(query):
         return text_response(HTTPStatus.OK, "ok")
     if not status.leader_id and status.node_id not in (*status.every_voter(), *status.learners):
-        reason = "in no cluster, waits for `raftctl init` or `raftctl members add`"
+        reason = "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
     elif status.disk == "deleted":
         reason = "its data directory was deleted, see `raftctl status`"
     else:
@@ -83,12 +83,15 @@ def _ready(status: NodeStatus, query: str) -> Response:
 
 
 def _keys_change(status: NodeStatus) -> bool:
-    """Whether too many voters have other keys for a majority. A rolling update can then replace the next of them."""
+    """Whether mismatched keys prevent a quorum, in which case a rolling update may replace the next node."""
     return status.spare_voters(set(status.every_voter()).difference(status.other_keys)) < 0
 
 
 def _repair_until_s(query: str) -> float:
-    """Until when a node without a leader counts as ready, so that a rolling update can replace all nodes at once."""
+    """Return the time until which a node without a leader counts as ready.
+
+    This lets a rolling update replace all nodes at once.
+    """
     name, _, value = query.partition("=")
     return float(value) if name == "repair-until" and value.isascii() and value.isdigit() else 0.0
 

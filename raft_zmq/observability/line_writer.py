@@ -15,8 +15,8 @@ class LineWriter:
 
     While the stream has space, a line is written before `write` returns, so a killed process loses none. Otherwise it
     is queued for a background thread, or dropped if the queue is full. `dropped` counts those lines, and `gap_line`
-    makes the line that takes their place, given their number. Write errors are ignored: a closed stream or a full disk
-    there must not stop the node.
+    builds the placeholder line from their count. Write errors are ignored: a closed stream or a full disk must not stop
+    the node.
     """
 
     def __init__(self, stream: IO[bytes] | io.RawIOBase, gap_line: Callable[[int], bytes]) -> None:
@@ -52,8 +52,8 @@ class LineWriter:
     def _write_without_blocking(self, data: bytes) -> bytes:
         """Return the part that is not written yet.
 
-        O_NONBLOCK would also affect the other processes that share the stream. Instead, this relies on a writable pipe
-        having space for PIPE_BUF bytes.
+        O_NONBLOCK would also affect the other processes that share the stream. Instead, rely on the fact that a
+        writable pipe has space for PIPE_BUF bytes.
         """
         if self._descriptor is None:
             while data:
@@ -78,7 +78,7 @@ class LineWriter:
                     return
 
     def _is_writable(self, timeout_s: float | None) -> bool:
-        """Also True if the stream is broken, because a write then fails at once."""
+        """Also True if the stream is broken, because a write then fails immediately."""
         assert self._descriptor is not None
         try:
             return bool(select.select([], [self._descriptor], [], timeout_s)[1])
@@ -97,7 +97,7 @@ class LineWriter:
 
 
 def _descriptor_of(stream: IO[bytes] | io.RawIOBase) -> int | None:
-    """None for a stream in memory, which cannot block."""
+    """None for an in-memory stream, which cannot block."""
     try:
         return stream.fileno()
     except (AttributeError, OSError, ValueError):

@@ -1,4 +1,4 @@
-"""Write the events of a node to stdout, one JSON object per line (docs/log-events.md)."""
+"""Write a node's events to stdout, one JSON object per line (docs/log-events.md)."""
 
 import io
 import threading
@@ -14,8 +14,8 @@ from raft_zmq.sentences import sentence
 from raft_zmq.wire.node_messages import LoggedEvent
 
 LEVELS: Final[tuple[Level, ...]] = ("debug", "info", "warning", "error")
-RECENT_EVENTS: Final = 50  # that the cluster page shows of each node
-FLUSH_S: Final = 1.0  # how long a stopping node waits for the reader of its log
+RECENT_EVENTS: Final = 50  # events per node shown on the cluster page
+FLUSH_S: Final = 1.0  # how long a stopping node waits for its log to be read
 _encode: Final = msgspec.json.Encoder().encode
 
 
@@ -32,10 +32,10 @@ class EventLog:
         self._recent: deque[dict[str, Any]] = deque(maxlen=RECENT_EVENTS)
 
     def emit(self, event: Event, term: int | None = None) -> None:
-        """Write the event. `term` is set once at the start, from the disk; None is the latest term of earlier lines.
+        """Write the event. `term` is passed once at startup; None means the latest term logged so far.
 
-        Events of the core contain their term and are written after it is synced. So no line has a term that a crash
-        can undo (Figure 2: currentTerm is updated on stable storage first).
+        Core events carry their term and are written after it is synced, so no line shows a term that a crash could undo
+        (Figure 2: currentTerm is updated on stable storage first).
         """
         self._write(event, event.level, term)
 
@@ -66,7 +66,7 @@ class EventLog:
             if LEVELS.index(level) < self._least:
                 return
             line = self._line(event, level, self._term if term is None else term)
-            if not isinstance(event, Applied):  # the page shows the position in the log already
+            if not isinstance(event, Applied):  # the page already shows the log position
                 self._recent.append(line)
             self._writer.write(_encode(line) + b"\n")
 

@@ -1,4 +1,4 @@
-"""The metrics of a node for Prometheus, created from measures.py for each request.
+"""A node's Prometheus metrics, built from measures.py on each scrape.
 
 Names begin with `raft_` and end with their unit. Gauges come from the same NodeStatus as GET /status.
 """
@@ -23,37 +23,37 @@ from prometheus_client.registry import Collector
 from raft_zmq.measures import Measures
 from raft_zmq.wire.client_messages import NodeStatus
 
-# Counts by name; some counts are divided by reason.
+# Counts by name; some counts are broken down by reason.
 TransportCounts = Mapping[str, int | Mapping[str, int]]
 
 _GAUGES: Final = {
     "term": ("raft_term", "Current term (Figure 2)"),
     "commit_index": ("raft_commit_index", "Last entry known to be committed (Figure 2)"),
     "last_applied": ("raft_last_applied_index", "Last entry that the state machine has applied (Figure 2)"),
-    "first_log_index": ("raft_first_log_index", "First entry of the log"),
-    "last_log_index": ("raft_last_log_index", "Last entry of the log"),
+    "first_log_index": ("raft_first_log_index", "Index of the first log entry"),
+    "last_log_index": ("raft_last_log_index", "Index of the last log entry"),
     "snapshot_index": ("raft_snapshot_index", "Last entry in the newest snapshot"),
     "ready": ("raft_ready", "1 if the node knows a leader and has caught up"),
     "wal_bytes": ("raft_wal_bytes", "Size of the write-ahead log on disk"),
     "sessions": ("raft_sessions", "Open client sessions (thesis 6.3)"),
     "keys": ("raft_keys", "Keys in the state machine"),
-    "memory_bytes": ("raft_memory_bytes", "Memory in use that counts towards the limit; 0 without a limit"),
-    "memory_limit_bytes": ("raft_memory_limit_bytes", "Memory limit of the node's control group; 0 without one"),
+    "memory_bytes": ("raft_memory_bytes", "Memory usage that counts toward the limit; 0 if there is no limit"),
+    "memory_limit_bytes": ("raft_memory_limit_bytes", "Memory limit of the node's cgroup; 0 if there is none"),
     "uptime_s": ("raft_uptime_seconds", "Time since the node started"),
 }
 
 _STATES: Final = {
     "role": ("Role (§5.1)", ("follower", "pre_candidate", "candidate", "leader")),
     "disk": ("Whether the disk has space for the log", ("usable", "full", "deleted")),
-    "memory": ("Whether the memory is full, so that a leader rejects writes", ("good", "full")),
+    "memory": ("Whether memory is full, in which case a leader rejects writes", ("good", "full")),
 }
 
 
 class Metrics(Collector):
-    """The page of GET /metrics; any thread may call `render`.
+    """Renders GET /metrics. Any thread may call `render`.
 
-    `status` is as in HttpServer. `transport` returns the counters of the transport, and `levels` the current numbers of
-    pending requests. Any thread may call both. `data_dir` is on the disk whose space is shown.
+    `status` is as in HttpServer. `transport` returns the transport counters, and `levels` the current numbers of
+    pending requests. Any thread may call both. `data_dir` selects the disk whose space is reported.
     """
 
     def __init__(
@@ -74,27 +74,31 @@ class Metrics(Collector):
         ProcessCollector(registry=self._registry)
 
     def render(self) -> bytes:
-        """Return the page in the text format of Prometheus. Raises TimeoutError if `status` does."""
+        """Return the page in the Prometheus text format. Raises TimeoutError if `status` does."""
         return generate_latest(self._registry)
 
     def collect(self) -> Iterator[Metric]:
-        """Create the metric families; the registry calls this for each page."""
+        """Create the metric families; the registry calls this on each scrape."""
         yield from _of_status(self._status())
         yield from _of_counts("raft_", msgspec.structs.asdict(self._measures.counters))
         yield from _of_counts("raft_transport_", self._transport())
         for name, level in self._levels().items():
-            yield GaugeMetricFamily(f"raft_{name}", f"{name.replace('_', ' ').capitalize()} at the moment", value=level)
+            yield GaugeMetricFamily(f"raft_{name}", f"Current number of {name.replace('_', ' ')}", value=level)
         if self._data_dir and Path(self._data_dir).exists():  # it may have been deleted
             disk = shutil.disk_usage(self._data_dir)
-            yield GaugeMetricFamily("raft_disk_bytes", "Size of the disk with the data directory", value=disk.total)
-            yield GaugeMetricFamily("raft_disk_free_bytes", "Free space on this disk", value=disk.free)
-        if saved_s := self._measures.backup_at_s:  # a node that has saved none is not a cluster without backups
+            yield GaugeMetricFamily(
+                "raft_disk_bytes", "Size of the disk that holds the data directory", value=disk.total
+            )
+            yield GaugeMetricFamily(
+                "raft_disk_free_bytes", "Free space on the disk that holds the data directory", value=disk.free
+            )
+        if saved_s := self._measures.backup_at_s:  # omitted otherwise: backups may come from another node
             text = "Unix time when a client last saved a backup from this node"
             yield GaugeMetricFamily("raft_backup_timestamp_seconds", text, value=saved_s)
         for name, histogram, text in (
-            ("raft_sync_seconds", self._measures.sync_s, "Syncs of the log to disk"),
-            ("raft_commit_seconds", self._measures.commit_s, "Time from the arrival of writes to their commit"),
-            ("raft_turn_seconds", self._measures.turn_s, "Turns of the node's loop"),
+            ("raft_sync_seconds", self._measures.sync_s, "Duration of log syncs"),
+            ("raft_commit_seconds", self._measures.commit_s, "Time from a write's arrival to its commit"),
+            ("raft_turn_seconds", self._measures.turn_s, "Duration of event loop turns"),
         ):
             yield HistogramMetricFamily(name, text, buckets=histogram.buckets(), sum_value=histogram.sum_s)
 
@@ -108,7 +112,7 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
     for field, (name, text) in _GAUGES.items():
         yield GaugeMetricFamily(name, text, value=float(getattr(status, field)))
     match_index = GaugeMetricFamily("raft_peer_match_index", "The leader's matchIndex (Figure 2)", labels=["peer"])
-    active = GaugeMetricFamily("raft_peer_active", "1 if the peer responds to the leader", labels=["peer"])
+    active = GaugeMetricFamily("raft_peer_active", "1 if the peer is responding to the leader", labels=["peer"])
     for peer in status.peers:
         match_index.add_metric([peer.node_id], peer.match_index)
         active.add_metric([peer.node_id], float(peer.active))
@@ -119,10 +123,10 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
         voters = status.every_voter()
         silent = sum(name not in running for name in voters)
         yield GaugeMetricFamily("raft_voters", "Voters in the configuration (on the leader)", value=len(voters))
-        yield GaugeMetricFamily("raft_voters_silent", "Voters that do not respond to the leader", value=silent)
+        yield GaugeMetricFamily("raft_voters_silent", "Voters that are not responding to the leader", value=silent)
         yield GaugeMetricFamily(
             "raft_failures_tolerated",
-            "Voters that may still fail without an outage (on the leader)",
+            "Number of additional voters that can fail without an outage (on the leader)",
             value=status.spare_voters(running),
         )
 

@@ -1,6 +1,6 @@
-"""Backups: a backup is a snapshot file, with the state, the client sessions, and a checksum for each part.
+"""Backups. A backup is a snapshot file: the state and the client sessions, with a checksum for each block.
 
-If a file is no complete backup, the error says what it is instead, and what helps.
+If a file is not a complete backup, the error says what it is instead and how to fix it.
 """
 
 import codecs
@@ -18,18 +18,18 @@ from raft_zmq.storage.snapshot_file import META, verify
 from raft_zmq.storage.snapshots import TemporaryFile
 from raft_zmq.text_file import UNPACK
 
-BACKUP_FILE = "BACKUP"  # in the directory of an empty node: the next start creates a cluster with its data
+BACKUP_FILE = "BACKUP"  # in an empty node's directory, makes the next start bootstrap a cluster from it
 
 _HEAD_BYTES = 1 << 20
-_TAR_AT = 257  # offset of the name of the format in a tar archive
+_TAR_AT = 257  # offset of the magic string in a tar archive
 _UTF_16 = META.decode().encode("utf-16-le")
 _QUOTED_CHARACTERS = 60
-_USERS_FILE = "FILE"  # a node sees neither its name nor its folder
-_ANOTHER = "Use another backup, or save a new one."
+_USERS_FILE = "FILE"  # placeholder, because a node does not know the user's file name
+_ANOTHER = "Use another backup, or take a new one."
 
 
 class InvalidBackupError(StorageError):
-    """The file is no complete backup. Nothing was changed."""
+    """The file is not a complete backup. Nothing was changed."""
 
 
 def accept(received: TemporaryFile) -> None:
@@ -42,7 +42,7 @@ def accept(received: TemporaryFile) -> None:
 
 @contextmanager
 def explained_damage(path: Path, name: str = "", disk: Disk = REAL_DISK) -> Iterator[None]:
-    """Turn a CorruptionError of this backup into an InvalidBackupError. A node uses a `name`, not its own path."""
+    """Turn a CorruptionError into an InvalidBackupError. A node passes `name` to hide its internal path."""
     with opened(disk, path) as descriptor:
         head = disk.pread(descriptor, _HEAD_BYTES, 0)
     try:
@@ -53,36 +53,38 @@ def explained_damage(path: Path, name: str = "", disk: Disk = REAL_DISK) -> Iter
 
 
 def _explain(head: bytes, file: str, error: CorruptionError) -> str:
-    """What the file is, and the next step."""
+    """Describe what the file is, and what to do next."""
     if not head:
-        return f"is empty, because the command that should write it failed. {_ANOTHER}"
+        return f"is empty, because the command that should have written it failed. {_ANOTHER}"
     for magic, unpack in UNPACK.items():
         if head.startswith(magic):
-            return f"is packed. Unpack it first: `{unpack} {file} > {_output_for(file, 'unpacked')}`."
+            return f"is compressed. Decompress it first: `{unpack} {file} > {_output_for(file, 'unpacked')}`."
     if head[_TAR_AT:].startswith(b"ustar"):
-        return f"is an archive. Unpack it first: `tar -xf {file}`."
+        return f"is an archive. Extract it first: `tar -xf {file}`."
     if head.startswith((codecs.BOM_UTF16_LE + _UTF_16, _UTF_16)):
-        return f"was damaged by PowerShell, which saves all output as text. Use `cmd /c` or WSL there. {_ANOTHER}"
+        return f"was corrupted by PowerShell, which saves all output as text. Use `cmd /c` or WSL instead. {_ANOTHER}"
     if head.startswith(META):
         return _explain_damage(head, file, error)
     text = " ".join(head.decode(errors="replace").split())[:_QUOTED_CHARACTERS]
     if text.isprintable() and "\N{REPLACEMENT CHARACTER}" not in text:
-        return f"is no backup, but a text: {text!r}. {_ANOTHER}"
-    return f"is no backup: it begins with {head[:8]!r} instead of {META!r}. {_ANOTHER}"
+        return f"is not a backup, but a text file: {text!r}. {_ANOTHER}"
+    return f"is not a backup: it begins with {head[:8]!r} instead of {META!r}. {_ANOTHER}"
 
 
 def _explain_damage(head: bytes, file: str, error: CorruptionError) -> str:
-    """The file was a backup. A terminal adds a carriage return before each new line, which can be removed again."""
+    """Explain a corrupt backup. A terminal inserts a carriage return before each newline, which is reversible."""
     if 0 < head.count(b"\n") == head.count(b"\r\n"):
         return (
-            f"is damaged, probably by a terminal. This command repairs it: `perl -pe 's/\\r\\n/\\n/' {file} > "
-            f"{_output_for(file, 'repaired')}`. Next time, use `kubectl exec` without -t."
+            "is corrupt, probably because it passed through a terminal. To repair it, run `perl -pe "
+            f"'s/\\r\\n/\\n/' {file} > {_output_for(file, 'repaired')}`. Next time, use `kubectl exec` without -t."
         )
-    return f"is damaged at offset {error.offset}: {error.reason}. Copy it again, if the original exists. {_ANOTHER}"
+    return (
+        f"is corrupt at offset {error.offset}: {error.reason}. Copy it again if you still have the original. {_ANOTHER}"
+    )
 
 
 def _output_for(file: str, stem: str) -> str:
-    """An unused name in the current folder for the output of a command that we suggest: `>` would replace a file."""
+    """Return an unused file name for a suggested command's output, because `>` would overwrite an existing file."""
     if file == _USERS_FILE:
         return "NEW_FILE"
     names = (f"{stem}-{number}.backup" if number > 1 else f"{stem}.backup" for number in itertools.count(1))

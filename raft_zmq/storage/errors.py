@@ -1,4 +1,4 @@
-"""Errors of a data directory."""
+"""Data directory errors."""
 
 from pathlib import Path
 
@@ -13,7 +13,7 @@ class DataDirectoryError(StorageError):
 
 
 class NewerFormatError(DataDirectoryError):
-    """A newer version wrote the file, which is not damaged. Nothing was changed."""
+    """A newer version wrote the file; it is not corrupt. Nothing was changed."""
 
     def __init__(self, file: Path, offset: int, reason: str) -> None:
         super().__init__(
@@ -25,16 +25,16 @@ class NewerFormatError(DataDirectoryError):
 
 
 class DiskFullError(StorageError):
-    """The disk is full, its directory was deleted, or too many files are open. The caller may repeat the call later."""
+    """The disk is full, its directory was deleted, or too many files are open. The caller may retry later."""
 
 
 class CorruptionError(StorageError):
-    """Synced data is damaged or missing at `offset` of `file`. Nothing was changed."""
+    """Synced data is corrupt or missing at `offset` of `file`. Nothing was changed."""
 
     def __init__(self, file: Path, offset: int, reason: str) -> None:
         super().__init__(
             f"{file}, offset {offset}: {reason}. Nothing was changed. If the other nodes form a majority, delete the "
-            f"files in {file.parent}: the node then copies the data from them. Otherwise restore a backup."
+            f"files in {file.parent}, and the node will copy the data from them. Otherwise, restore a backup."
         )
         self.file = file
         self.offset = offset
@@ -42,9 +42,9 @@ class CorruptionError(StorageError):
 
 
 class RestartError(StorageError):
-    """The node must start again, because its data directory or its part in the cluster has changed.
+    """The node must restart, because its data directory or its role in the cluster has changed.
 
-    `recover`: an administrator has chosen this node's data, with which it then continues the cluster alone.
+    `recover` is true if an administrator chose to recover the cluster from this node's data.
     """
 
     def __init__(self, message: str, *, recover: bool = False) -> None:

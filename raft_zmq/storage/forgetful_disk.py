@@ -1,4 +1,4 @@
-"""A disk that can lose what was not synced, as in a power failure. Only nodes that allow injected faults use it."""
+"""A disk that can lose unsynced writes, as in a power failure. It is used only when fault injection is enabled."""
 
 import os
 from collections import defaultdict
@@ -8,7 +8,7 @@ from raft_zmq.storage.disk import Bytes, Disk
 
 
 class Write(NamedTuple):
-    """A write, with the size of the file and the bytes in this place before it."""
+    """An unsynced write, with the previous file size and the bytes that it overwrote."""
 
     offset: int
     length: int
@@ -17,14 +17,14 @@ class Write(NamedTuple):
 
 
 class ForgetfulDisk(Disk):
-    """Remembers what the writes since the last sync of each file have replaced."""
+    """Keeps an undo log of each file's writes since its last sync."""
 
     def __init__(self) -> None:
         self._unsynced: dict[int, list[Write]] = defaultdict(list)  # by inode
-        self._descriptors: dict[int, int] = {}  # own ones, so that no other file gets these inodes
+        self._descriptors: dict[int, int] = {}  # duplicates, so that these inodes are not reused
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
-        """Write, and remember what was there."""
+        """Write, and record the overwritten bytes."""
         file = os.fstat(descriptor)
         replaced = os.pread(descriptor, len(data), offset) if offset < file.st_size else b""
         if file.st_ino not in self._descriptors:
@@ -33,7 +33,7 @@ class ForgetfulDisk(Disk):
         return super().pwrite(descriptor, data, offset)
 
     def fdatasync(self, descriptor: int) -> None:
-        """Sync, and forget what was there before."""
+        """Sync, and clear the file's undo log."""
         super().fdatasync(descriptor)
         inode = os.fstat(descriptor).st_ino
         self._unsynced.pop(inode, None)

@@ -1,6 +1,6 @@
 """The owner of a data directory (`identity.json`), and the lock that only one process can hold.
 
-The incarnation is a random ID of the data directory. A node that lost its data gets a new one, so that it can not vote
+The incarnation is a random ID of the data directory. A node that lost its data gets a new one, so that it cannot vote
 as the member it was before (rule 15).
 """
 
@@ -16,8 +16,8 @@ from raft_zmq.storage.disk import REAL_DISK, Disk, read_file, write_durably
 from raft_zmq.storage.errors import CorruptionError, DataDirectoryError, NewerFormatError
 from raft_zmq.storage.record import UNREADABLE
 
-FORMAT_VERSION = 3  # of all files in the directory; it follows the protocol version of the configuration
-FIRST_FORMAT = 1  # of a new directory, which version 0.1.0 can also read, until all nodes are upgraded
+FORMAT_VERSION = 3  # applies to all files in the directory; follows the cluster's protocol version
+FIRST_FORMAT = 1  # format of a new directory until all nodes are upgraded; 0.1.0 can read it
 IDENTITY_FILE = "identity.json"
 LOCK_FILE = "LOCK"
 
@@ -35,11 +35,11 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     cluster_id: str = ""
     node_id: str = ""
     incarnation: str = ""  # 16 random hex digits
-    crc32: str = ""  # of the other fields
+    crc32: str = ""  # checksum of the other fields
 
 
 def lock(directory: Path, *, read_only: bool = False, disk: Disk = REAL_DISK) -> int:
-    """Lock the directory until the returned descriptor is closed. Unless `read_only`, it may be new.
+    """Lock the directory until the returned descriptor is closed. Unless `read_only`, it is created if necessary.
 
     Readers share a lock: on NFS, an exclusive one needs a file that is open for writing.
     Raises DataDirectoryError if the directory is not usable or another process holds the lock.
@@ -52,16 +52,16 @@ def lock(directory: Path, *, read_only: bool = False, disk: Disk = REAL_DISK) ->
         descriptor = disk.open_file(directory / LOCK_FILE, flags)
     except OSError as error:
         raise DataDirectoryError(
-            f"Cannot use the data directory {directory}: {error}. "
-            f"{fix_access(error)} You can also set RAFT_DATA_DIR to another one."
+            f"Cannot use the data directory {directory}: {error}. {fix_access(error)} You can also set RAFT_DATA_DIR "
+            "to another directory."
         ) from error
     try:
         disk.lock(descriptor, shared=read_only)
     except OSError as error:
         disk.close_file(descriptor)
         raise DataDirectoryError(
-            f"The data directory {directory} is locked by another process ({error.strerror}). "
-            "Stop that node, or set RAFT_DATA_DIR to another one."
+            f"The data directory {directory} is locked by another process ({error.strerror}). Stop that node, or set "
+            "RAFT_DATA_DIR to another directory."
         ) from error
     return descriptor
 
@@ -69,8 +69,8 @@ def lock(directory: Path, *, read_only: bool = False, disk: Disk = REAL_DISK) ->
 def load(directory: Path, cluster_id: str, node_id: str, disk: Disk = REAL_DISK) -> Identity | None:
     """Read the identity and check that it belongs to this node; None if the directory has none.
 
-    Raises DataDirectoryError for a directory of another node, another cluster or a newer format, and CorruptionError
-    for a damaged file.
+    Raises DataDirectoryError if the directory belongs to another node or cluster or has a newer format, and
+    CorruptionError if the file is corrupt.
     """
     path = directory / IDENTITY_FILE
     found = read(directory, disk)

@@ -1,7 +1,8 @@
-"""Rebuild the state machine while the log is read, so that a restart needs no more memory than running did.
+"""Rebuild the state machine while the log is read, so that a restart needs no more memory than normal operation.
 
-A snapshot can hold data that later entries delete. Loading it beside the whole log would therefore need more memory
-than the node ever used. Applying each entry as soon as a record shows that it is committed repeats the node's history.
+A snapshot can hold data that later entries delete. Loading it together with the whole log would therefore need more
+memory than the node ever used. Applying each entry as soon as a record shows that it is committed replays the node's
+history.
 """
 
 from collections import deque
@@ -12,11 +13,11 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry
 from raft_zmq.storage.replay import Replay
 
-ENTRY_MEMORY_BYTES = 150  # of an entry without its data
+ENTRY_MEMORY_BYTES = 150  # overhead per entry
 
 
 class Loadable(Protocol):
-    """What storage needs of a `state_machine.replica.Replica`."""
+    """The part of `state_machine.replica.Replica` that storage uses."""
 
     last_applied: int
     last_applied_term: int
@@ -27,7 +28,7 @@ class Loadable(Protocol):
 
 
 class Loader:
-    """Follows the records of the log, for a replica that has just restored the snapshot.
+    """Applies log records, as they are read, to a replica that has just restored the snapshot.
 
     Slow followers may need entries before the snapshot. The newest of them stay in memory, up to `old_bytes_max`.
     """
@@ -42,7 +43,7 @@ class Loader:
     def after_record(self, replay: Replay) -> None:
         self._limit_old_entries(replay)
         applied, committed = self._replica.last_applied, replay.hard_state.commit_index
-        # The log does not match a snapshot whose installation a crash interrupted (rule 20).
+        # The log does not match a snapshot whose installation was interrupted by a crash (rule 20).
         if committed > applied and replay.term_at(applied) == self._replica.last_applied_term:
             self._replica.apply(replay.entries[applied - replay.start_index : committed - replay.start_index])
 

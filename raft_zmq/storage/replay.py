@@ -1,4 +1,4 @@
-"""Read and check all records of the log, without changing it, and rebuild the state that they describe."""
+"""Read and check all log records, without modifying them, and rebuild the state that they describe."""
 
 import re
 from collections.abc import Callable, Sequence
@@ -45,8 +45,8 @@ class Replay:
         self.entries: list[Entry] = []
         self.segments: list[Segment] = []
         self.next_sequence = 1
-        self.last_record = b""  # its bytes; only this record may be missing on the physical disk
-        self.torn: StorageRepaired | None = None  # the incomplete record to cut at the end of the last segment
+        self.last_record = b""  # the only record that may not have reached the physical disk
+        self.torn: StorageRepaired | None = None  # the torn record to truncate at the end of the last segment
 
     @property
     def last(self) -> tuple[int, int]:
@@ -95,10 +95,10 @@ class Replay:
         first, next_index = entries[0].index, self.last[0] + 1
         indexes = [entry.index for entry in entries]
         if not 0 < first <= next_index or indexes != list(range(first, first + len(entries))):
-            raise ValueError(f"expected entries in order from {next_index} or an earlier one, found {indexes}")
+            raise ValueError(f"expected consecutive entries starting at or before {next_index}, found {indexes}")
         if first <= self.start_index:
-            # The previous entry and its term were in a segment that is deleted. The snapshot covers entries[0] too
-            # (see Wal.compact), so the log can start after entries[0].
+            # The previous entry and its term were in a segment that has been deleted. The snapshot covers entries[0]
+            # too (see Wal.compact), so the log can start after entries[0].
             self.start_index, self.start_term = first, entries[0].term
             self.entries = list(entries[1:])
         else:
@@ -141,8 +141,8 @@ def _read_segment(
     if is_newer(magic := reader.read(end, end + len(MAGIC)), MAGIC):
         raise NewerFormatError(path, end, f"expected {MAGIC!r}, found {magic!r}")
     if end == 0:
-        # A segment gets its name after the sync of its first record, so this is damage and no incomplete write.
-        raise CorruptionError(path, 0, "the segment's first record is damaged")
+        # A segment is renamed only after its first record is synced, so this is corruption, not a torn write.
+        raise CorruptionError(path, 0, "the segment's first record is corrupt")
     return start, end
 
 

@@ -1,4 +1,4 @@
-"""Read a segment of the log in slices, because a restart must fit in the memory limit beside the restored state."""
+"""Read a log segment in slices, so that a restart stays within the memory limit alongside the restored state."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -42,7 +42,7 @@ class SegmentReader:
         return data
 
     def torn_record(self, end: int, allocated_bytes: int) -> StorageRepaired | None:
-        """The record to cut after `end`, the end of the last valid one. Raises CorruptionError for damage."""
+        """Return the torn record after `end`, the end of the last valid one. Raises CorruptionError on corruption."""
         starts = range(end, allocated_bytes, SLICE_BYTES)
         slices = (self.read(start, min(start + SLICE_BYTES, allocated_bytes)) for start in starts)
         if self._size_bytes >= allocated_bytes and all(data == bytes(len(data)) for data in slices):
@@ -50,6 +50,6 @@ class SegmentReader:
         return check_tail(self._path, self.read(0, allocated_bytes), end, self._number, allocated_bytes)
 
     def _claimed_end(self, offset: int) -> int:
-        """The end of the record at this offset according to its header, which may be damaged."""
+        """The end of the record at this offset according to its header, which may be corrupt."""
         header = self.read(offset, offset + HEADER.size)
         return frame_end(offset, HEADER.unpack(header)[2]) if len(header) == HEADER.size else offset

@@ -1,8 +1,8 @@
 """The format of a snapshot file: blocks whose checksums form a chain (docs/storage.md has the table).
 
-Each checksum includes the checksum of the previous block, so a block is valid only at its place in its own file. The
-first block holds the metadata, the last one the number of chunks and the file size. A reader returns the same chunks
-that the writer was given.
+Each checksum includes the checksum of the previous block, so a block is valid only at its own position in its own file.
+The first block holds the metadata, the last one the number of chunks and the file size. A reader returns the same
+chunks that the writer was given.
 """
 
 import os
@@ -57,8 +57,8 @@ def encode_end(chunks: int, bytes_before: int) -> bytes:
 class SnapshotReader(AbstractContextManager["SnapshotReader"]):
     """A snapshot file opened for reading. It stays readable after a newer snapshot has replaced it.
 
-    Opening checks the first and the last block; `chunks` checks everything. Both raise CorruptionError for damage,
-    NewerFormatError for the file of a newer version, and StorageError when the disk fails.
+    Opening checks the first and the last block; `chunks` checks everything. Both raise CorruptionError on corruption,
+    NewerFormatError for a file from a newer version, and StorageError when the disk fails.
     """
 
     def __init__(self, path: Path, disk: Disk = REAL_DISK) -> None:
@@ -107,7 +107,7 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
         magic, _, data_bytes, crc = _BLOCK.unpack(header)
         if any(is_newer(magic, known) for known in (META, CHUNK, END)):
             raise NewerFormatError(self.path, offset, f"expected a block of version 1, found {magic!r}")
-        size_bytes = min(data_bytes, CHUNK_BYTES_MAX)  # a damaged header may have any size
+        size_bytes = min(data_bytes, CHUNK_BYTES_MAX)  # a corrupt header may claim any size
         data = self.read_at(offset + _BLOCK.size, size_bytes)
         if crc32(data, crc32(header[:_CHECKED_BYTES], previous_crc)) != crc:
             raise CorruptionError(self.path, offset, f"block {number} does not match its crc32 {crc:08x}")

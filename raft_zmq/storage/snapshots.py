@@ -1,7 +1,7 @@
 """Write, receive and open the snapshots of a data directory.
 
-A snapshot is written to a `.tmp` file, synced, renamed, and the directory synced (rule 28). Only then is the previous
-snapshot deleted. Opening the directory removes the temporary files that a crash left.
+A snapshot is written to a `.tmp` file, synced and renamed, and then the directory is synced (rule 28). Only then is the
+previous snapshot deleted. Opening the directory removes temporary files left by a crash.
 """
 
 import os
@@ -42,7 +42,7 @@ class SnapshotStore:
     """
 
     def __init__(self, directory: Path, disk: Disk) -> None:
-        """Find the newest snapshot, without changing anything. Raises CorruptionError if it is damaged."""
+        """Find the newest snapshot, without changing anything. Raises CorruptionError if it is corrupt."""
         self.directory = directory
         self.disk = disk
         self._lock = threading.Lock()  # also keeps a reader from opening a file that is being deleted
@@ -54,10 +54,10 @@ class SnapshotStore:
             with SnapshotReader(path, disk) as reader:
                 self.newest, self.newest_bytes = reader.meta, reader.total_bytes
             if path != self.path_of(self.newest):
-                raise CorruptionError(path, 0, f"the content is that of {self.path_of(self.newest).name}")
+                raise CorruptionError(path, 0, f"the contents belong to {self.path_of(self.newest).name}")
 
     def remove_leftovers(self) -> None:
-        """Delete the files that a crash left: temporary files and older snapshots."""
+        """Delete files left by a crash: temporary files and older snapshots."""
         for path in self.disk.files(self.directory):
             old = SNAPSHOT_NAME.fullmatch(path.name) and path != self.path_of(self.newest)
             if old or TEMPORARY_NAME.fullmatch(path.name):
@@ -125,7 +125,7 @@ class TemporaryFile:
         self._close()
 
     def remove(self) -> None:
-        """Delete the file, unless it has got its final name or is deleted already."""
+        """Delete the file, unless it has already been published or deleted."""
         if self._descriptor >= 0:
             self._close()
             self.disk.unlink(self.path)
@@ -138,8 +138,8 @@ class TemporaryFile:
 class SnapshotWriter(AbstractContextManager["SnapshotWriter"]):
     """Writes one snapshot: call `write` for each chunk, then `finish`. Leaving the context deletes an unfinished file.
 
-    All methods raise DiskFullError or StorageError, which change nothing else. The writer may run in any thread, but
-    only in one.
+    All methods raise DiskFullError or StorageError, with no other side effects. The writer may run in any single
+    thread.
     """
 
     def __init__(self, store: SnapshotStore, meta: SnapshotMeta, name: str = "") -> None:
@@ -195,8 +195,8 @@ class Receiver:
     def add(self, offset: int, data: bytes, install: Callable[[TemporaryFile], None] | None) -> None:
         """Write a part. With the last one, `install` checks the synced file and gives it its final name.
 
-        Raises PeerError if the part before this one is missing, and the errors of the disk and of `install`. These
-        delete the received bytes.
+        Raises PeerError if the part before this one is missing, and propagates errors from the disk and from `install`,
+        which discard the received bytes.
         """
         if offset == 0:
             self.abort()
@@ -219,23 +219,23 @@ class Receiver:
 
 
 class SnapshotReceiver(Receiver):
-    """Receives the snapshot of a leader."""
+    """Receives a snapshot from the leader."""
 
     def __init__(self, store: SnapshotStore) -> None:
         super().__init__(store.directory / "received.tmp", store.disk)
         self._store = store
 
     def receive(self, message: InstallSnapshot) -> bool:
-        """Write one chunk. Returns True after the last one, once the snapshot is checked, synced and the newest.
+        """Write one chunk. Returns True after the last one, once the snapshot is verified, synced and published.
 
-        Raises PeerError when the file is damaged; the leader then restarts the transfer.
+        Raises PeerError when the file is corrupt; the leader then restarts the transfer.
         """
         entry = message.last_index, message.last_term
         self.add(message.offset, message.data, partial(self._install, entry) if message.done else None)
         return message.done
 
     def hand_over(self) -> "SnapshotReceiver":
-        """A receiver that owns the chunks so far, for another thread."""
+        """Return a receiver that takes over the chunks received so far, for use in another thread."""
         other = SnapshotReceiver(self._store)
         other._file, self._file = self._file, None
         return other
@@ -246,7 +246,7 @@ class SnapshotReceiver(Receiver):
         except NewerFormatError as error:
             raise PeerError(f"snapshot of {entry} from a newer version: {error}") from error
         except CorruptionError as error:
-            raise PeerError(f"snapshot of {entry}: the received file is damaged: {error.reason}") from error
+            raise PeerError(f"snapshot of {entry}: the received file is corrupt: {error.reason}") from error
         if (meta.index, meta.term) != entry:
             raise PeerError(f"expected a snapshot of {entry}, received one of {(meta.index, meta.term)}")
         file.publish(self._store, meta)

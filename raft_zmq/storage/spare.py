@@ -1,4 +1,4 @@
-"""Allocate the next segment of the log in advance, so that a full disk is detected early.
+"""Preallocate the next log segment, so that a full disk is detected early.
 
 The file becomes part of the log when the log renames it.
 """
@@ -24,7 +24,7 @@ class SpareSegment:
         self._size_bytes = 0  # allocated
 
     def prepare(self, size_bytes: int) -> None:
-        """Allocate the file, unless that was done before. `take` tries again after an error, and raises it."""
+        """Allocate the file if necessary, ignoring errors. `take` retries and raises them."""
         with contextlib.suppress(StorageError):
             self._allocate(size_bytes)
 

@@ -24,21 +24,21 @@ from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.storage.snapshots import TEMPORARY_NAME, Receiver, SnapshotReceiver, SnapshotStore, SnapshotWriter
 from raft_zmq.storage.wal import Wal
 
-SENT_CHUNK_BYTES = 1 << 20  # of a snapshot, in one message to a follower
-OUTDATED_FILE = "OUTDATED"  # the ID of the cluster that was recovered from the data of another node
+SENT_CHUNK_BYTES = 1 << 20  # snapshot bytes per message to a follower
+OUTDATED_FILE = "OUTDATED"  # holds the ID of the cluster that was recovered from another node's data
 COPY_FILE = "copy.tmp"
-DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all files with data
+DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all data files
 _DATA_NAME = re.compile(r"identity\.json|contacts\.json|wal-\d+\.log|wal\.spare|snapshot-\d+-\d+\.snap|OUTDATED|BACKUP")
 
 
 class Storage(contextlib.AbstractContextManager["Storage"]):
     """The data directory of a running node.
 
-    `stored` is the state from which the core starts; the node deletes it then. `wal` is the log, `snapshots` has the
-    newest snapshot, `receiver` assembles one from a leader, and `backup_receiver` one from a client. `repairs` lists
-    the changes made on disk at the start. `successor` is the ID of a cluster that was recovered from the data of
-    another node, which makes this data outdated. Every method may raise StorageError, which stops the node, and
-    DiskFullError, after which nothing has changed.
+    `stored` is the state from which the core starts; the node drops it afterward. `wal` is the log, `snapshots` holds
+    the newest snapshot, `receiver` assembles one from a leader, and `backup_receiver` one from a client. `repairs`
+    lists the changes made on disk at startup. `successor` is the ID of a cluster that was recovered from another node's
+    data, which makes this data outdated. Every method may raise StorageError, which stops the node, and DiskFullError,
+    after which nothing has changed.
     """
 
     def __init__(
@@ -53,11 +53,11 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         replica: Loadable | None = None,
         old_bytes_max: float = math.inf,
     ) -> None:
-        """Lock the directory, check its owner, read the data and cut a torn record. Creates missing files.
+        """Lock the directory, check its owner, read the data and truncate a torn record. Creates missing files.
 
-        A `replica` gets the snapshot and the committed entries while they are read (loading.py).
-        Raises DataDirectoryError if the node cannot use the directory and CorruptionError if data is damaged; both
-        leave the directory unchanged. Also raises DiskFullError and StorageError.
+        A `replica` receives the snapshot and the committed entries while they are read (loading.py). Raises
+        DataDirectoryError if the node cannot use the directory and CorruptionError if data is corrupt; both leave the
+        directory unchanged. Also raises DiskFullError and StorageError.
         """
         self._directory = directory = Path(data_dir)
         self._disk = disk = disk or Disk()
@@ -97,16 +97,16 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
 
     def discard(self) -> None:
         """Make the next start delete all data, even after a crash."""
-        with contextlib.suppress(FileNotFoundError):  # somebody has deleted the directory
+        with contextlib.suppress(FileNotFoundError):  # the directory was deleted
             write_durably(self._disk, self._directory / DISCARDED_FILE, b"")
 
     def mark_outdated(self, successor: str) -> None:
-        """Remember that the cluster was recovered from the data of another node."""
+        """Remember that the cluster was recovered from another node's data."""
         with storage_errors(self._directory):
             write_durably(self._disk, self._directory / OUTDATED_FILE, successor.encode())
 
     def use_newest_format(self, protocol_version: int = FORMAT_VERSION) -> None:
-        """Keep releases without this protocol version from opening the directory: they would skip its entries."""
+        """Stop releases that lack this protocol version from opening the directory, as they would skip entries."""
         if self.identity.format < protocol_version:
             newest = msgspec.structs.replace(self.identity, format=protocol_version)
             with storage_errors(self._directory):
@@ -115,18 +115,19 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
     def compact(self, first_index_to_keep: int, *, sending: bool = False) -> None:
         """Delete the segments that end before this index and that the snapshot covers.
 
-        Unless `sending`, also close the snapshot that was sent last. An old snapshot takes disk space while it is open.
+        Unless `sending`, also close the snapshot that was sent last. An old snapshot keeps using disk space while it is
+        open.
         """
         if not sending:
             self._close_sending()
         self.wal.compact(min(first_index_to_keep, self.snapshots.newest.index + 1))
 
     def snapshot_writer(self, index: int, term: int, membership: Membership) -> SnapshotWriter:
-        """Start to write a snapshot of the state after the entry (index, term). The writer may run in any thread."""
+        """Start writing a snapshot of the state after the entry (index, term). The writer may run in any thread."""
         return SnapshotWriter(self.snapshots, SnapshotMeta(index, term, membership))
 
     def copy_writer(self, index: int, term: int, membership: Membership) -> SnapshotWriter:
-        """Start to write a copy of the data for a client. The directory may have been deleted while the node ran."""
+        """Start writing a copy of the data for a client. The directory may have been deleted at runtime."""
         with storage_errors(self._directory):
             self._disk.make_directory(self._directory)
         return SnapshotWriter(self.snapshots, SnapshotMeta(index, term, membership), COPY_FILE)
@@ -192,9 +193,9 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
 
 
 def _empty(directory: Path, disk: Disk) -> None:
-    """Delete the node's own files. The directory may contain others, such as the keys, or `lost+found` of the disk.
+    """Delete the node's own files. The directory may contain others, such as the keys, or `lost+found`.
 
-    DISCARDED goes last, so that the next start continues after a crash.
+    DISCARDED is deleted last, so that the next start resumes the cleanup after a crash.
     """
     for path in disk.files(directory):
         if _DATA_NAME.fullmatch(path.name) or TEMPORARY_NAME.fullmatch(path.name):

@@ -1,8 +1,8 @@
-"""Check the bytes after the last valid record: unused, a torn write, or damage (rule 26).
+"""Classify the bytes after the last valid record as unused, a torn write, or corruption (rule 26).
 
-A torn write is one that a crash interrupted. Only the last record can be torn, because each record is synced before
-the next one is written. The node never acknowledged a torn record, so the record is cut. Every other invalid record was
-synced: it is damage, and nothing is cut.
+A torn write is one that a crash interrupted. Only the last record can be torn, because each record is synced before the
+next one is written. The node never acknowledged a torn record, so the record is truncated. Any other invalid record had
+been synced, so it is corrupt and nothing is truncated.
 
 A record with a valid end mark and a sector of zeros can be either, as a client may have written those zeros. It counts
 as torn.
@@ -18,9 +18,9 @@ _ZEROS = bytes(1 << 16)
 
 
 def check_tail(path: Path, data: bytes, end: int, segment: int, segment_bytes: int) -> StorageRepaired | None:
-    """The torn record to cut after `end`, the end of the last valid record; None if there is none.
+    """Return the torn record to truncate after `end`, the end of the last valid record, or None.
 
-    `segment_bytes` is the allocated size of the file. Raises CorruptionError for damage.
+    `segment_bytes` is the allocated size of the file. Raises CorruptionError on corruption.
     """
     if len(data) < segment_bytes:  # later records may be missing
         raise CorruptionError(path, end, f"expected a file of {segment_bytes} bytes, found {len(data)}")
@@ -30,10 +30,10 @@ def check_tail(path: Path, data: bytes, end: int, segment: int, segment_bytes: i
     with memoryview(data) as view:
         later = _find_valid_record(data, view, end, segment)
         if later is not None:
-            raise CorruptionError(path, end, f"the record is damaged; a valid record follows at {later}")
-        # A torn record may follow, or the damaged header may have a wrong length.
+            raise CorruptionError(path, end, f"the record is corrupt; a valid record follows at {later}")
+        # A torn record may follow, or the corrupt header may have a wrong length.
         if any(_complete(view, end, until, segment) for until in (_claimed_end(view, end), written)):
-            raise CorruptionError(path, end, "the record is damaged, though it was written completely")
+            raise CorruptionError(path, end, "the record is corrupt, although it was written completely")
     reason = "the last record is incomplete: it was never synced"
     return StorageRepaired(file=path.name, offset=end, bytes=written - end, reason=reason)
 

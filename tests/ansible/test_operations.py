@@ -84,7 +84,7 @@ def test_backup_is_restored(play, tmp_path):
         assert f"{tmp_path}/my backup can be restored: 1 keys" in done.output, done.output
         rejected = play(f"{ROOT}/playbooks/restore.yml", **options)
         assert rejected.returncode != 0
-        assert "n1 has data of a cluster, which stays as it is." in rejected.output
+        assert "n1 already has cluster data, so nothing was changed." in rejected.output
         cluster.kill("n1")
         cluster.wipe("n1")
         cluster.start("n1")

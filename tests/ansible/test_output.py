@@ -120,7 +120,7 @@ def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: 
 
 def test_restart_that_kubernetes_does_not_count_is_explained(capsys: pytest.CaptureFixture[str]) -> None:
     """A killed node starts again in its container, so `kubectl get pods` shows no restart."""
-    with ScenarioLog("client", "", "").step("kill the leader raft-0 while 2 clients work", ""):
+    with ScenarioLog("client", "", "").step("kill the leader raft-0 while 2 clients are running", ""):
         pass
     tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "main.yml").read_text())
     steps = next(task["vars"]["scenario_steps"] for task in tasks if "scenario_steps" in task.get("vars", {}))

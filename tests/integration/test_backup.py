@@ -58,7 +58,7 @@ def test_backups_make_room_for_the_next_one(small_disk, start_cluster, tmp_path)
         assert saved.returncode == 0, saved
         time.sleep(1)  # the next name
         (backups / "20240101T000000Z.backup.part").write_bytes(bytes(300_000))
-    assert "because the disk has no space for another backup" in saved.stdout
+    assert "to make room for the new backup" in saved.stdout
     newest = max(backups.glob("*.backup"))
     assert len(list(backups.glob("*.backup"))) == 3
     assert "can be restored" in cluster.raftctl("backup", "check", str(newest)).stdout
@@ -66,7 +66,7 @@ def test_backups_make_room_for_the_next_one(small_disk, start_cluster, tmp_path)
     with cluster.client() as client:
         client.put(b"larger", bytes(3_000_000))
     failed = cluster.raftctl("backup", "--keep=7", str(backups))
-    assert (failed.returncode, "no space left on device. Free some space there" in failed.stderr) == (2, True), failed
+    assert (failed.returncode, "no space left on device. Free up some space" in failed.stderr) == (2, True), failed
     assert len(list(backups.iterdir())) == 3, "no backup is deleted in vain"
 
 

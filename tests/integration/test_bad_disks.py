@@ -51,7 +51,7 @@ def test_damaged_node_is_rejected_and_rejoins_without_data(start_cluster):
         damage_log(directory)
         for command in (["--config", str(cluster.directory / f"{name}.yaml")], ["--check-data", str(directory)]):
             rejected = run_node(*command)
-            assert (rejected.returncode, "the record is damaged" in rejected.stderr) == (1, True), rejected
+            assert (rejected.returncode, "the record is corrupt" in rejected.stderr) == (1, True), rejected
         cluster.wipe(name)
         cluster.start(name)
         cluster.wait_for_voters(*cluster.names)

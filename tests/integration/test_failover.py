@@ -29,7 +29,7 @@ def test_second_cluster_in_a_folder_is_rejected(start_cluster):
     command = [sys.executable, "-m", "raft_zmq.cli.ctl", "local", "up", "--nodes", "1", "--dir", str(cluster.directory)]
     result = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
     assert result.returncode == 2
-    assert "run already" in result.stderr
+    assert "are already running" in result.stderr
     assert cluster.pid("n1"), "the running cluster is not affected"
 
 

@@ -111,7 +111,7 @@ def test_unreadable_keys_change_nothing_and_are_logged_once(cluster):
     with cluster.client() as client:
         client.put(b"key", b"still accepted")
         statuses = [client.status(cluster.address(name)) for name in cluster.names]
-    assert "Invalid keys folder: n1, n2, n3." in " ".join(health(statuses))
+    assert "Invalid keys directory: n1, n2, n3." in " ".join(health(statuses))
     write(cluster, "clients.yaml", ADMIN + APP)
     assert not any(status["invalid_keys"] for status in cluster.statuses().values())
     assert [len(complaints(name)) for name in cluster.names] == [1, 1, 1]

@@ -72,7 +72,7 @@ def test_stopped_cluster_restarts_with_new_settings(folder):
         found = settings_of(folder, name)
         assert (found["log_level"], found["fault_injection"]) == ("warning", True)
     local.down(folder)
-    with pytest.raises(SettingsError, match=r"cluster with other nodes: x, y\. To start that cluster"):
+    with pytest.raises(SettingsError, match=r"cluster with different nodes: x, y\. To start that cluster"):
         local.up(folder, ["x"])
 
 
@@ -83,7 +83,7 @@ def test_cluster_that_lost_its_majority_is_not_started_again(folder, names, lost
     local.down(folder)
     for name in lost:
         shutil.rmtree(folder / name)
-    with pytest.raises(RaftLabError, match=rf"{', '.join(lost)} lost their data.*put the data back"):
+    with pytest.raises(RaftLabError, match=rf"{', '.join(lost)} lost their data.*restore their data directories"):
         local.up(folder)
 
 
@@ -106,7 +106,7 @@ def test_backup_starts_a_cluster_that_lost_all_data(folder, tmp_path):
 @pytest.mark.parametrize("name", ["client.yaml", "n2.yaml"])
 def test_files_of_the_user_stay(tmp_path, name):
     (tmp_path / name).write_text("mine")
-    with pytest.raises(SettingsError, match=f"would replace .*{name}. Choose another folder"):
+    with pytest.raises(SettingsError, match=f"would overwrite .*{name}. Choose another directory"):
         local.up(tmp_path)
     assert [path.read_text() for path in tmp_path.iterdir()] == ["mine"]
 
@@ -134,7 +134,7 @@ def test_copied_folder_never_touches_the_original(folder, tmp_path):
     for file in folder.glob("*.pid"):
         shutil.copy(file, copy)
     assert running(copy) == []
-    with pytest.raises(SettingsError, match="If this folder is a copy, stop the original cluster"):
+    with pytest.raises(SettingsError, match="If this directory is a copy, stop the original cluster"):
         local.up(copy)
     local.kill(folder, "n1")
     wait_for_ports(folder, "n1")
@@ -158,7 +158,7 @@ def test_node_stops_cleanly_and_starts_again(folder):
     local.stop(folder, "n1")
     assert running(folder) == []
     assert '"node_stopped"' in (folder / "n1.log").read_text()
-    with pytest.raises(RaftLabError, match="Node n1 does not run"):
+    with pytest.raises(RaftLabError, match="Node n1 is not running"):
         local.kill(folder, "n1")
     local.start(folder, "n1")
     assert running(folder) == ["n1"]
@@ -168,7 +168,7 @@ def test_start_names_the_port_that_another_program_took(folder):
     port = local.up(folder, ["n1"]).nodes[0].peer_port
     local.stop(folder, "n1")
     wait_for_ports(folder, "n1")
-    taken = pytest.raises(SettingsError, match=f"another program uses port {port} of node n1. Stop that program")
+    taken = pytest.raises(SettingsError, match=f"port {port} of node n1 is in use by another program. Stop")
     with socket.create_server((HOST, port)), taken:
         local.start(folder, "n1")
 

@@ -23,7 +23,7 @@ def run(directory: Path, command: str) -> "subprocess.CompletedProcess[str]":
     def has_result() -> bool:
         """A node has only a second to respond to `raftctl status`."""
         runs.append(subprocess.run(["sh", "-c", command], capture_output=True, text=True, cwd=ROOT, env=environment))
-        return "No node responds" not in runs[-1].stderr
+        return "No node responded" not in runs[-1].stderr
 
     wait_until(has_result, "a response of the node")
     return runs[-1]
@@ -44,13 +44,13 @@ def test_old_commands(cluster):
         return done.stdout
 
     assert "leader" in old("raftctl local status --dir $C", "raftctl --config DIR/client.yaml status")
-    assert json.loads(old("raftctl local status --dir $C --json", "old name"))[0]["status"]["role"] == "leader"
+    assert json.loads(old("raftctl local status --dir $C --json", "is deprecated"))[0]["status"]["role"] == "leader"
     run(cluster.directory, "raftctl local stop --dir $C n1")
     old("raftctl local status --dir $C", "Not running: n1", 1)
     data = "$C/n1"
-    assert "No damage" in old(f"raft-node check {data}", "raft-node --check-data")
-    assert "No damage" in old(f"RAFT_DATA_DIR={data} raft-node check", "raft-node --check-data")
-    assert "No damage" in old(f"raft-node repair {data} --keep-identity", "raft-node --check-data")
+    assert "No corruption" in old(f"raft-node check {data}", "raft-node --check-data")
+    assert "No corruption" in old(f"RAFT_DATA_DIR={data} raft-node check", "raft-node --check-data")
+    assert "No corruption" in old(f"raft-node repair {data} --keep-identity", "raft-node --check-data")
     old("raftctl local cont --dir $C n1", "`resume` after `pause`, and `start` after `stop`")
     cluster.pause("n1")
     old("raftctl local cont --dir $C n1", "`resume`")

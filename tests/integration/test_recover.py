@@ -14,13 +14,11 @@ def test_one_node_continues_the_cluster(start_cluster, program):
     cluster.wipe("n2")
     if program == "raft-node":
         recovered = run_node("--recover", str(cluster.directory / "n1"))
-        assert "Start it, and then n2 with empty data directories" in recovered.stdout, recovered
+        assert "Start that node, then start n2 with empty data directories" in recovered.stdout, recovered
     cluster.start("n1", "n2")
     if program == "raftctl":
         recovered = cluster.raftctl("recover", "--yes")
-        assert (recovered.returncode, "The cluster runs with the data of n1." in recovered.stdout) == (0, True), (
-            recovered
-        )
+        assert (recovered.returncode, "The cluster was recovered from n1." in recovered.stdout) == (0, True), recovered
     cluster.wait_for_voters("n1", "n2")
     with cluster.client() as client:
         assert client.get(b"key") == b"acknowledged"

@@ -73,15 +73,18 @@ def test_complete_backup_is_described(backup: Path, run_command: RunCommand) -> 
 @pytest.mark.parametrize(
     ("harm", "found"),
     [
-        (lambda _: b"", "is empty, because the command that should write it failed. Use another backup"),
+        (lambda _: b"", "is empty, because the command that should have written it failed. Use another backup"),
         (lambda data: data[:-40], "the last block is missing: the file is incomplete. Copy it again"),
-        (lambda data: data[:60] + b"?" + data[61:], "is damaged at offset "),
-        (gzip.compress, "is packed. Unpack it first: `gzip -dc "),
-        (in_archive, "is an archive. Unpack it first: `tar -xf "),
-        (lambda _: b"<!DOCTYPE html>\n<title>502</title>", "is no backup, but a text: '<!DOCTYPE html> <title>502"),
-        (lambda _: b"\x89PNG\r\n\x1a\n" + bytes(99), "is no backup: it begins with b'\\x89PNG"),
-        (through_terminal, "is damaged, probably by a terminal. This command repairs it: "),
-        (lambda data: data.decode("latin-1").encode("utf-16"), "was damaged by PowerShell"),
+        (lambda data: data[:60] + b"?" + data[61:], "is corrupt at offset "),
+        (gzip.compress, "is compressed. Decompress it first: `gzip -dc "),
+        (in_archive, "is an archive. Extract it first: `tar -xf "),
+        (
+            lambda _: b"<!DOCTYPE html>\n<title>502</title>",
+            "is not a backup, but a text file: '<!DOCTYPE html> <title>502",
+        ),
+        (lambda _: b"\x89PNG\r\n\x1a\n" + bytes(99), "is not a backup: it begins with b'\\x89PNG"),
+        (through_terminal, "is corrupt, probably because it passed through a terminal. To repair it, run "),
+        (lambda data: data.decode("latin-1").encode("utf-16"), "was corrupted by PowerShell"),
     ],
     ids=["empty", "cut", "one byte", "gzip", "tar", "error page", "other format", "terminal", "PowerShell"],
 )
@@ -125,13 +128,13 @@ def test_node_chooses_no_name_for_the_user(harm: Change, backup: Path) -> None:
     ("arguments", "found"),
     [
         (["check"], "Expected `raftctl backup FILE` or `raftctl backup check FILE`"),
-        (["check", "{}/missing"], "There is no file"),
-        (["check", "-"], "- is a pipe, but the check reads a backup from both ends. Save it to a file"),
+        (["check", "{}/missing"], "does not exist"),
+        (["check", "-"], "- is a pipe, but the check needs a seekable file. Save the backup to a file"),
         (["check", "{}"], "is a folder without backups"),
-        (["{}"], "is a folder. Add the name of a file for a backup"),
+        (["{}"], "is a directory. Specify a file name for a backup"),
         (["{}/notes.txt"], "notes.txt exists, and is not a backup. Choose another name"),
         (["/dev/null"], "/dev/null is not a regular file. Choose"),
-        (["--keep=7", "{}/missing/folder"], "Cannot create the folder"),
+        (["--keep=7", "{}/missing/folder"], "Cannot create the directory"),
     ],
 )
 def test_other_files_stay(arguments: list[str], found: str, tmp_path: Path, run_command: RunCommand) -> None:
@@ -190,7 +193,7 @@ def test_terminal_is_no_way_for_a_backup(command: str, tmp_path: Path) -> None:
     done = subprocess.run(arguments, stdin=terminal, stdout=terminal, stderr=subprocess.PIPE, check=False, timeout=60)
     os.close(main)
     os.close(terminal)
-    assert (done.returncode, b"A terminal would damage the data" in done.stderr) == (2, True), done
+    assert (done.returncode, b"A terminal would corrupt the data" in done.stderr) == (2, True), done
 
 
 def test_backup_is_saved_through_a_link(backup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -38,7 +38,7 @@ def data(tmp_path: Path) -> Path:
 def test_check_finds_no_damage_in_a_sound_directory(data):
     result = node("--check-data", data)
     assert result.exit_code == 0, result.output
-    assert result.output == "No damage found. The last entry has index 200 and term 1.\n"
+    assert result.output == "No corruption found. The last entry has index 200 and term 1.\n"
 
 
 def test_a_torn_record_is_no_damage(data):
@@ -48,7 +48,7 @@ def test_a_torn_record_is_no_damage(data):
     overwrite(last, content[: end - 30] + bytes(len(content) - end + 30))
     result = node("--check-data", data)
     assert result.exit_code == 0, result.output
-    assert "No damage" in result.output
+    assert "No corruption" in result.output
 
 
 @pytest.mark.parametrize("name", ["identity.json", "snapshot-50-1.snap", "wal-0000000002.log"])

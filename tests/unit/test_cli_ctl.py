@@ -69,7 +69,7 @@ def test_values_may_start_with_a_minus_sign(run, value):
 
 def test_misspelled_option_is_no_value(run):
     code, _, err = run("put", "k", "--jsn")
-    assert (code, "No such option: --jsn" in err, "write `--` before" in err) == (2, True, True)
+    assert (code, "No such option: --jsn" in err, "put `--` before" in err) == (2, True, True)
     assert run("scan", "--limt=5")[0] == 2
     assert run("put", "--", "--k", "--json") == (0, "ok\n", "")
     assert run("get", "--", "--k") == (0, "--json\n", "")
@@ -227,7 +227,7 @@ def test_status_shows_the_node(run, node):
     headline, row, _, health = out.splitlines()
     assert headline.split()[:4] == ["NODE", "ROLE", "TERM", "LEADER"]
     assert row.split()[:4] == ["a", "leader", "1", "a"]
-    assert health == "1 of 1 voters respond. The cluster tolerates no failures."
+    assert health == "1 of 1 voters responding. The cluster tolerates no failures."
 
 
 def test_status_shows_versions_that_differ():

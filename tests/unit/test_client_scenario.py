@@ -34,7 +34,7 @@ def test_every_step_passes_with_a_correct_node(node, tmp_path, capsys):
     assert text.endswith(f"RESULT: passed, {len(steps)} of {len(steps)} steps passed\n")
     assert len(steps) >= 14
     assert "\x1b" not in text
-    assert "sent 3 times with equal session and number → [1, 1, 1]" in text
+    assert "sent 3 times with the same session and sequence number → [1, 1, 1]" in text
     lines = [json.loads(line) for line in (tmp_path / "history.jsonl").read_text().splitlines()]
     assert {line["client"] for line in lines} >= {"client-t", "tb-0", "tb-1"}
     assert sum(line["op"] == "put" and line["client"] == "client-t" for line in lines) == 3
@@ -51,7 +51,7 @@ def test_leader_that_survives_fails_the_step(node, tmp_path, command, problem):
     Leader(node)
     _, steps = run_scenario(tmp_path, node, kill_leader=command)
     (failed,) = (step for step in steps if not step.passed)
-    assert failed.title == "kill the leader a while 2 clients work"
+    assert failed.title == "kill the leader a while 2 clients are running"
     assert failed.got.startswith(problem)
 
 

@@ -47,7 +47,7 @@ def test_page_shows_all_nodes_after_first_refresh() -> None:
     network.view(0.0)
     shown = network.view(0.2)
     assert shown["responding"] == ["n1", "n2", "n3"]
-    assert shown["health"] == ["3 of 3 voters respond. The cluster tolerates 1 failure."]
+    assert shown["health"] == ["3 of 3 voters responding. The cluster tolerates 1 failure."]
     assert [member["events"][0][2] for member in shown["members"]] == [f"{name} started" for name in NODES]
 
 

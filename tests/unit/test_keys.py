@@ -179,7 +179,7 @@ def test_a_lack_of_open_files_does_not_suggest_new_keys(read: Callable[[Path], o
     with (
         mock.patch.object(Path, "read_text", side_effect=error),
         mock.patch.object(Path, "read_bytes", side_effect=error),
-        pytest.raises(SettingsError, match="raise the limit on open files") as caught,
+        pytest.raises(SettingsError, match="raise the open file limit") as caught,
     ):
         read(folder)
     assert "generate" not in str(caught.value)

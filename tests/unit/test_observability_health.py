@@ -17,21 +17,21 @@ def survey(
 
 
 FIVE = ("n1", "n2", "n3", "n4", "n5")
-REMOVE = "If a node never returns, run `raftctl members remove NODE`."
+REMOVE = "If a node is permanently lost, run `raftctl members remove NODE`."
 
 
 @pytest.mark.parametrize(
     ("nodes", "start"),
     [
-        (survey(), "3 of 3 voters respond. The cluster tolerates 1 failure."),
-        (survey(names=FIVE), "5 of 5 voters respond. The cluster tolerates 2 failures."),
-        (survey(("n2",)), f"2 of 3 voters respond. The cluster tolerates no failures. Start n2. {REMOVE}"),
-        (survey(("n1", "n3"), leader_id=""), "No majority: 1 of 3 voters respond, 1 more must respond before"),
-        (survey(("n1",), leader_id=""), "No leader, although 2 of 3 voters respond"),
+        (survey(), "3 of 3 voters responding. The cluster tolerates 1 failure."),
+        (survey(names=FIVE), "5 of 5 voters responding. The cluster tolerates 2 failures."),
+        (survey(("n2",)), f"2 of 3 voters responding. The cluster tolerates no failures. Start n2. {REMOVE}"),
+        (survey(("n1", "n3"), leader_id=""), "No majority: 1 of 3 voters responding; 1 more must respond before"),
+        (survey(("n1",), leader_id=""), "No leader (2 of 3 voters responding)"),
         (survey(("n2", "n3"), outgoing=("n1",)), "No majority"),  # a change needs both majorities
         (
             survey(voters=()),
-            "In no cluster: n1, n2, n3. If the cluster has never run, start it with `raftctl init`.",
+            "Not in a cluster: n1, n2, n3. If the cluster has never run, start it with `raftctl init`.",
         ),
     ],
 )
@@ -43,7 +43,7 @@ def test_first_problem_of_a_cluster(nodes, start):
 def test_voters_come_from_the_newest_leader():
     nodes = survey()
     leader = msgspec.structs.replace(nodes[0], role="leader", term=9, voters=FIVE)
-    found = f"3 of 5 voters respond. The cluster tolerates no failures. Start n4 and n5. {REMOVE}"
+    found = f"3 of 5 voters responding. The cluster tolerates no failures. Start n4 and n5. {REMOVE}"
     assert health([leader, *nodes[1:]]) == [found]
 
 
@@ -52,7 +52,9 @@ def test_node_of_another_cluster_does_not_count():
     leader, *others = survey()
     leader = msgspec.structs.replace(leader, role="leader", peers=STATUS.peers)
     (line,) = health([leader, *others])
-    assert line.startswith("2 of 3 voters respond. The cluster tolerates no failures. n3: running, but without")
+    assert line.startswith(
+        "2 of 3 voters responding. The cluster tolerates no failures. n3: running, but not connected"
+    )
 
 
 def test_full_memory_and_disk_are_shown():
@@ -64,21 +66,23 @@ def test_full_memory_and_disk_are_shown():
 def test_a_voter_with_other_keys_needs_no_start():
     """It runs, but rejects the keys of the client and of the other nodes."""
     majority, keys = health(survey(("n2",), other_keys=("n2",)))
-    assert majority == "2 of 3 voters respond. The cluster tolerates no failures."
-    assert keys.startswith("Other keys: n2. All nodes need the same `cluster.secret`")
+    assert majority == "2 of 3 voters responding. The cluster tolerates no failures."
+    assert keys.startswith("Mismatched keys: n2. All nodes need the same `cluster.secret`")
     lost, _ = health(survey(("n2", "n3"), other_keys=("n2",), leader_id=""))
     assert lost.endswith("Start n3, or repair the network.")
 
 
 def test_a_mistake_in_the_keys_folder_is_shown():
     """A client could still have access that its operator has revoked."""
-    assert health(survey(invalid_keys=True))[1].startswith("Invalid keys folder: n1, n2, n3. The old keys and clients")
+    assert health(survey(invalid_keys=True))[1].startswith(
+        "Invalid keys directory: n1, n2, n3. The old keys and clients"
+    )
 
 
 def test_different_data_is_reported():
     first, second, third = survey()
     other = msgspec.structs.replace(second, digest="f" * 16)
-    assert health([first, other, third])[1].startswith("Different data: n2 and n1 have")
+    assert health([first, other, third])[1].startswith("Diverged data: n2 and n1 have")
     behind = msgspec.structs.replace(other, last_applied=other.last_applied - 1)
     assert len(health([first, behind, third])) == 1
 
@@ -96,7 +100,7 @@ def test_a_voter_of_a_second_cluster_has_no_problem_with_the_network():
     leader = msgspec.structs.replace(leader, role="leader", peers=STATUS.peers, bootstrap_id="new")
     second = msgspec.structs.replace(second, bootstrap_id="new")
     majority, clusters = health([leader, second, msgspec.structs.replace(third, bootstrap_id="old", last_applied=1)])
-    assert majority == "2 of 3 voters respond. The cluster tolerates no failures."
+    assert majority == "2 of 3 voters responding. The cluster tolerates no failures."
     assert clusters.startswith("Two clusters: n3 and n1")
 
 
@@ -106,7 +110,7 @@ def test_outdated_node_does_not_count():
     second, third = (msgspec.structs.replace(one, outdated=True, term=99) for one in (second, third))
     recovered = msgspec.structs.replace(recovered, voters=("n1",))
     majority, outdated = health([recovered, second, third])
-    assert majority.startswith("1 of 1 voters respond.")
+    assert majority.startswith("1 of 1 voters responding.")
     assert outdated.startswith("n2, n3: outdated data")
     assert len(health([second, third])) == 1
 
@@ -115,14 +119,14 @@ def test_nodes_outside_a_cluster_are_named():
     nodes = survey()
     new = msgspec.structs.replace(nodes[1], node_id="n4", voters=())
     removed = msgspec.structs.replace(nodes[1], node_id="n5")
-    assert health([*nodes, new, removed])[1:] == ["In no cluster: n4, n5. Add it with `raftctl members add`."]
+    assert health([*nodes, new, removed])[1:] == ["Not in a cluster: n4, n5. Add it with `raftctl members add`."]
 
 
 def test_member_with_an_empty_disk_has_no_vote():
     *wiped, last = (msgspec.structs.replace(status, leader_id="") for status in survey())
     wiped = [msgspec.structs.replace(status, voters=(), last_log_index=0) for status in wiped]
     majority, disks = health([*wiped, last])
-    assert majority.startswith("No majority: n1, n2 lost the data.")
+    assert majority.startswith("No majority: n1, n2 lost their data.")
     assert disks.startswith("Empty disk: n1, n2.")
 
 
@@ -131,7 +135,7 @@ def test_removed_nodes_with_empty_disks_lost_no_data():
     *wiped, last = (msgspec.structs.replace(status, leader_id="") for status in survey(names=("n1", "n2", "n3", "n4")))
     wiped = [msgspec.structs.replace(status, voters=(), last_log_index=0) for status in wiped]
     last = msgspec.structs.replace(last, voters=("n1", "n2", "n4"))
-    assert health([*wiped, last])[0].startswith("No majority: n1, n2 lost the data.")
+    assert health([*wiped, last])[0].startswith("No majority: n1, n2 lost their data.")
 
 
 def test_no_response_gives_no_sentence():

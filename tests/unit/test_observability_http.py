@@ -136,7 +136,7 @@ def test_node_outside_a_cluster_reports_its_status(voters):
     with serving(lambda: waiting) as port:
         code, _, body = get(port, "/readyz")
     assert code == 503
-    assert "waits for `raftctl init` or `raftctl members add`" in body
+    assert "waiting for `raftctl init` or `raftctl members add`" in body
 
 
 def test_failed_thread_start_ends_only_its_request(monkeypatch, capfd):

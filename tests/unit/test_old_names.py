@@ -75,7 +75,7 @@ def test_moved_module_has_its_old_name(old, new):
     module = import_module(new)
     spec = module.__spec__
     sys.modules.pop(old, None)
-    with pytest.warns(FutureWarning, match=f"^{old} is an old name. Use {new}.$"):
+    with pytest.warns(FutureWarning, match=f"^{old} is deprecated. Use {new}.$"):
         assert import_module(old) is module
     assert import_module(old) is module
     assert module.__spec__ is spec
@@ -179,7 +179,7 @@ def test_state_machine_can_apply_lists(kind):
 def test_key_value_store_applies_a_list():
     store = KeyValueStore()
     operations = [encode(Put(b"k", b"1")), encode(Increment(b"k", 2))]
-    outcomes = warns_once(lambda: store.apply(operations), "for each operation")
+    outcomes = warns_once(lambda: store.apply(operations), "once per operation")
     assert [msgspec.msgpack.decode(outcome, type=Outcome).output for outcome in outcomes] == [None, 3]
 
 
@@ -192,7 +192,7 @@ def test_retired_settings_have_no_effect(tmp_path):
     settings = lone_node(tmp_path)
     variables = {f"RAFT_{name.upper()}": "7" for name in names[6:12]}
     flags = {**settings, **dict.fromkeys(names[12:], "7")}
-    loaded = warns_once(lambda: load(flags, variables, file), f"without effect: {', '.join(names)}. Remove them")
+    loaded = warns_once(lambda: load(flags, variables, file), f"any effect: {', '.join(names)}. Remove them")
     assert loaded == load(settings, {})
 
 

@@ -99,7 +99,7 @@ def test_content_is_the_same(tmp_path: Path, name: str, encoding: str, newline: 
     wanted = reader(save(tmp_path / "original", name, text))
     saved = save(tmp_path / "saved", name, text.replace("\n", newline) + newline, encoding)
     if name.endswith(".py") and encoding.startswith("utf-16"):  # Python reads no UTF-16
-        with pytest.raises(SettingsError, match=r"my_raft\.py: expected text in UTF-8, found UTF-16"):
+        with pytest.raises(SettingsError, match=r"my_raft\.py: expected UTF-8 text, found UTF-16"):
             reader(saved)
     else:
         assert reader(saved) == wanted
@@ -120,9 +120,7 @@ def test_code_page_is_named_with_the_line(tmp_path: Path, name: str) -> None:
     """Nobody can know which characters were meant."""
     text, reader = FILES[name]
     line = next(number for number, line in enumerate(text.splitlines(), start=1) if not line.isascii())
-    with pytest.raises(
-        SettingsError, match=rf"{re.escape(name)}:{line}: expected text in UTF-8, found the byte 0x\w\w"
-    ):
+    with pytest.raises(SettingsError, match=rf"{re.escape(name)}:{line}: expected UTF-8 text, found the byte 0x\w\w"):
         reader(save(tmp_path, name, text, "cp1252"))
 
 
@@ -187,7 +185,7 @@ def test_marks_around_a_value_are_ignored(tmp_path: Path, name: str, quoted: str
 
 def test_key_of_json_that_appears_twice_is_an_error(tmp_path: Path) -> None:
     file = save(tmp_path, "client.yaml", '{\n\t"auth": "none",\n\t"endpoints": ["h:1"],\n\t"endpoints": ["h:2"]\n}')
-    with pytest.raises(SettingsError, match=r"client\.yaml:4: .*'endpoints' appears twice, first in line 3"):
+    with pytest.raises(SettingsError, match=r"client\.yaml:4: .*'endpoints' appears twice, first on line 3"):
         config.load(file)
 
 

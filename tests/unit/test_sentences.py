@@ -27,7 +27,7 @@ def test_words_use_existing_fields(event: str) -> None:
         ({"event": "stepped_down", "term": 3, "reason": "no_quorum"}, "stepped down as leader of term 3: no quorum"),
         ({"event": "node_stopped"}, "stopped: ?"),
         ({"event": "fault_injected", "kind": "kill", "peers": []}, "has an injected fault: kill"),
-        ({"event": "fault_injected", "kind": "delay", "peers": ["n2"]}, "has an injected fault: delay towards n2"),
+        ({"event": "fault_injected", "kind": "delay", "peers": ["n2"]}, "has an injected fault: delay toward n2"),
         ({"event": "slow_disk", "sync_s": 0.2909106770002836}, "has a slow disk: a sync took 0.291 s"),
         ({"event": "of_tomorrow", "node": "n1", "size": 3}, "of_tomorrow: size 3"),
     ],

@@ -63,7 +63,7 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
             "node: cat {peers}\nclient: {put: {url: “http://{node}/{key}”}}",
             "but got '{'. Replace the curly quotes “ and ” with straight ones.",
         ),
-        ("node: cat {peers}\nclient: cat\nclient: cp", ":3: not valid YAML: 'client' appears twice, first in line 2."),
+        ("node: cat {peers}\nclient: cat\nclient: cp", ":3: not valid YAML: 'client' appears twice, first on line 2."),
         ("node: cat kv.py {peers}\nclient: cat", "kv.py does not exist. Correct the path."),
         ("", "is empty. `raftlab server new FILE` writes an example."),
         ("node: cat {peers}\nclient: ''", ":2: client: no program. Specify the command"),

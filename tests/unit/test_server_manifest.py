@@ -66,7 +66,7 @@ def test_a_restricted_namespace_accepts_all_pods():
     [
         ("kind: Service", "does not define a pod"),
         ("a: b: c", ":1: not valid YAML"),
-        ("a: 1\n---\nenv: []\nenv: []", ":4: .*'env' appears twice, first in line 3"),
+        ("a: 1\n---\nenv: []\nenv: []", ":4: .*'env' appears twice, first on line 3"),
         (None, "No such"),
     ],
 )

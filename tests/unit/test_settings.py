@@ -102,7 +102,7 @@ def test_spaces_are_not_part_of_a_member_name():
 def test_ports_that_only_members_names_are_reported(tmp_path, capsys):
     arguments = ["--node-id=n1", "--auth=none", f"--data-dir={tmp_path}", "--check-config", "--members=n1=h:7001:6000"]
     run.main(arguments, standalone_mode=False)
-    wanted = "others connect to h:7001, but this node listens on peer_port 6001. Set peer_port to 7001"
+    wanted = "other nodes connect to h:7001, but this node listens on peer_port 6001. Set peer_port to 7001"
     assert wanted in capsys.readouterr().out
     run.main([*arguments, "--peer-port=7001"], standalone_mode=False)
     assert capsys.readouterr().out == "The settings are valid.\n"

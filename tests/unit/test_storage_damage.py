@@ -129,7 +129,7 @@ def test_damaged_record_before_a_torn_one_is_rejected(tmp_path):
     torn_at = end + HEADER.size + 1
     data[torn_at:] = bytes(len(data) - torn_at)
     overwrite(path, bytes(data))
-    with pytest.raises(CorruptionError, match="though it was written completely"):
+    with pytest.raises(CorruptionError, match="although it was written completely"):
         opened(tmp_path)
 
 
@@ -173,7 +173,7 @@ def test_missing_or_foreign_segment_is_rejected(tmp_path):
         opened(tmp_path)
     assert rejected.value.file == paths[1]
     paths[1].write_bytes(paths[2].read_bytes())
-    with pytest.raises(CorruptionError, match="the segment's first record is damaged"):
+    with pytest.raises(CorruptionError, match="the segment's first record is corrupt"):
         opened(tmp_path)
     overwrite(paths[1], middle)
     opened(tmp_path).close()

@@ -165,7 +165,7 @@ def test_renamed_snapshot_is_rejected(tmp_path):
         put(storage, entries=log(1, 9))
         take(storage, 7)
     (tmp_path / "snapshot-7-1.snap").rename(tmp_path / "snapshot-8-1.snap")
-    with pytest.raises(CorruptionError, match=r"the content is that of snapshot-7-1\.snap"):
+    with pytest.raises(CorruptionError, match=r"the contents belong to snapshot-7-1\.snap"):
         opened(tmp_path)
 
 
@@ -241,7 +241,7 @@ def test_invalid_transfer_is_not_installed(tmp_path, leader, follower):
     whole = msgspec.structs.replace(request(7), data=data, done=True, total_bytes=len(data))
     for position in range(0, len(data), 7):
         damaged = data[:position] + bytes([data[position] ^ 4]) + data[position + 1 :]
-        with pytest.raises(PeerError, match=r"the received file is damaged|from a newer version"):
+        with pytest.raises(PeerError, match=r"the received file is corrupt|from a newer version"):
             follower.receiver.receive(msgspec.structs.replace(whole, data=damaged))
     with pytest.raises(PeerError, match=r"received one of \(7, 1\)"):
         follower.receiver.receive(msgspec.structs.replace(whole, last_index=8))

@@ -50,7 +50,7 @@ def test_full_follower_gets_no_entries_until_its_limit_is_raised(simulate):
             cluster.run_for(0.01)
     cluster.run_until(lambda: not follower.status.ready, within_s=12.0)
     assert (follower.status.memory, follower.status.keys < 150) == ("full", True)
-    assert "gets no new entries" in " ".join(health(list(cluster.statuses().values())))
+    assert "receives no new entries" in " ".join(health(list(cluster.statuses().values())))
     follower.memory_limit_bytes = 0
     cluster.check()
 

@@ -48,7 +48,7 @@ def test_nodes_with_old_data_stop_after_a_recovery(simulate):
     cluster.put(b"key", b"new")
     cluster.kill(*cluster.nodes)
     cluster.start("n2", "n3")  # they remember it
-    assert cluster.raftctl("put", "key", "lost").failed(3, "start the node with an empty one")
+    assert cluster.raftctl("put", "key", "lost").failed(3, "restart the node with an empty one")
     assert "n2, n3: outdated data" in cluster.succeed("status")
     assert "outdated data" in cluster["n2"].logged(events.Message)[-1].text
     cluster.wipe("n2", "n3")
@@ -70,16 +70,17 @@ def test_a_cluster_continues_with_the_newest_data(simulate, tmp_path):
     asked = cluster.raftctl("recover")
     assert asked.failed(2, "To confirm, add --yes")
     assert "Empty disk: n2, n4, n5.\nOlder data: n1." in asked.output
-    copy = shlex.split(asked.output.partition("To save a copy of this data first: raftctl")[2])
+    copy = shlex.split(asked.output.partition("To back up this data first: raftctl")[2])
     assert "Saved" in cluster.succeed(*copy[:-1], str(tmp_path / copy[-1]))
-    assert "The cluster runs with the data of n3." in cluster.succeed("recover", "--yes")
+    assert "The cluster was recovered from n3." in cluster.succeed("recover", "--yes")
     cluster.wait_for_voters("n2", "n3", "n4", "n5")
     assert cluster.get(b"k") == b"new"
     assert "n1: outdated data" in cluster.succeed("status")
 
 
 @pytest.mark.parametrize(
-    ("command", "error"), [(("recover", "--yes"), "does not need recovery"), (("restore", "-"), "n1 has data")]
+    ("command", "error"),
+    [(("recover", "--yes"), "does not need recovery"), (("restore", "-"), "n1 already has cluster data")],
 )
 def test_slow_node_does_not_count_as_lost(simulate, command, error):
     """`recover` and `restore` wait for it as long as `--timeout-s` allows."""
@@ -108,7 +109,7 @@ def test_a_backup_restores_data_and_sessions(simulate, file):
     cluster.stop_workloads()
     client.put(b"later", b"lost")
     assert "can be restored: " in cluster.succeed("backup", "check", file)
-    assert cluster.raftctl("restore", file).failed(2, "n1, n2, n3 have data of a cluster")
+    assert cluster.raftctl("restore", file).failed(2, "n1, n2, n3 already have cluster data")
     cluster.wipe(*cluster.nodes)
     cluster.start(*cluster.nodes)
     cluster.succeed("restore", file)
@@ -153,7 +154,7 @@ def test_last_node_saves_all_its_data(simulate, file):
     cluster.kill(leader)
     assert cluster[last].status.commit_index < cluster[last].status.last_log_index
     assert cluster.raftctl("backup", file).failed(3, "use `raftctl backup --node NODE FILE`")
-    assert f"all data of {last} up to entry" in cluster.succeed("backup", f"--node={last}", file)
+    assert f"all data from {last} up to entry" in cluster.succeed("backup", f"--node={last}", file)
     other = simulate(1, start=False)
     other.start("n1")
     other.succeed("restore", file)
@@ -211,7 +212,7 @@ def test_no_data_is_lost_while_the_nodes_run(simulate, file):
     with pytest.raises(RejectedError, match="`raftctl status` shows why"):
         client.put(b"k", b"v")
     assert client.get(b"29") == bytes(10_000)
-    assert "Save it now with `raftctl backup FILE`" in cluster.succeed("status")
+    assert "Back it up now with `raftctl backup FILE`" in cluster.succeed("status")
     cluster.succeed("backup", file)
     cluster.kill(*cluster.nodes)
     cluster.start(*cluster.nodes)
