@@ -58,6 +58,28 @@ class Releases(Lab):
         command = (*self._kubectl(), "exec", pod, "--", *command)
         return subprocess.run(command, capture_output=True, text=True, timeout=60)
 
+    def start_client(self, pod: str, *command: str, **labels: str) -> None:
+        """Run a command in a new pod, which has the keys of the client `lab` in /config/client.yaml."""
+        config = self.kubectl("exec", "raft-0", "--", "raftctl", "keys", "client", "lab")
+        container = {
+            "name": "client",
+            "image": self.get("pod", "raft-0")["spec"]["containers"][0]["image"],
+            "command": command,
+            "volumeMounts": [{"name": "config", "mountPath": "/config"}],
+        }
+        spec = {
+            "restartPolicy": "Never",
+            "terminationGracePeriodSeconds": 0,
+            "containers": [container],
+            "volumes": [{"name": "config", "secret": {"secretName": pod}}],
+        }
+        metadata = {"name": pod, "labels": {"raft-client": "true", **labels}}
+        items = [
+            {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"client.yaml": config}},
+            {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec},
+        ]
+        self.kubectl("apply", "--filename=-", text=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+
     def voters(self) -> list[str]:
         listed = self.in_pod("raftctl", "members", "list", "--json").stdout or "[]"
         return [member["node_id"] for member in json.loads(listed) if member["kind"] == "voter"]
