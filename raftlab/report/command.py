@@ -15,10 +15,10 @@ from raftlab.report.page import write_report
 @initial_value_option
 @stale_reads_option
 def report(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> None:
-    """Write DIR/report.html: the verdict and a timeline of the run.
+    """Write DIR/report.html with a run's verdict and timeline.
 
-    The verdict is the same as in `raftlab verify`. Exit codes: 0 the page was written, even if a check failed, 2 DIR
-    cannot be read or written.
+    The verdict is the same as in `raftlab verify`. Exits with code 0 if the report was written, even if a check failed,
+    and with code 2 if DIR cannot be read or written.
     """
     run = gather(folder, initial_value, allow_stale_reads)
     folder = folder if folder.is_dir() else folder.parent

@@ -1,4 +1,4 @@
-"""What a run tried: its experiment, if it had one."""
+"""The experiment that a run was testing, if any."""
 
 from pathlib import Path
 
@@ -8,7 +8,7 @@ FILE = "experiment.json"
 
 
 class Tried(msgspec.Struct, frozen=True):
-    """`zero_ts` is the moment that the terminal calls 0.0 s. `reached` has the situations that a pass requires."""
+    """`zero_ts` is the time that the terminal shows as 0.0 s. `reached` lists the situations required for a pass."""
 
     name: str = ""
     lesson: str = ""
@@ -17,7 +17,7 @@ class Tried(msgspec.Struct, frozen=True):
 
 
 def read(folder: Path) -> Tried:
-    """Return the experiment of the run. Runs of the lab and of earlier versions have none."""
+    """Return the run's experiment. Runs of `make lab` and of earlier versions have none."""
     try:
         return msgspec.json.decode((folder / FILE).read_bytes(), type=Tried)
     except (OSError, msgspec.DecodeError):

@@ -1,4 +1,4 @@
-"""What the timeline shows of a foreign server, whose nodes log no events: what faults and clients say about them."""
+"""The timeline of a system under test. Its nodes log no events, so their states come from faults and client results."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
@@ -11,18 +11,18 @@ from raftlab.checker.gather import read_output
 from raftlab.checker.times import to_unix_s
 from raftlab.report.states import State
 
-LEADS_S = 1.0  # a leader acknowledges writes more often than that
-BEFORE_S, AFTER_S = 2.0, 1.0  # what is shown around faults and violations
-LINES_MAX = 200  # of each node around each of these moments
+LEADS_S = 1.0  # a leader acknowledges writes at least this often
+BEFORE_S, AFTER_S = 2.0, 1.0  # window shown around faults and violations
+LINES_MAX = 200  # per node and window
 
 
 def leads(run: Run) -> str:
-    """The word for a node that acknowledges writes."""
+    """The term for a node that acknowledges writes."""
     return "primary" if run.primary else "leader"
 
 
 def states_of(run: Run, node: str, begin_s: float) -> list[State]:
-    """The node runs, is down, or acknowledges writes. If all nodes do that, it does not show who leads."""
+    """A node is running, down or acknowledging writes. If all nodes acknowledge writes, the leader is unknown."""
     roles = [(0.0, "running")]
     ends = (fault for fault in run.faults if node in fault.nodes and fault.action in ENDS_PROCESS)
     spans = [(to_unix_s(one.ts) - begin_s, to_unix_s(one.end_ts) - begin_s if one.end_ts else inf) for one in ends]
@@ -30,13 +30,13 @@ def states_of(run: Run, node: str, begin_s: float) -> list[State]:
         roles += [(down_s, "down"), (up_s, "running")] if up_s < inf else [(down_s, "down")]
     if len(_acknowledging(run, _first_fault_s(run.faults))) == 1:
         for at, is_leader in _writing(run, node, begin_s):
-            if is_leader or not any(down_s <= at < up_s for down_s, up_s in spans):  # a deleted pod writes a bit longer
+            if is_leader or not any(down_s <= at < up_s for down_s, up_s in spans):  # a deleted pod lingers briefly
                 roles.append((at, leads(run) if is_leader else "running"))
     return [State(at=max(0.0, at), role=role) for at, role in sorted(roles)]
 
 
 def moments_of(fault: Fault) -> list[float]:
-    """Unix times from the begin of a fault to its end: a pod can end, or another one take over, at any of them."""
+    """Unix times that cover a fault's whole duration, since a pod can exit or a failover can occur at any point."""
     ends = [to_unix_s(ts) for ts in (fault.ts, fault.end_ts) if ts]
     return [*ends, *range(int(ends[0]), int(ends[-1]), int(BEFORE_S + AFTER_S))]
 
@@ -68,7 +68,7 @@ def _acknowledging(run: Run, until_s: float) -> set[str]:
 
 
 def _writing(run: Run, node: str, begin_s: float) -> Iterator[tuple[float, bool]]:
-    """When the node begins and ends to acknowledge writes."""
+    """When the node starts and stops acknowledging writes."""
     own = [one for one in run.histories.operations if one.node == node and one.is_write and one.result == "ok"]
     times = sorted(one.end / 1e9 - begin_s for one in own)
     if times:

@@ -9,7 +9,7 @@ from raftlab.history import Operation
 
 
 class Latency(NamedTuple):
-    """One row of the table: how many operations had which result, and how many seconds the successful ones took."""
+    """One table row: the number of operations with each result, and the latency of the successful ones."""
 
     op: str
     ok: int
@@ -37,5 +37,5 @@ def duration(seconds: float) -> str:
 
 
 def percentile(ordered: Sequence[float], share: float) -> float:
-    """Return the percentile by the nearest-rank method; 0 without values."""
+    """Return the nearest-rank percentile, or 0 if there are no values."""
     return ordered[max(0, math.ceil(share * len(ordered)) - 1)] if ordered else 0.0

@@ -1,4 +1,4 @@
-"""The Raft logs of the nodes at a violation, side by side and aligned by index."""
+"""The nodes' Raft logs at a violation, side by side and aligned by index."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -9,18 +9,22 @@ COLUMNS = 16
 
 
 class Cell(NamedTuple):
-    """An entry of one node."""
+    """One node's entry. For a real node, `command` is the digest up to this entry, if it logged one."""
 
-    term: int
+    term: int | None
     command: str
     is_committed: bool
 
 
-class Table(NamedTuple):
-    """A row for each node. A cell is None where the node has no entry."""
+UNKNOWN = Cell(None, "", is_committed=False)
 
-    indexes: range
+
+class Table(NamedTuple):
+    """One row per node. A cell is None where the node is known to have no entry."""
+
+    indexes: Sequence[int]
     rows: list[tuple[RaftLog, list[Cell | None]]]
+    is_partial: bool = False  # built from log events, so indexes are skipped and cells can be UNKNOWN
 
 
 def side_by_side(logs: Sequence[RaftLog]) -> Table | None:

@@ -1,6 +1,6 @@
-"""Put the page together: the verdict and the tables as HTML, the timeline as data with the scripts that draw it.
+"""Assemble the report: the verdict and tables as HTML, and the timeline as data plus the scripts that draw it.
 
-The page loads no other file, because people often read it on another machine and without a network.
+The report is self-contained, because it is often read offline on another machine.
 """
 
 import base64
@@ -17,12 +17,12 @@ from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import seconds
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import counted
-from raftlab.report import experiment, foreign, latency, logs
+from raftlab.report import experiment, foreign, latency, logs, reported_logs
 from raftlab.report.timeline import build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
 
 SOURCES = Path(__file__).parent / "page"
-# Each module comes after those that it imports.
+# In dependency order.
 SCRIPTS = (
     "run", "view", "palette", "rows", "draw_axis", "draw_nodes", "draw_messages", "draw_clients", "hit", "filter",
     "panels", "pointer", "page",
@@ -39,12 +39,13 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
     tried = experiment.read(folder)
     timeline = build_timeline(folder, run, verdict, tried.zero_ts)
     script = join_scripts()
+    simulated_logs = logs.side_by_side(run.simulated.logs if run.simulated else ())
     return fill(
         SOURCES / "page.html",
         title=folder.resolve().name,
         tried=tried,
         verdict=verdict,
-        raft_logs=logs.side_by_side(run.simulated.logs if run.simulated else ()),
+        raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
         headline=headline(verdict, counts_losses=run.primary is not None),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
         by_rule=_by_rule(verdict),
@@ -53,7 +54,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         seconds=lambda at: seconds(at - timeline.zero),
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
-        .replace("<", "\\u003c"),  # so that no text ends the script element
+        .replace("<", "\\u003c"),  # so that no string can close the script element
         style=(SOURCES / "style.css").read_text(encoding="utf-8"),
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
@@ -65,7 +66,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
 
 
 def fill(template: Path, **values: object) -> str:
-    """Fill in a page. Its texts can come from files, so they are escaped."""
+    """Render a template. Values can come from untrusted files, so they are escaped."""
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(template.parent),
         autoescape=True,
@@ -77,12 +78,12 @@ def fill(template: Path, **values: object) -> str:
 
 
 def join_scripts() -> str:
-    """Join the modules to one, because a page without other files cannot import. No two define the same name."""
+    """Concatenate the modules, since a self-contained page cannot import. Their top-level names must be unique."""
     return "".join(_IMPORT_OR_EXPORT.sub("", (SOURCES / f"{name}.js").read_text(encoding="utf-8")) for name in SCRIPTS)
 
 
 def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
-    """The numbers of the violations of each rule, in the order of the first one. The page explains the first number."""
+    """The violation numbers for each rule, with rules in order of first violation. The first number is explained."""
     numbers: dict[str, list[int]] = {one.rule: [] for one in verdict.violations}
     for number in by_severity(verdict.violations):
         numbers[verdict.violations[number].rule].append(number)
@@ -90,7 +91,7 @@ def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
 
 
 def headline(verdict: Verdict, counts_losses: bool = False) -> str:
-    """The verdict in one sentence: of a database, how much it has lost."""
+    """The verdict in one sentence. With `counts_losses`, it states how many writes the database lost."""
     count = len(verdict.checks)
     writes = next((one for one in verdict.checks if one.rule_id == ACKNOWLEDGED_WRITES.id), None)
     if counts_losses and writes and (writes.status == "fail" or verdict.result == "passed"):

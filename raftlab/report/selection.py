@@ -1,4 +1,4 @@
-"""Choose the operations that the timeline draws: a browser cannot show a million."""
+"""Sample the operations for the timeline, because a browser cannot draw a million of them."""
 
 from collections.abc import Sequence
 
@@ -6,16 +6,16 @@ from raftlab.checker.linearizability import Explanation
 from raftlab.history import Operation
 
 DRAWN_MAX = 20_000  # about 2 MB of the page
-NEAR = 50  # operations of the same key before and after one that breaks a rule
+NEAR = 50  # operations on the same key to keep before and after a violating one
 
 
 def choose(
     operations: Sequence[Operation], explanations: Sequence[Explanation]
 ) -> tuple[list[tuple[Operation, bool]], int]:
-    """Return the operations to draw, and the number n if only every n-th one is drawn.
+    """Return the operations to draw, and the sampling interval.
 
-    The other operations around a violation are drawn too. They are marked with False, because the throughput is that of
-    every n-th operation.
+    The operations around a violation are always drawn. Those outside the sample are marked False, so that they do not
+    skew the throughput.
     """
     every = -(-len(operations) // DRAWN_MAX)
     if every <= 1:
@@ -23,7 +23,7 @@ def choose(
     drawn = dict.fromkeys(range(0, len(operations), every), True)
     for place in _around(operations, explanations):
         drawn.setdefault(place, False)
-    following: dict[str | int, int] = {}  # by client: it ends the bar of an operation without a response
+    following: dict[str | int, int] = {}  # by client: the next operation, which ends the bar of an unanswered one
     for place in range(len(operations) - 1, -1, -1):
         one = operations[place]
         if place in drawn and one.return_ is None and one.client in following:
@@ -33,7 +33,7 @@ def choose(
 
 
 def _around(operations: Sequence[Operation], explanations: Sequence[Explanation]) -> set[int]:
-    """Return the places of the operations that explain a violation, and of those of the same key around it."""
+    """Return the positions of the operations that explain a violation, and of their neighbors on the same key."""
     keys: dict[str, list[int]] = {found.key: [] for found in explanations}
     for place, one in enumerate(operations):
         if one.key in keys:

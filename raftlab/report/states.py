@@ -1,4 +1,4 @@
-"""What a node was at every moment, derived from its log: role, term, vote, leader and applied index."""
+"""A node's state over time, derived from its log: role, term, vote, leader and applied index."""
 
 import math
 from collections.abc import Sequence
@@ -25,11 +25,11 @@ from raftlab.checker.facts import Fault, NodeLog
 from raftlab.checker.node_events import Line
 from raftlab.checker.times import to_unix_s, unix_s
 
-TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded begin of the fault that ends it
+TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded start of the fault that kills it
 
 
 class State(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
-    """The state of a node from the moment `at` on, in seconds since the begin of the run.
+    """A node's state from `at`, in seconds since the start of the run.
 
     `role` is follower, pre_candidate, candidate, leader, stopped or down.
     """

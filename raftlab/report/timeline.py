@@ -1,7 +1,7 @@
-"""Everything that the timeline of the page draws, in the form that its scripts read.
+"""The timeline's data, in the form that the report's scripts read.
 
-All times are seconds since the millisecond in which the run logged its first line. The page displays them relative to
-`zero`, as the terminal does. Operations and messages are arrays, because there are many.
+All times are seconds since the millisecond in which the run logged its first line. The report displays them relative to
+`zero`, as the terminal does. Operations and messages are encoded as arrays to save space.
 """
 
 import math
@@ -28,7 +28,7 @@ from raftlab.report.states import State, states_of
 
 
 class Event(msgspec.Struct, array_like=True):
-    """A log line that people step through; `node` is a position in the list of nodes."""
+    """A log line that the reader can step through. `node` is an index into the list of nodes."""
 
     at: float
     node: int
@@ -40,7 +40,7 @@ class Event(msgspec.Struct, array_like=True):
 
 
 class Period(msgspec.Struct):
-    """A fault on the time axis, and a sentence about it."""
+    """A fault on the time axis, with its description."""
 
     begin: float
     end: float
@@ -72,7 +72,7 @@ class Moment(msgspec.Struct):
 
 
 class Timeline(msgspec.Struct, kw_only=True):
-    """The data of the page. `clock_exact` is whether the times of operations are known exactly on this axis."""
+    """The report's data. `clock_exact` is False if the operations' times on this axis are estimated."""
 
     unix_begin: float | None  # None in simulated time
     zero: float
@@ -85,13 +85,13 @@ class Timeline(msgspec.Struct, kw_only=True):
     keys: list[str]
     operations: list[tuple[float, float | None, int, int, str, str, str, bool]]  # see _operation
     operations_total: int
-    every: int  # 1: the page has all operations; n: it has every n-th one, and all around a violation
+    every: int  # 1: all operations; n: every n-th operation, plus all those around a violation
     clock_exact: bool
     messages: list[tuple[float, float | None, int, int, str, str]]  # sent, received, from, to, kind, text
 
 
 def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") -> Timeline:
-    """Put the facts of the checker and the messages on one time axis. `zero_ts` is displayed as 0 s."""
+    """Put the checker's facts and the messages on one time axis. `zero_ts` is displayed as 0 s."""
     covered = verdict.coverage
     begin = math.floor(to_unix_s(covered.begin or covered.clients_begin) * 1000 + ROUNDING_MS) / 1000
     # The simulator finds a violation after the last log line.
@@ -131,7 +131,7 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
 
 
 def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterator[Event]:
-    """Yield all events but `applied`, which the states show."""
+    """Yield all events except `applied`, which is covered by the states."""
     for number, log in enumerate(logs):
         for line in log.events:
             if not isinstance(line.event, Applied):
@@ -143,7 +143,7 @@ def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterat
 def _output(
     run: Run, faults: Sequence[Fault], violations: Sequence[Moment], begin: float, nodes: list[str]
 ) -> Iterator[Event]:
-    """Yield what the nodes of a foreign server printed around faults and violations."""
+    """Yield the output of the system under test around faults and violations."""
     moments = [at_s for fault in faults for at_s in foreign.moments_of(fault)]
     moments += [begin + one.at for one in violations if one.at is not None]
     for line in foreign.output_of(run, moments):
@@ -153,19 +153,19 @@ def _output(
 
 
 def _unlogged(found: Sequence[Violation], moments: Sequence[Moment], nodes: list[str]) -> Iterator[Event]:
-    """Yield an event for each violation that no log line proves: the simulator also checks what nodes do not log."""
+    """Yield an event for each violation without a log line as evidence. The simulator also checks unlogged state."""
     for violation, moment in zip(found, moments, strict=True):
         if moment.at is not None and violation.node in nodes and not violation.evidence:
             text = moment.what.removeprefix(f"{violation.node} ")
             if text == moment.what:
-                text = f"broke the rule {violation.rule}: {text}"
+                text = f"violated {violation.rule}: {text}"
             yield Event(moment.at, nodes.index(violation.node), "violation", violation.term, text, {}, True)
 
 
 def _messages(folder: Path, nodes: list[str]) -> Iterator[tuple[float, float | None, int, int, str, str]]:
     """Yield the messages in the order in which they were sent; none if the run was not simulated.
 
-    The file can be cut, and the log of a node can be missing.
+    The file may be truncated, and a node's log may be missing.
     """
     path = folder / MESSAGES_FILE
     numbers = {node: number for number, node in enumerate(nodes)}
@@ -200,7 +200,7 @@ def _moment(violation: Violation, begin: float, zero: float, proofs: dict[str, f
 def _operation(
     one: Operation, offset: float, clients: dict[str, int], keys: dict[str, int]
 ) -> tuple[float, float | None, int, int, str, str, str]:
-    """Return call, return, client, key, operation, result and text. Then follows whether it counts as throughput."""
+    """Return call time, return time, client, key, operation, result and description."""
     end = None if one.return_ is None else one.return_ / 1e9 + offset
     return (
         round(one.call / 1e9 + offset, 6),

@@ -208,7 +208,7 @@ def test_click_selects_an_operation(browser: Browser, pages: dict[str, Path]) ->
     )
     browser.evaluate("document.getElementById('timeline').scrollIntoView()")
     details = "document.getElementById('details').textContent"
-    assert "called at" not in browser.evaluate(details)
+    assert "invoked at" not in browser.evaluate(details)
     for _ in range(6):  # until the operation begins before the visible period
         browser.press("+")
     drawing(browser)
@@ -216,8 +216,8 @@ def test_click_selects_an_operation(browser: Browser, pages: dict[str, Path]) ->
     left, width, top = browser.evaluate(place)
     for share in range(5, 100, 5):  # until there is an operation
         browser.click(left + width * share / 100, top)
-        if "called at" in browser.evaluate(details):
+        if "invoked at" in browser.evaluate(details):
             break
-    assert "called at" in browser.evaluate(details)
+    assert "invoked at" in browser.evaluate(details)
     drawing(browser)
     assert browser.evaluate(OVERVIEW) == visible

@@ -96,7 +96,7 @@ def test_page_names_violations_that_it_leaves_out(tmp_path: Path) -> None:
         sample.logs["raft-2"].append({**last, "event": "fault_cleared", "term": term})
     page = page_of(sample.write(tmp_path))
     assert page.count('<p class="rule">') == 1
-    assert "<summary>24 more cases, of which this page lists 19</summary>" in page
+    assert "<summary>24 more cases (19 listed here)</summary>" in page
     assert page.count("data-violation=") == 20
 
 

@@ -7,7 +7,7 @@ import { seconds } from "./view.js";
 
 const MOMENT_WIDTH = 55; // pixels from the selected moment to the next label of the axis
 
-/** The whole run in one strip: terms with a leader, faults, violations, and the visible part. */
+/** The whole run in one strip: terms with a leader, faults, violations, and the visible range. */
 export function drawOverview({ context, view, colors }) {
   const { y, height } = rowOf("overview");
   const x = (at) => (at / end) * view.width;
@@ -27,7 +27,7 @@ export function drawOverview({ context, view, colors }) {
   context.strokeRect(left, y + 1, Math.min(view.width - 1, x(view.begin + view.span)) - left, height - 2);
 }
 
-/** `moment` has a label of its own, which must not cover others. */
+/** `moment` has its own label, which must not overlap the others. */
 export function drawAxis({ context, view, colors }, moment) {
   const { y, height } = rowOf("axis");
   const bottom = rows.at(-1).y + rows.at(-1).height;

@@ -3,12 +3,12 @@
 import { firstAfter, messages } from "./run.js";
 import { laneMiddle } from "./rows.js";
 
-export const DRAWN_MAX = 1500; // more arrows cannot be told apart
+export const DRAWN_MAX = 1500; // beyond this, arrows are indistinguishable
 const longestTravel = Math.max(0, ...messages.map(({ sent, received }) => (received ?? sent) - sent));
-const LOST_AT = 0.85; // share of the way at which a lost message ends
+const LOST_AT = 0.85; // fraction of the path at which a dropped message's arrow stops
 const EDGE = 10; // pixels between the middle of a lane's bar and its arrows
 
-/** The messages under way in the visible period. */
+/** The messages in flight during the visible period. */
 export function visibleMessages(view, filter) {
   const first = firstAfter(messages, view.begin - longestTravel, (one) => one.sent);
   const last = firstAfter(messages, view.begin + view.span, (one) => one.sent);

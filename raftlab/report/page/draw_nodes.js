@@ -68,7 +68,7 @@ function label(context, colors, period, left, width, middle) {
   const text = [whole, short].find((one) => one && context.measureText(one).width < width - 10);
   if (!text) return;
   if (!plain) {
-    context.fillStyle = colors.page; // text needs a calm background on lines and patterns
+    context.fillStyle = colors.page; // text needs a plain background to be legible over lines and patterns
     context.fillRect(left + 4, middle - 7, context.measureText(text).width + 4, 14);
   }
   context.fillStyle = plain ? colors[`on-${COLORS_OF[period.role] ?? period.role}`] : colors.text;
@@ -95,13 +95,13 @@ function drawApplied({ context, view, colors }, lane) {
   context.stroke();
 }
 
-/** Symbols by event; events without one are still reached with previous and next. */
+/** Symbols by event. Events without a symbol can still be reached with Previous and Next. */
 export const SYMBOLS = {
   became_leader: "★", vote_granted: "✓", log_truncated: "✂", membership_changed: "⊕", snapshot_taken: "◆",
   snapshot_installed: "◇", node_started: "▲", node_stopped: "■", stepped_down: "☆", storage_repaired: "✚",
   violation: "▼",
 };
-const FIRST = new Set(["became_leader", "log_truncated", "violation"]); // these get their place before the others
+const FIRST = new Set(["became_leader", "log_truncated", "violation"]); // these take priority when symbols overlap
 const RED = new Set(["log_truncated", "violation"]);
 const SYMBOL_WIDTH = 12;
 

@@ -1,4 +1,4 @@
-// The filters by node, term and key. null stands for all.
+// Filters by node, term and key. null means no filter.
 
 import { keys, nodes, events } from "./run.js";
 

@@ -1,4 +1,4 @@
-// The page: draws the timeline, and reacts to pointer, keyboard, buttons and address.
+// The entry point: draws the timeline and handles the pointer, keyboard, buttons and URL.
 
 import { end, events, faults, firstAfter, messages, violations } from "./run.js";
 import { View } from "./view.js";
@@ -14,10 +14,10 @@ import { connectPointer } from "./pointer.js";
 import { connectViolations, labelRows, showAround, showDetails, showStates } from "./panels.js";
 
 const JUMP_SPAN_S = messages.length ? 0.4 : 4; // the longest period to show around a moment that was jumped to
-const VIOLATION_SPAN_S = 0.02; // the shortest one around a violation
-const SAME_S = 1e-6; // the error of a Unix time as a float
+const VIOLATION_SPAN_S = 0.02; // the shortest period to show around a violation
+const SAME_S = 1e-6; // rounding error of a Unix time as a float
 const AROUND_FAULT_S = 0.5; // shown before and after the first fault when the page opens
-const PAN = 0.2; // share of the visible period
+const PAN = 0.2; // fraction of the visible period
 
 const canvas = document.getElementById("timeline");
 const tooltip = document.getElementById("tooltip");
@@ -84,7 +84,7 @@ function step(direction) {
   if (event) selectEvent(event);
 }
 
-/** The period that shows the events of a violation apart. */
+/** A period short enough to tell a violation's events apart. */
 function spanAround({ spread }) {
   return spread ? Math.min(JUMP_SPAN_S, Math.max(VIOLATION_SPAN_S, 3 * spread)) : JUMP_SPAN_S / 10;
 }

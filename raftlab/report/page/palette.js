@@ -5,7 +5,7 @@ const COLORS = [
   "failed", "fault", "write", "read", "message", "vote",
 ];
 
-/** Resolve the custom properties for the present color scheme. */
+/** Resolve the custom properties for the current color scheme. */
 export function readPalette() {
   const probe = document.body.appendChild(document.createElement("i"));
   const palette = {};

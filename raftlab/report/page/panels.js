@@ -1,4 +1,4 @@
-// The texts around the drawing: the state of every node, the selected element, and the events near it.
+// The panels around the timeline: each node's state, the selected element, and nearby events.
 
 import { clients, events, firstAfter, nodes, operationsTotal, stateAt, unixBegin, violations } from "./run.js";
 import { lanes, rowOf } from "./rows.js";
@@ -7,7 +7,7 @@ import { seconds, wholeMs } from "./view.js";
 
 const AROUND = 6; // events shown before and after the moment
 
-/** Create an element; `children` are elements or texts, which are never read as HTML. */
+/** Create an element. `children` are elements or strings, which are never parsed as HTML. */
 function element(tag, attributes, ...children) {
   const made = Object.assign(document.createElement(tag), attributes);
   made.append(...children);
@@ -34,7 +34,7 @@ export function labelRows() {
   const texts = {
     overview: ["Whole run", ""],
     faults: ["Faults", ""],
-    operations: ["Operations", `of ${count(clients.length, "client")}, ${operationsTotal.toLocaleString("en")} in total`],
+    operations: ["Operations", `by ${count(clients.length, "client")}, ${operationsTotal.toLocaleString("en")} in total`],
     throughput: ["Throughput", "successful operations"],
     latency: ["Latency", "median to maximum"],
   };
@@ -44,7 +44,7 @@ export function labelRows() {
   }
 }
 
-/** Show what every node was at this moment. */
+/** Show each node's state at this moment. */
 export function showStates(at) {
   nodes.forEach((node, number) => {
     const state = stateAt(node, at);
@@ -101,7 +101,7 @@ export function showAround(at, selected, filter, choose) {
   document.getElementById("around").replaceChildren(...items);
 }
 
-/** Let the buttons of the violations select them. */
+/** Make each violation's button select it. */
 export function connectViolations(choose) {
   for (const button of document.querySelectorAll("button[data-violation]")) {
     button.addEventListener("click", () => choose(violations[Number(button.dataset.violation)]));

@@ -44,7 +44,7 @@ export function firstAfter(list, at, time = (one) => one.at) {
   return low;
 }
 
-/** Join the states of equal role and term to periods with an end. */
+/** Merge consecutive states with the same role and term into periods. */
 function periodsOf(states) {
   const found = [];
   for (const state of states) {
@@ -58,7 +58,7 @@ function periodsOf(states) {
 
 for (const node of nodes) node.periods = periodsOf(node.states);
 
-/** What a node was at a moment; undefined before its first log line. */
+/** A node's state at a given time; undefined before its first log line. */
 export function stateAt(node, at) {
   return node.states[firstAfter(node.states, at) - 1];
 }

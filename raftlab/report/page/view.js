@@ -1,9 +1,9 @@
-// The visible part of the time axis, and how times are written.
+// The visible part of the time axis, and time formatting.
 
 import { end, operations, zero } from "./run.js";
 
 const SPAN_MIN_S = 0.002;
-const MARGIN = 0.01; // share of the run that stays free on both sides
+const MARGIN = 0.01; // padding on both sides, as a fraction of the run
 
 export class View {
   constructor() {
@@ -18,7 +18,7 @@ export class View {
     this.show(-MARGIN * end, end * (1 + MARGIN));
   }
 
-  /** Show this period, moved and cut so that it stays within the run. */
+  /** Show this period, shifted and clamped to stay within the run. */
   show(begin, until) {
     const whole = end * (1 + 2 * MARGIN);
     this.span = Math.min(whole, Math.max(SPAN_MIN_S, until - begin));
@@ -39,7 +39,7 @@ export class View {
     return at >= this.begin && at <= this.begin + this.span;
   }
 
-  /** Bring a moment into view, and more of what led to it; `span` is the longest period to show then. */
+  /** Bring a moment into view, favoring what led up to it. `span` is the longest period to show. */
   reveal(at, span = this.span) {
     if (span < this.span || !this.shows(at)) {
       const wanted = Math.min(span, this.span);
@@ -55,7 +55,7 @@ export class View {
     return this.begin + (x / this.width) * this.span;
   }
 
-  /** Round times for about one label in `pixels`. */
+  /** Round times, spaced about `pixels` apart. */
   ticks(pixels) {
     const step = roundStep((this.span / this.width) * pixels);
     const first = Math.ceil((Math.max(0, this.begin) - zero) / step);
@@ -73,7 +73,7 @@ export function roundStep(least) {
   return [1, 2, 5, 10].map((factor) => factor * power).find((step) => step >= least * 0.999999);
 }
 
-/** Round to milliseconds, like the times of day in explanations; the small addend hides the error of floats. */
+/** Round to milliseconds, like the timestamps in explanations. The small addend absorbs floating-point error. */
 export const wholeMs = (at) => Math.floor(at * 1000 + 0.5005);
 
 export const seconds = (at) => `${(wholeMs(at - zero) / 1000).toFixed(3)} s`;

@@ -1,0 +1,83 @@
+"""At a violation, the report shows the entries that real nodes reported, and claims nothing about the others."""
+
+import re
+
+import pytest
+
+from raftlab.checker.check import check_run
+from raftlab.checker.gather import gather
+from raftlab.report.logs import UNKNOWN
+from raftlab.report.page import render
+from raftlab.report.reported_logs import at_first_violation
+from tests.unit.verify_samples import Sample, digest
+
+
+def cells_of(sample, folder):
+    """By node and index."""
+    run = gather(sample.write(folder))
+    table = at_first_violation(run, check_run(run).violations)
+    return table and {log.node: dict(zip(table.indexes, cells, strict=True)) for log, cells in table.rows}
+
+
+def elected_without_entry_32():
+    sample = Sample()
+    sample.logs["raft-1"] = [line for line in sample.logs["raft-1"] if line.get("index") != 32]
+    for event in ("became_pre_candidate", "became_candidate", "became_leader"):
+        sample.change("raft-1", event, {}, last_log_index=31, commit_index=16)
+    return sample
+
+
+def diverged_at_entry_64():
+    """raft-0 has restarted with entries up to 42, and has deleted the last two."""
+    sample = Sample()
+    sample.change("raft-2", "applied", {"index": 64}, digest="0123456789abcdef")
+    return sample
+
+
+def test_passed_run_has_no_table(tmp_path):
+    assert cells_of(Sample(), tmp_path) is None
+
+
+def test_entry_is_absent_only_if_the_node_has_just_reported_the_end_of_its_log(tmp_path):
+    cells = cells_of(elected_without_entry_32(), tmp_path)
+    assert list(cells["raft-1"]) == [1, 2, 4, 8, 16, 31, 32], "later reports do not count"
+    assert [cells["raft-1"][index] for index in (16, 31, 32)] == [(1, digest(16), True), (1, "", False), None]
+    # raft-0 started with an empty log, and has entry 31 in fact.
+    assert [cells["raft-0"][index] for index in (31, 32)] == [UNKNOWN, (1, digest(32), True)]
+
+
+def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):
+    cells = cells_of(diverged_at_entry_64(), tmp_path)
+    assert [row[64] for row in cells.values()] == [*[(2, digest(64), True)] * 2, (2, "0123456789abcdef", True)]
+    assert [row[40] for row in cells.values()] == [UNKNOWN, (1, "", True), UNKNOWN]
+    assert 42 not in cells["raft-0"]
+
+
+@pytest.mark.parametrize(
+    ("fields", "kept"),
+    [
+        ({"event": "slow_disk", "sync_s": 1, "limit_s": 0}, [16, 42]),
+        ({"event": "log_lines_dropped", "lines": 1}, [16]),
+        ({"event": "node_started", "last_log_index": 50}, [16]),
+        ({"event": "node_started", "last_log_index": 50, "incarnation": "new"}, []),
+        ({"event": "snapshot_installed", "term": 2, "index": 50, "entry_term": 2, "digest": digest(50)}, []),
+    ],
+)
+def test_entries_that_a_node_may_have_lost_are_unknown(fields, kept, tmp_path):
+    sample = diverged_at_entry_64()
+    lines = sample.logs["raft-0"]
+    restart = [line for line in lines if line["event"] == "node_started"][-1]
+    lines[:] = [line for line in lines if line["ts"] <= restart["ts"]]
+    lines.append(restart | {"ts": "2026-05-04T12:00:06.500000Z", **fields})
+    row = cells_of(sample, tmp_path)["raft-0"]
+    assert [index for index in (16, 42) if row.get(index, UNKNOWN) != UNKNOWN] == kept
+
+
+def test_page_marks_unknown_entries_and_skipped_indexes(tmp_path):
+    run = gather(elected_without_entry_32().write(tmp_path))
+    table = render(tmp_path, run, check_run(run)).partition('<table id="logs">')[2].partition("</table>")[0]
+    rows = [" ".join(re.sub("<[^>]+>", " ", row).split()) for row in table.split("<tr>")[1:]]
+    assert rows[0] == "1 2 … 4 … 8 … 16 … 31 32"
+    assert rows[2].startswith("raft-1 leader, term 2 ")
+    assert rows[2].endswith(f"1 {digest(16)[:6]} 1")
+    assert rows[3].endswith(f"1 {digest(16)[:6]} ? 1 {digest(32)[:6]}")
