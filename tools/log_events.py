@@ -13,25 +13,26 @@ from raft_zmq.events import EVENTS, CoreEvent, Event, NodeEvent
 _PREFACE: Final = """\
 # Log events
 
-A node writes its log to standard output, with one JSON object per line. Search this page for the value of `event`.
+A node writes its log to standard output, one JSON object per line. To look up an event, search this page for the value
+of its `event` field.
 
 Each line starts with these fields:
 
 | field | type | meaning |
 |---|---|---|
-| `ts` | text | time in UTC, with microseconds: `2031-05-04T03:02:01.000000Z` |
-| `level` | text | `debug`, `info`, `warning` or `error`; the setting `log_level` selects the lowest one |
-| `event` | text | the name of the event |
-| `node` | text | the ID of the node |
-| `term` | integer | the current term of the node; in `stepped_down`, the term that it led |
+| `ts` | string | time in UTC, with microseconds: `2031-05-04T03:02:01.000000Z` |
+| `level` | string | `debug`, `info`, `warning` or `error`; the `log_level` setting sets the minimum |
+| `event` | string | event name |
+| `node` | string | node ID |
+| `term` | integer | the node's current term; in `stepped_down`, the term in which it was leader |
 
 The term of a log entry is in `entry_term` or `last_log_term`. New versions may add fields, so programs should ignore
-unknown ones. "§" is a section of the Raft paper, and "thesis" is Ongaro's dissertation.
+unknown ones. "§" refers to a section of the Raft paper, and "thesis" to Ongaro's dissertation.
 
 This page is generated from `raft_zmq/events.py`: `python -m tools.log_events > docs/log-events.md`.
 """
 _FIELD: Final = re.compile(r"^    (?P<name>\w+): [^#\n]+  # (?P<meaning>.+)$", re.MULTILINE)
-_TYPES: Final[dict[object, str]] = {str: "text", int: "integer", float: "number", bool: "true or false"}
+_TYPES: Final[dict[object, str]] = {str: "string", int: "integer", float: "number", bool: "boolean"}
 
 
 def reference() -> str:

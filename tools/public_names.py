@@ -1,6 +1,6 @@
 """Print the public Python names with their parameters: `python -m tools.public_names`.
 
-`tests/outputs/public_names.txt` has them, so a change that breaks programs of users shows as a difference.
+`tests/outputs/public_names.txt` records them, so a change that would break users' programs shows up in a diff.
 """
 
 import inspect
@@ -43,7 +43,7 @@ def _methods(value: type) -> Iterator[str]:
 
 
 def _parameters(value: Any) -> str:
-    """The parameters with their defaults; "" for a class without a constructor of its own."""
+    """The parameters with their defaults, or "" for a class that defines no constructor."""
     if inspect.isclass(value) and issubclass(value, Enum | Exception):
         return ""
     parameters = inspect.signature(value).parameters.values()

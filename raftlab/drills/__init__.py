@@ -1,1 +1,1 @@
-"""Drills: a local cluster with a problem, of which the operator sees only what they would see at work."""
+"""Drills: a cluster with an injected problem, where the operator sees only what they would see in production."""

@@ -1,6 +1,7 @@
-"""The commands `raftlab drill`."""
+"""The `raftlab drill` commands."""
 
 import shlex
+import textwrap
 import time
 from pathlib import Path
 
@@ -20,21 +21,21 @@ NAMESPACE = "drill"
 PLACES: dict[str, type[Situation]] = {"local": LocalSituation, "kubernetes": KubernetesSituation}
 
 _dir_option = click.option(
-    "--dir", "directory", type=click.Path(path_type=Path, file_okay=False), default=FOLDER, help="Folder of the drill."
+    "--dir", "directory", type=click.Path(path_type=Path, file_okay=False), default=FOLDER, help="Drill directory."
 )
 
 
 @click.group(cls=CommandGroup)
 def drill() -> None:
-    """Find out what is wrong with a cluster, and repair it.
+    """Practice diagnosing and repairing a broken cluster.
 
-    A drill starts three nodes and a customer who writes to them. You see only what an operator sees.
+    A drill starts three nodes and a customer who writes to them. You see only what an operator would see.
     """
 
 
 @drill.command("list")
 def list_drills() -> None:
-    """Show all drills, and where they run."""
+    """List all drills and where they run."""
     for each in DRILLS:
         click.echo(f"{each.name:<16} {each.title:<44} {', '.join(each.ways)}")
 
@@ -46,18 +47,18 @@ def list_drills() -> None:
     "place",
     type=click.Choice(list(PLACES)),
     default="local",
-    help="Where the nodes run: as processes of this machine, or in the kind cluster of `make lab`.",
+    help="Where the nodes run: as local processes, or in the kind cluster created by `make lab`.",
 )
-@click.option("--namespace", "-n", default=NAMESPACE, help="New namespace for a drill on Kubernetes.")
+@click.option("--namespace", "-n", default=NAMESPACE, help="Namespace to create for a drill on Kubernetes.")
 @_dir_option
 def start(name: str, place: str, namespace: str, directory: Path) -> None:
-    """Prepare the situation NAME, and show what you would see at work."""
+    """Start the drill NAME and show its alert or message."""
     chosen = _find(name, place)
     if directory.exists():
         if (directory / STATE).exists():
             _load(directory).end()
         elif own_files(directory):
-            raise SettingsError(f"{directory} exists and is not a drill. Choose another folder with --dir.")
+            raise SettingsError(f"{directory} exists and is not a drill. Choose another directory with --dir.")
     state = State(name, time.time())
     if place == "kubernetes":
         state.context, state.namespace = lab_context(), namespace
@@ -68,11 +69,11 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
     situation.save()
     situation.start()
     situation.wait_for_orders()
-    click.echo("Preparing the problem …")
+    click.echo("Injecting the problem …")
     chosen.prepare(situation)
     situation.state.started_s = time.time()
     situation.save()
-    click.echo(f"\n{_fill(chosen.sees, situation)}\n")
+    click.echo(f"\n{_wrap(_fill(chosen.sees, situation))}\n")
     click.echo(situation.first_steps())
     click.echo(f"When you are done: raftlab drill check{_option(directory)}")
 
@@ -80,38 +81,38 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
 @drill.command()
 @_dir_option
 def check(directory: Path) -> None:
-    """Say whether the problem is solved, what was lost, and how long the outage lasted.
+    """Check whether the problem is solved, and report downtime and data loss.
 
-    Exit code 1: it is not solved yet. Otherwise, the drill ends, and its nodes stop.
+    Exits with code 1 if it is not solved yet. Otherwise, the drill ends and its nodes are stopped.
     """
     situation = _load(directory)
     chosen = _find(situation.state.drill, _place(situation.state))
     if problems := _problems(chosen, situation):
         click.echo("Not solved yet:\n")
         for problem in problems:
-            click.echo(f"  {problem}")
+            click.echo(_wrap(f"  {problem}"))
         raise SystemExit(1)
     minutes, seconds = divmod(round(time.time() - situation.state.started_s), 60)
     lost, total = len(situation.lost_orders()), len(situation.orders())
     click.echo(f"Solved in {minutes} min {seconds} s.\n")
     click.echo(f"  The longest outage lasted {situation.longest_wait_s():.1f} s.")
-    click.echo(f"  {lost} of {total} acknowledged writes are lost{_because(chosen, lost)}.")
-    click.echo(f"  A short way: {_fill(chosen.ways[_place(situation.state)], situation)}")
+    click.echo(_wrap(f"  {lost} of {total} acknowledged writes were lost{_because(chosen, lost)}."))
+    click.echo(f"  Solution: {_fill(chosen.ways[_place(situation.state)], situation)}")
     situation.end()
 
 
 @drill.command()
 @_dir_option
 def stop(directory: Path) -> None:
-    """Give up the drill and show its solution."""
+    """Give up on the drill and show its solution."""
     situation = _load(directory)
     place = _place(situation.state)
-    click.echo(f"A short way: {_fill(_find(situation.state.drill, place).ways[place], situation)}")
+    click.echo(f"Solution: {_fill(_find(situation.state.drill, place).ways[place], situation)}")
     situation.end()
 
 
 def _find(name: str, place: str) -> Drill[Situation]:
-    """The drill of this name. Raises SettingsError."""
+    """The drill with this name. Raises SettingsError."""
     possible = {each.name: each for each in DRILLS if place in each.ways}
     if name not in possible:
         raise SettingsError(f"No drill {name!r} on {place}. Choose one of {', '.join(possible)}.")
@@ -119,7 +120,7 @@ def _find(name: str, place: str) -> Drill[Situation]:
 
 
 def _load(directory: Path) -> Situation:
-    """Continue with a folder. Raises SettingsError."""
+    """Resume the drill in this directory. Raises SettingsError."""
     return _situation(directory, load_state(directory))
 
 
@@ -141,7 +142,7 @@ def _problems(chosen: Drill[Situation], situation: Situation) -> list[str]:
 def _because(chosen: Drill[Situation], lost: int) -> str:
     if not lost:
         return ""
-    return ": those after the backup" if chosen.may_lose else ". A different repair would have kept them"
+    return ": those made after the backup" if chosen.may_lose else ". A different repair would have kept them"
 
 
 def _fill(text: str, situation: Situation) -> str:
@@ -153,6 +154,12 @@ def _fill(text: str, situation: Situation) -> str:
     for name, value in facts.items():
         text = text.replace(f"{{{name}}}", value)
     return text
+
+
+def _wrap(text: str) -> str:
+    """Wrap prose to 80 columns. Solutions are not wrapped, so that their commands can be copied."""
+    wrapper = textwrap.TextWrapper(80, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False)
+    return "\n".join(map(wrapper.fill, text.splitlines()))
 
 
 def _option(directory: Path) -> str:

@@ -1,7 +1,7 @@
-"""A customer who writes to the cluster during a drill, and notes what was acknowledged and when.
+"""A customer who writes to the cluster during a drill and records each acknowledged write.
 
-python -m raftlab.drills.customer        in a pod with the settings of the nodes: prints the notes
-python -m raftlab.drills.customer DIR    on this machine: writes them to the folder
+python -m raftlab.drills.customer        in a pod with the nodes' settings: prints the records
+python -m raftlab.drills.customer DIR    on this machine: writes the records to DIR
 """
 
 import contextlib
@@ -14,7 +14,7 @@ import msgspec
 
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
-from raftlab.drills.companion import configuration, goes_on
+from raftlab.drills.companion import configuration, is_running
 
 HISTORY = "customer.jsonl"
 PAUSE_S = 0.1
@@ -35,8 +35,8 @@ def read_orders(history: bytes) -> list[Order]:
 
 
 def write_orders(directory: Path | None, history: BinaryIO) -> None:
-    """Write one key after the other. Their names contain the time, so they are new after a restart, too."""
-    while goes_on(directory):
+    """Write keys one at a time. Key names contain a timestamp, so they stay unique across restarts."""
+    while is_running(directory):
         key = f"order-{time.time_ns() // 1_000_000}"
         with contextlib.suppress(RaftLabError):
             with RaftClient(configuration(directory), timeout_s=TIMEOUT_S) as client:
@@ -47,7 +47,7 @@ def write_orders(directory: Path | None, history: BinaryIO) -> None:
 
 
 def main() -> None:
-    """Write to the cluster of the folder, or to that of the pod."""
+    """Write to the cluster configured in DIR, or to the pod's cluster."""
     if len(sys.argv) > 1:
         directory = Path(sys.argv[1])
         with (directory / HISTORY).open("ab") as history:

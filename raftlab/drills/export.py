@@ -1,8 +1,8 @@
-"""A nightly export: a program that slows the disk of a node as long as it runs.
+"""A nightly export: a program that slows down a node's disk for as long as it runs.
 
-python -m raftlab.drills.export NODE [DIR]    in a pod with the settings of the nodes, or on this machine
+python -m raftlab.drills.export NODE [DIR]    in a pod with the nodes' settings, or on this machine
 
-It reads no data. The node delays its own syncs, because real load would also slow the other nodes of this machine.
+It reads no data. The node delays its own syncs instead, because real load would slow down all nodes on this machine.
 """
 
 import contextlib
@@ -12,7 +12,7 @@ from pathlib import Path
 
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import RaftLabError
-from raftlab.drills.companion import configuration, goes_on
+from raftlab.drills.companion import configuration, is_running
 
 SYNC_S = 0.3
 REPEAT_S = 1.0
@@ -20,9 +20,9 @@ LASTS_S = 5.0
 
 
 def main() -> None:
-    """Slow the disk again and again, also after a restart of the node."""
+    """Keep reinjecting the fault, so that it survives a node restart."""
     name, directory = sys.argv[1], Path(sys.argv[2]) if len(sys.argv) > 2 else None
-    while goes_on(directory):
+    while is_running(directory):
         with contextlib.suppress(RaftLabError), RaftClient(configuration(directory), timeout_s=2.0) as client:
             for node in client.survey():
                 if node.node_id == name and node.status:

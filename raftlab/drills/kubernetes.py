@@ -1,4 +1,4 @@
-"""Drills on Kubernetes: a release of the chart, in a namespace of its own in the kind cluster of `make lab`."""
+"""Drills on Kubernetes: a Helm release in its own namespace, in the kind cluster created by `make lab`."""
 
 import base64
 import contextlib
@@ -34,9 +34,9 @@ SMALL_DISK_BYTES = 32 << 20
 SEGMENT_BYTES = 1 << 20  # so that a node soon notices its full disk
 SHOP = "auth.clients.shop.role=read-write"
 DISK = "/var/lib/raft"
-FILL = f"open('{DISK}/core.4711', 'wb').write(bytes({SMALL_DISK_BYTES}))"  # no more, whatever the size of the disk
+FILL = f"open('{DISK}/core.4711', 'wb').write(bytes({SMALL_DISK_BYTES}))"  # bounded, even on a large disk
 VALUE_BYTES = 1_000_000
-PICTURES_MAX = 100  # until a full disk is noticed; a few are enough
+PICTURES_MAX = 100  # writes until the node notices its full disk; a few usually suffice
 DAMAGE = f"""
 import glob
 with open(min(glob.glob("{DISK}/data/wal-*.log")), "r+b") as log:
@@ -44,7 +44,7 @@ with open(min(glob.glob("{DISK}/data/wal-*.log")), "r+b") as log:
     log.write(b"damage" * 10)
 """
 HELM_S = 300.0
-POD_S = 120.0  # until a pod has the problem of the drill
+POD_S = 120.0  # time for a pod to show the drill's symptom
 DELETED_S = 180.0
 
 
@@ -59,11 +59,11 @@ class KubernetesSituation(Situation):
         self.kubectl = self._release.kubectl
 
     def claim(self) -> None:
-        """Create the namespace. Raises SettingsError if it exists: its content is not the drill's to delete."""
+        """Create the namespace. Raises SettingsError if it exists, because the drill must not delete its contents."""
         if not self.state.context:
-            raise SettingsError("This checkout has no lab on kind. Create it: make lab LAB_PLATFORM=kind")
+            raise SettingsError("This checkout has no lab on kind. Create one with: make lab LAB_PLATFORM=kind")
         if not CHART.exists():
-            raise SettingsError(f"No chart in {CHART}. Run the drill in a checkout of the project.")
+            raise SettingsError(f"No chart in {CHART}. Run the drill from a checkout of the project.")
         namespace = f"namespace/{self.state.namespace}"
         phase = self.kubectl("get", namespace, "--ignore-not-found", "--output=jsonpath={.status.phase}")
         if phase == "Active":
@@ -71,7 +71,7 @@ class KubernetesSituation(Situation):
                 f"The {namespace} already exists. Choose another one with --namespace, or delete it with "
                 f"`kubectl delete {namespace}`."
             )
-        if phase:  # of the previous drill
+        if phase:  # left over from the previous drill
             self.kubectl("wait", namespace, "--for=delete", f"--timeout={DELETED_S:g}s", timeout_s=DELETED_S)
         self.kubectl("create", "namespace", self.state.namespace)
 
@@ -87,7 +87,7 @@ class KubernetesSituation(Situation):
 
     @contextlib.contextmanager
     def client(self, file: str = "", timeout_s: float = 2.0) -> Iterator[RaftClient]:
-        """A client through a forwarded port of any running node, which forwards the requests to the others."""
+        """A client that port-forwards to any running node, which proxies requests to the others."""
         with forwarded(self._release, self._running_pod()) as port:
             own = config.load(self.directory / file) if file else self._configuration()
             endpoints = (Endpoint("", f"localhost:{port}"),)
@@ -95,7 +95,7 @@ class KubernetesSituation(Situation):
                 yield client
 
     def orders(self) -> list[Order]:
-        """All acknowledged writes of the customer, also of one whose pod was deleted."""
+        """All of the customer's acknowledged writes, including those from a deleted pod."""
         saved = self.directory / HISTORY
         printed = self.kubectl("logs", CUSTOMER) if self.kubectl("get", "pod", CUSTOMER, "--ignore-not-found") else ""
         return read_orders((saved.read_bytes() if saved.exists() else b"") + printed.encode())
@@ -119,7 +119,7 @@ class KubernetesSituation(Situation):
         selected = programs.run(["kubectl", "config", "current-context"])
         lines = [
             f"Start with: kubectl get pods -n {namespace}",
-            f"The release {RELEASE} of ./chart has a namespace of its own: {namespace}",
+            f"./chart is installed as release {RELEASE} in namespace {namespace}.",
         ]
         if selected.stdout.strip() != context:
             lines.insert(0, f"Select the lab: kubectl config use-context {context}")
@@ -128,7 +128,7 @@ class KubernetesSituation(Situation):
     # -- what happens to the cluster -----------------------------------------------------------------------------------
 
     def fail(self, name: str) -> None:
-        """Damage the log of a node. Kubernetes starts every node again that has only failed; this one cannot start."""
+        """Corrupt a node's log so that it cannot start. Kubernetes would restart a node that merely crashed."""
         self.kubectl("exec", name, "--", "python", "-c", DAMAGE)
         self._release.raftctl(name, "fault", name, "kill", accept=KILLED)
         self._wait_for_reason(name, "CrashLoopBackOff")
@@ -143,7 +143,7 @@ class KubernetesSituation(Situation):
         self.kubectl("delete", "pod", *names)
 
     def lose_the_cluster(self) -> str:
-        """Delete the namespace, and keep the notes of the customer."""
+        """Delete the namespace, but keep the customer's records."""
         (self.directory / HISTORY).write_text(self.kubectl("logs", CUSTOMER), encoding="utf-8")
         self.kubectl("delete", "namespace", self.state.namespace, timeout_s=DELETED_S)
         return f'A colleague writes: "I deleted some old namespaces: test, tmp, {self.state.namespace}."'
@@ -157,7 +157,7 @@ class KubernetesSituation(Situation):
         self._run_program(EXPORT, "export", node)
 
     def ask_for_missing_machines(self) -> None:
-        """Upgrade to nodes that need a label which no machine has."""
+        """Upgrade the release with a node selector that matches no machine."""
         self._helm("upgrade", "--reset-then-reuse-values", "--set=nodeSelector.disk=ssd")
         self._wait_for_reason(self.names[-1], "Unschedulable")
 
@@ -172,12 +172,12 @@ class KubernetesSituation(Situation):
                 upgrade.kill()
 
     def unfinished_upgrade(self) -> Iterator[str]:
-        """The state of the release, unless the last upgrade has ended."""
+        """Report the release status if the last upgrade has not completed."""
         if (status := json.loads(self._helm("status", "--output=json"))["info"]["status"]) != "deployed":
-            yield f"Helm has the release {RELEASE} as {status}, so it rejects the next upgrade."
+            yield f"Release {RELEASE} has status {status}, so Helm will reject the next upgrade."
 
     def fill_the_disk(self, name: str) -> None:
-        """Give the node a small disk with a core dump. It notices that when its log needs another file."""
+        """Give the node a small disk filled by a core dump. The node notices when its log needs a new segment."""
         self._give_small_disk(name)
         self.kubectl("exec", name, "--", "python", "-c", FILL, accept=1)
         self.state.facts["node"] = name
@@ -197,9 +197,9 @@ class KubernetesSituation(Situation):
                 client.put(b"picture-%d" % number, bytes(VALUE_BYTES))
 
     def _give_small_disk(self, name: str) -> None:
-        """Replace the disk of a node by one of 32 MiB, to which it copies the data from the others.
+        """Replace a node's disk with an empty 32 MiB one, and let the node catch up from its peers.
 
-        A privileged pod mounts a file system in memory over the folder of the volume, until the drill ends.
+        A privileged pod mounts a tmpfs over the volume's directory until the drill ends.
         """
         claim = self.kubectl("get", "pvc", f"data-{name}", "--output=jsonpath={.spec.volumeName}")
         volume = json.loads(self.kubectl("get", "pv", claim, "--output=json"))["spec"]
@@ -215,7 +215,7 @@ class KubernetesSituation(Situation):
         }
         mount = ["mount", "-t", "tmpfs", "-o", f"size={SMALL_DISK_BYTES},mode=0777", "drill", place]
         volumes = [{"name": "volumes", "hostPath": {"path": str(Path(path).parent)}}]
-        first = {**container, "name": "mount", "command": mount}  # the pod is not ready before it has ended
+        first = {**container, "name": "mount", "command": mount}  # the pod is not ready until this has finished
         machine = self.kubectl("get", "pod", name, "--output=jsonpath={.spec.nodeName}")  # it has the volume
         rights = {"securityContext": {}, "nodeName": machine}
         start_beside(self._release, nodes, container, initContainers=[first], volumes=volumes, **rights)
@@ -223,12 +223,12 @@ class KubernetesSituation(Situation):
         wait_until_ready(self._release, named(name))
 
     def _wait_for_reason(self, name: str, reason: str) -> None:
-        """Wait until Kubernetes gives this reason why the pod does not run. Raises RaftLabError."""
+        """Wait until Kubernetes reports this reason for the pod not running. Raises RaftLabError."""
         pod = partial(self.kubectl, "get", "pod", name, "--ignore-not-found", "--output=json")
         if not wait(lambda: reason in pod(), POD_S, POLL_S):
             raise RaftLabError(f"Expected {reason} for the pod {name} within {POD_S:g} s. Start the drill again.")
 
-    # -- the way to the nodes ------------------------------------------------------------------------------------------
+    # -- access to the nodes -------------------------------------------------------------------------------------------
 
     def _helm(self, action: str, *options: str) -> str:
         """The output of Helm. Raises RaftLabError."""
@@ -242,7 +242,7 @@ class KubernetesSituation(Situation):
         return ["helm", *place, action, RELEASE, *([] if action == "status" else [str(CHART)]), *options]
 
     def _configuration(self, client: str = "") -> ClientConfig:
-        """The keys of a client, or else those of the nodes for administrators. It has no addresses."""
+        """A configuration without addresses, with this client's keys or else the nodes' admin keys."""
         names = (f"secret/{RELEASE}-secret", f"configmap/{RELEASE}")
         secret, settings = json.loads(self.kubectl("get", *names, "--output=json"))["items"]
         with tempfile.TemporaryDirectory() as name:
@@ -258,7 +258,7 @@ class KubernetesSituation(Situation):
         self.wait_for_orders()
 
     def _run_program(self, pod: str, module: str, *arguments: str) -> None:
-        """Start a program of this package, with the image, the settings and the keys of the nodes."""
+        """Run a module of this package in a pod with the nodes' image, settings and keys."""
         nodes = find_nodes(self._release)
         node = container_of(nodes)
         container = {
@@ -270,7 +270,7 @@ class KubernetesSituation(Situation):
         start_beside(self._release, nodes, container, volumes=nodes["spec"]["template"]["spec"]["volumes"])
 
     def _running_pod(self) -> str:
-        """Choose a pod whose node responds: a ready one, if there is one."""
+        """Choose a pod with a running node, preferably a ready one."""
         listed = self.kubectl("get", "pods", NODES, "--output=json")
         running: dict[str, bool] = {
             pod["metadata"]["name"]: pod["status"]["containerStatuses"][0]["ready"]
@@ -278,5 +278,5 @@ class KubernetesSituation(Situation):
             if "running" in pod["status"].get("containerStatuses", [{}])[0].get("state", {})
         }
         if not running:
-            raise RaftLabError(f"No node runs in the namespace {self.state.namespace}.")
+            raise RaftLabError(f"No node is running in namespace {self.state.namespace}.")
         return max(running, key=lambda name: running[name])

@@ -1,4 +1,4 @@
-"""Drills on this machine: the nodes are processes, and their disks are folders."""
+"""Local drills: the nodes are processes, and their disks are directories."""
 
 import fcntl
 import shlex
@@ -35,7 +35,7 @@ class LocalSituation(Situation):
         self._run("customer", str(self.directory))
 
     def end(self) -> None:
-        """Stop the nodes, and delete their files, which also ends the customer."""
+        """Stop the nodes and delete their files, which also makes the customer exit."""
         local.down(self.directory)
         self.delete_files()
 
@@ -47,7 +47,7 @@ class LocalSituation(Situation):
         return read_orders(path.read_bytes()) if path.exists() else []
 
     def export_runs(self) -> bool:
-        """Whether its process still has its lock."""
+        """Whether the export process still holds its lock."""
         with (self.directory / EXPORT_LOCK).open() as lock:
             try:
                 fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
@@ -81,21 +81,21 @@ class LocalSituation(Situation):
         return "All disks are empty."
 
     def shop(self) -> ClientConfig:
-        """Add the client to the list of the nodes."""
+        """Add the client to the nodes' list of accepted clients."""
         keys = self.directory / "keys"
         (keys / "clients.yaml").write_text("admin: {role: admin}\nshop: {role: read-write}\n", encoding="utf-8")
         own = config.load(self.directory / "client.yaml")
         return msgspec.structs.replace(own, keys=key_folder.load_client_keys(keys, "shop"))
 
     def slow_the_disk(self, node: str) -> None:
-        """Start the export beside this node. It keeps the lock until it ends."""
+        """Start the export next to this node. It holds the lock until it exits."""
         self.state.facts["node"] = node
         with (self.directory / EXPORT_LOCK).open("w") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
             self._run("export", node, str(self.directory), keep=[lock.fileno()])
 
     def give_another_secret(self, name: str) -> None:
-        """Install a node again, with new keys."""
+        """Reinstall a node with new keys."""
         local.stop(self.directory, name)
         keys = self.directory / f"{name}-keys"
         key_folder.generate(keys, {"admin": Role.ADMIN})
@@ -117,7 +117,7 @@ class LocalSituation(Situation):
         folder.save(self.directory, cluster)
 
     def _run(self, program: str, *arguments: str, keep: Sequence[int] = ()) -> None:
-        """Start a program of this package, which ends with the folder. It keeps the given files open."""
+        """Start a module of this package, which exits when the drill ends. It inherits the descriptors in `keep`."""
         command = [sys.executable, "-m", f"raftlab.drills.{program}", *arguments]
         quiet = subprocess.DEVNULL
         subprocess.Popen(command, stdin=quiet, stdout=quiet, stderr=quiet, start_new_session=True, pass_fds=keep)

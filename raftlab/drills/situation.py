@@ -1,4 +1,4 @@
-"""The cluster of a drill: how it is broken, and what every check says, wherever it runs."""
+"""A drill's cluster: the faults and health checks that are common to all platforms."""
 
 import itertools
 import re
@@ -21,7 +21,7 @@ from raft_zmq.waiting import wait
 from raftlab.drills.companion import STATE
 from raftlab.drills.customer import Order
 
-# All names in the folder of a drill: of each node, of the cluster, and of the drill itself.
+# Matches every file that a drill creates: for the nodes, for the cluster, and for the drill itself.
 OWN = re.compile(
     r"n\d+(-keys|\.\w+)?|keys|(client|cluster)\.yaml|drill\.json|customer\.jsonl|export\.lock|shop\.yaml|monday\.backup"
 )
@@ -34,11 +34,11 @@ POLL_S = 0.2
 
 
 class State(msgspec.Struct):
-    """What the folder remembers between two commands."""
+    """The state that is saved between commands."""
 
     drill: str
     started_s: float
-    facts: dict[str, str] = {}  # for the texts and the check of this drill
+    facts: dict[str, str] = {}  # values for the drill's messages and its check
     context: str = ""  # of kubectl; "" for local processes
     namespace: str = ""
 
@@ -55,10 +55,10 @@ class Situation:
     def save(self) -> None:
         (self.directory / STATE).write_bytes(msgspec.json.encode(self.state))
 
-    # -- what each place does in its own way ---------------------------------------------------------------------------
+    # -- platform-specific methods -------------------------------------------------------------------------------------
 
     def claim(self) -> None:
-        """Reserve what the drill deletes at its end, besides the folder. Raises SettingsError if it is in use."""
+        """Reserve the resources that the drill will delete, other than its directory. Raises SettingsError if taken."""
 
     def start(self) -> None:
         """Start the nodes and the customer."""
@@ -69,14 +69,14 @@ class Situation:
         raise NotImplementedError
 
     def delete_files(self) -> None:
-        """Delete what the drill wrote, and the folder, unless the operator keeps notes or backups there."""
+        """Delete the drill's files, and its directory unless the operator keeps notes or backups there."""
         for path in own_files(self.directory):
             shutil.rmtree(path) if path.is_dir() else path.unlink()
         if not any(self.directory.iterdir()):
             self.directory.rmdir()
 
     def client(self, file: str = "", timeout_s: float = 2.0) -> AbstractContextManager[RaftClient]:
-        """A client with the configuration in this file of the folder, or else an administrator."""
+        """A client configured by this file in the drill directory, or else an admin client."""
         raise NotImplementedError
 
     def orders(self) -> list[Order]:
@@ -84,15 +84,15 @@ class Situation:
         raise NotImplementedError
 
     def export_runs(self) -> bool:
-        """Whether the program still runs that slows a disk (export.py)."""
+        """Whether the program that slows down a disk (export.py) is still running."""
         raise NotImplementedError
 
     def first_steps(self) -> str:
-        """The commands with which the operator begins."""
+        """The commands that the operator should start with."""
         raise NotImplementedError
 
     def fail(self, name: str) -> None:
-        """End a node, which does not return by itself."""
+        """Make a node fail in a way that it does not recover from on its own."""
         raise NotImplementedError
 
     def slow_the_disk(self, node: str) -> None:
@@ -100,39 +100,39 @@ class Situation:
         raise NotImplementedError
 
     def lose_disks(self, names: Sequence[str]) -> None:
-        """Delete the data of these nodes, which then do not run."""
+        """Delete these nodes' data and leave them down."""
         raise NotImplementedError
 
     def lose_the_cluster(self) -> str:
-        """Delete all data. Returns what the operator reads about it."""
+        """Delete all data. Returns the message that the operator sees."""
         raise NotImplementedError
 
     def shop(self) -> ClientConfig:
-        """The configuration of a client with the name shop."""
+        """The configuration of the client named shop."""
         raise NotImplementedError
 
     # -- what happens to the cluster -----------------------------------------------------------------------------------
 
     def lose_a_majority(self) -> None:
-        """The disk of the leader stays: it has every write that a majority has acknowledged."""
+        """The leader's disk survives, and it holds every acknowledged write."""
         leader = self.leader()
         lost = [name for name in self.names if name != leader]
         self.lose_disks(lost)
         self.state.facts["machines"] = " and ".join(lost)
 
     def lose_everything(self) -> None:
-        """Save a backup, and lose all data. The customer has written more meanwhile, which the backup lacks."""
+        """Take a backup, let the customer write some more, and then lose all data."""
         with self.client(timeout_s=10.0) as client:
             save(client, self.directory / BACKUP)
         self.wait_for_orders(len(self.orders()))
         self.state.facts["news"] = self.lose_the_cluster()
 
     def leak_a_key(self) -> None:
-        """Write the keys of a client to a file, which everybody has now."""
+        """Write a client's keys to a file that is now public."""
         (self.directory / LEAKED).write_text(config.to_yaml(self.shop()), encoding="utf-8")
 
     def change_the_leader(self) -> None:
-        """Do what happens in every healthy cluster."""
+        """Transfer leadership, as happens in any healthy cluster."""
         with self.client(timeout_s=10.0) as client:
             client.transfer()
 
@@ -153,24 +153,24 @@ class Situation:
     def wait_for_orders(self, earlier: int = 0) -> None:
         """Wait until the customer has written something after the earlier orders. Raises RaftLabError."""
         if not wait(lambda: len(self.orders()) >= earlier + FIRST_ORDERS, ORDERS_S, POLL_S):
-            raise RaftLabError(f"The customer has written too little within {ORDERS_S:g} s. Close other programs.")
+            raise RaftLabError(f"The customer made too few writes in {ORDERS_S:g} s. Close other programs and retry.")
 
-    # -- what every check says -----------------------------------------------------------------------------------------
+    # -- checks common to all drills -----------------------------------------------------------------------------------
 
     def unhealthy(self) -> list[str]:
         """What is wrong with the cluster, in the words of `raftctl status`. [] if all voters respond."""
         nodes = [node.status for node in self.survey() if node.status]
         newest = max(nodes, key=lambda status: status.term, default=None)
         if newest is None:
-            return ["No node responds."]
+            return ["No node is responding."]
         lines = health(nodes)  # the first one is about the majority
         responding = {node.node_id for node in nodes}
         all_respond = newest.leader_id and responding.issuperset(newest.every_voter())
         return [] if all_respond and newest.spare_voters(responding) > 0 and len(lines) == 1 else lines
 
     def lost_orders(self) -> list[Order]:
-        """The acknowledged writes that the cluster does not have any more."""
-        orders = self.orders()  # before the scan, which then has them
+        """The acknowledged writes that the cluster no longer has."""
+        orders = self.orders()  # before the scan, so that the scan must include them
         with self.client(timeout_s=10.0) as client:
             present = {key.decode() for key, _ in client.scan(b"order-")}
         return [order for order in orders if order.key not in present]
@@ -188,8 +188,8 @@ def own_files(directory: Path) -> list[Path]:
 
 
 def load_state(directory: Path) -> State:
-    """Read what a folder remembers. Raises SettingsError."""
+    """Read the saved state. Raises SettingsError."""
     try:
         return msgspec.json.decode((directory / STATE).read_bytes(), type=State)
     except (OSError, msgspec.DecodeError):
-        raise SettingsError(f"{directory} has no drill. Start one: raftlab drill start NAME") from None
+        raise SettingsError(f"No drill in {directory}. Start one with: raftlab drill start NAME") from None

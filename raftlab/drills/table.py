@@ -1,7 +1,7 @@
-"""All drills: what the operator sees, how the cluster is broken, and when the problem is solved.
+"""All drills: what the operator sees, which fault is injected, and when the problem counts as solved.
 
-Only the break and the way out depend on the place. The breaks are methods of the situations, in `local.py` and
-`kubernetes.py`.
+Only the fault and the solution depend on the platform. The faults are methods of the situation classes in `local.py`
+and `kubernetes.py`.
 """
 
 import time
@@ -25,11 +25,11 @@ RESTART_WAIT_S = 2.0
 MEMORY_SHARE_MAX = 0.65  # as in the alert
 
 Problems = Iterator[str]
-Place = TypeVar("Place", bound=Situation)  # Situation itself for a drill that is possible everywhere
+Place = TypeVar("Place", bound=Situation)  # Situation itself for a drill that runs on every platform
 
 
 class Drill(msgspec.Struct, Generic[Place], frozen=True, kw_only=True):
-    """`sees` is all that the operator gets. `ways` has a short solution for each place where the drill is possible."""
+    """`sees` is all that the operator is told. `ways` holds a short solution for each supported platform."""
 
     name: str
     title: str
@@ -53,24 +53,24 @@ def _all_were_restarted(situation: Situation) -> Problems:
         if node.status and node.status.uptime_s > now_s - situation.state.started_s:
             yield f"{node.node_id} has not been restarted since the kernel update."
     if (waited_s := situation.longest_wait_s()) > RESTART_WAIT_S:
-        yield f"Customers waited {waited_s:.1f} s. A rolling restart takes less than a second."
+        yield f"Customers waited {waited_s:.1f} s. A rolling restart should stall them for under a second."
 
 
 def _shop_has_no_access(situation: Situation) -> Problems:
-    """Try the leaked key. Nodes that are only slow do not respond either, so one must have rejected it."""
+    """Try the leaked key. A timeout could also mean slow nodes, so require an explicit rejection."""
     with situation.client(LEAKED) as client:
         try:
             client.get(b"order-1")
         except NotDoneError:
             view = client.engine.view
             if not any(map(view.rejection_by, view.addresses())) and not _has_new_secret(situation):
-                yield "No node has answered the client shop in time, so it may still have access. Check again."
+                yield "No node responded to client shop in time, so it may still have access. Check again."
         else:
             yield "The client shop can still read the orders."
 
 
 def _has_new_secret(situation: Situation) -> bool:
-    """Whether the nodes have other keys than at the leak. Then they cannot even read the requests that they reject."""
+    """Whether the nodes' keys have changed since the leak. If so, they cannot even decrypt the shop's requests."""
     with situation.client() as admin, situation.client(LEAKED) as shop:
         now, before = admin.config.keys, shop.config.keys
     return bool(now and before and set(now.servers).isdisjoint(before.servers))
@@ -78,7 +78,7 @@ def _has_new_secret(situation: Situation) -> bool:
 
 def _export_has_ended(situation: Situation) -> Problems:
     if situation.export_runs():
-        yield f"The disk of {situation.state.facts['node']} is still slow."
+        yield f"The disk on {situation.state.facts['node']} is still slow."
 
 
 def _three_members(situation: Situation) -> Problems:
@@ -100,9 +100,9 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="A node has failed",
         sees=VOTER_MISSING,
         ways={
-            "local": f"`raftctl status` names the node. {START}",
-            "kubernetes": f"`kubectl logs` names the damaged file. {NEW_DISK}: with an empty disk, the node copies the "
-            "data from the others.",
+            "local": f"`raftctl status` shows which node is down. {START}",
+            "kubernetes": f"`kubectl logs` shows the corrupt file. {NEW_DISK}: with an empty disk, the node catches up "
+            "from its peers.",
         },
         prepare=lambda situation: situation.fail(situation.follower()),
     ),
@@ -131,7 +131,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="A disk has failed",
         sees=f'{VOTER_MISSING}\nThe data center writes: "A disk is broken. We threw it away."',
         ways={
-            "local": f"{START}: with an empty disk, the node copies the data from the others.",
+            "local": f"{START}: with an empty disk, the node catches up from its peers.",
             "kubernetes": NEW_DISK,
         },
         prepare=lambda situation: situation.lose_disks([situation.follower()]),
@@ -142,7 +142,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         sees=f'{NO_LEADER}\nThe data center writes: "A fire destroyed the disks of {{machines}}."',
         ways={
             "local": f"raftctl --config {{dir}}/client.yaml recover. Then start the others: {START}",
-            "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, in the surviving pod. Then, "
+            "kubernetes": "kubectl exec -it POD -n {namespace} -- raftctl recover, using the surviving pod. Then, "
             f"for the others: {NEW_DISK}",
         },
         prepare=Situation.lose_a_majority,
@@ -154,7 +154,8 @@ DRILLS: tuple[Drill[Any], ...] = (
         ways={
             "local": "Start all nodes, then: raftctl --config {dir}/client.yaml restore {dir}/monday.backup",
             "kubernetes": "helm install raft ./chart -n {namespace} --create-namespace --set startCluster=false. "
-            "When all pods run: kubectl exec -i raft-0 -n {namespace} -- raftctl restore - < {dir}/monday.backup",
+            "Once all pods are running: kubectl exec -i raft-0 -n {namespace} -- raftctl restore - "
+            "< {dir}/monday.backup",
         },
         prepare=Situation.lose_everything,
         may_lose=True,
@@ -164,7 +165,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="A key has leaked",
         sees='Someone writes: "I found {dir}/shop.yaml on a public page. You should know."',
         ways={
-            "local": "In {dir}/keys/clients.yaml, give shop the role none. The nodes read it again within a second.",
+            "local": "In {dir}/keys/clients.yaml, give shop the role none. The nodes reload it within a second.",
             "kubernetes": f"{UPGRADE} --set auth.clients.shop.role=none. The nodes apply it within two minutes.",
         },
         prepare=Situation.leak_a_key,
@@ -173,14 +174,14 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[LocalSituation](
         name="wrong-secret",
         title="A reinstalled node does not join",
-        sees=f'{VOTER_MISSING}\nA colleague writes: "I reinstalled {{node}}. It runs, but it does not join."',
+        sees=f'{VOTER_MISSING}\nA colleague writes: "I reinstalled {{node}}. It is up, but never joins."',
         ways={"local": "Copy {dir}/keys/cluster.secret to {dir}/{node}-keys. Never create new keys for one node."},
         prepare=lambda situation: situation.give_another_secret(situation.follower()),
     ),
     Drill[LocalSituation](
         name="sold-machine",
-        title="A machine never returns",
-        sees=f'{VOTER_MISSING}\nThe purchasing department writes: "We sold the machine of n4 last week."',
+        title="A machine is gone for good",
+        sees=f'{VOTER_MISSING}\nThe purchasing department writes: "We sold the machine that ran n4 last week."',
         ways={"local": "raftctl --config {dir}/client.yaml members remove n4"},
         prepare=lambda situation: situation.sell_a_machine("n4"),
         check=_three_members,
@@ -190,7 +191,8 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="The leader has changed",
         sees='A colleague writes: "Yesterday another node was the leader! Should we restart something?"',
         ways=dict.fromkeys(
-            ("local", "kubernetes"), "Nothing. `raftctl status` shows that all nodes work, and any of them may lead."
+            ("local", "kubernetes"),
+            "Do nothing. `raftctl status` shows a healthy cluster, and any node may be the leader.",
         ),
         prepare=Situation.change_the_leader,
         check=_nothing_was_restarted,
@@ -200,10 +202,10 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="Every machine needs a restart",
         sees='The security team writes: "Restart all machines today. Customers must not notice."',
         ways={
-            "local": "raftctl local stop, then start, for one node after the other. Wait until `raftctl status` shows "
-            "it again."
+            "local": "raftctl local stop, then start, one node at a time. Before moving on, wait until the node is "
+            "back in `raftctl status`."
         },
-        prepare=lambda _: None,  # the machines work
+        prepare=lambda _: None,  # nothing is broken
         check=_all_were_restarted,
     ),
     Drill[KubernetesSituation](
@@ -211,7 +213,7 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="A pod cannot be scheduled",
         sees=f'{VOTER_MISSING}\nA colleague writes: "Our nodes run on SSDs now, as you asked!"',
         ways={
-            "kubernetes": "`kubectl events` says that no machine has the label disk=ssd. "
+            "kubernetes": "`kubectl events` shows that no machine has the label disk=ssd. "
             f"{UPGRADE} --set nodeSelector.disk=null"
         },
         prepare=lambda situation: situation.ask_for_missing_machines(),

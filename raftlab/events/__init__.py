@@ -1,4 +1,4 @@
-"""The command `raftlab log`: the events of all nodes as one log, with a column for each node.
+"""The `raftlab log` command: all nodes' events merged into one log, with a column for each node.
 
-`sources.py` reads events from files and from pods, `columns.py` lays them out for the width of the terminal.
+`sources.py` reads events from files and pods, and `columns.py` lays them out to fit the terminal.
 """

@@ -16,10 +16,10 @@ from raftlab.checker.words import clock
 
 Event = Mapping[str, Any]  # a log line; its `node` is "" if it is about the whole cluster
 
-PLAIN_WIDTH = 160  # without a terminal and COLUMNS
+PLAIN_WIDTH = 160  # used if there is no terminal and COLUMNS is unset
 TIME_WIDTH = 12
 GAP = 2
-COLUMN_WIDTH_MIN = 20  # with narrower columns, the name of the node is in the text instead
+COLUMN_WIDTH_MIN = 20  # below this width, each row is prefixed with its node's name instead
 
 STYLES: dict[str, dict[str, Any]] = {
     "became_leader": {"fg": "green", "bold": True},
@@ -39,7 +39,7 @@ STYLES: dict[str, dict[str, Any]] = {
 
 
 class Columns:
-    """Formats events for the nodes and the width. Without enough width for the columns, each row names its node."""
+    """Formats events as one column per node. If the columns do not fit, each row starts with its node's name."""
 
     def __init__(self, nodes: Sequence[str], width: int) -> None:
         self.nodes = list(nodes)
@@ -79,7 +79,7 @@ class Columns:
 
 
 def show(nodes: Sequence[str], events: Iterable[Event]) -> None:
-    """Print the events. On a terminal, repeat the names of the nodes on every page."""
+    """Print the events. On a terminal, repeat the header once per screen."""
     size = _terminal_size()
     columns = Columns(nodes, size.columns)
     page = max(5, size.lines - 1) if sys.stdout.isatty() else 0
@@ -90,16 +90,16 @@ def show(nodes: Sequence[str], events: Iterable[Event]) -> None:
 
 
 def _terminal_size() -> os.terminal_size:
-    """The size of the terminal, even if a pager is in between."""
+    """The size of the terminal, even if output is piped to a pager."""
     for stream in (sys.stdout, sys.stderr):
         with contextlib.suppress(OSError):
-            if (size := os.get_terminal_size(stream.fileno())).columns:  # some terminals do not know theirs
+            if (size := os.get_terminal_size(stream.fileno())).columns:  # some terminals report 0
                 return size
     return os.terminal_size((shutil.get_terminal_size((PLAIN_WIDTH, 0)).columns, 0))
 
 
 def sentence(event: Event) -> str:
-    """The sentence of the event. Nodes do not log faults of an experiment, and not that they were killed."""
+    """Describe the event. Nodes cannot log an experiment's faults or their own kill, so these are added here."""
     if event["event"] == "killed":
-        return "had been killed, or had crashed"
+        return "was killed or crashed"
     return str(event["text"]) if event["event"] == "fault" else describe_event(event)

@@ -15,15 +15,15 @@ from raftlab.remote.release import Release, release_options
 @click.argument(
     "folder", metavar="[DIR]", required=False, type=click.Path(exists=True, file_okay=False, path_type=Path)
 )
-@click.option("--follow", "-f", is_flag=True, help="Continue with new events until Ctrl-C.")
+@click.option("--follow", "-f", is_flag=True, help="Keep printing new events until Ctrl-C.")
 @release_options
 def log(folder: Path | None, follow: bool, namespace: str, context: str) -> None:
-    """Show the events of all nodes as one log.
+    """Show all nodes' events as one merged log.
 
-    Each node has a column.
+    Each node has its own column.
 
-    DIR is the folder of a run in artifacts/, or that of a running cluster from `raftctl local up`. Without DIR,
-    --follow shows the nodes on Kubernetes.
+    DIR is a run directory in artifacts/, or the directory of a cluster started with `raftctl local up`. Without DIR,
+    --follow streams the events of the nodes on Kubernetes.
 
     \b
     raftlab log artifacts/latest
@@ -33,7 +33,8 @@ def log(folder: Path | None, follow: bool, namespace: str, context: str) -> None
     events = sources.read_folder(folder) if folder else []
     if folder and not events:
         raise SettingsError(
-            f"{folder} contains no events of nodes. Use a folder in artifacts/, or the one of `raftctl local up --dir`."
+            f"{folder} contains no node events. Use a run directory in artifacts/, "
+            "or the directory passed to `raftctl local up --dir`."
         )
     if follow:
         commands = sources.file_commands(folder) if folder else sources.pod_commands(Release(context, namespace))
@@ -41,4 +42,4 @@ def log(folder: Path | None, follow: bool, namespace: str, context: str) -> None
     elif folder:
         show(sources.names_of(events), events)
     else:
-        raise click.UsageError("Give the folder of a run, or --follow for the nodes on Kubernetes.")
+        raise click.UsageError("Specify a run directory, or use --follow for the nodes on Kubernetes.")

@@ -1,4 +1,4 @@
-"""Read the events of a run: from a folder, and while the cluster runs also from growing files or from pods."""
+"""Read a run's events from its directory, or follow a running cluster's log files or pods."""
 
 import json
 import queue
@@ -20,17 +20,17 @@ from raftlab.remote.release import Release
 
 Event = dict[str, Any]
 
-BATCH_S = 0.3  # events of different nodes arrive in another order than they happened, so sort those of this time
-RETRY_S = 2.0  # a pod that restarts has no log for a moment
+BATCH_S = 0.3  # events from different nodes arrive out of order, so they are sorted in batches of this length
+RETRY_S = 2.0  # a restarting pod briefly has no log
 
 
 def read_folder(folder: Path) -> list[Event]:
-    """All events and faults of a run in the order of time."""
+    """All events and faults of a run, in chronological order."""
     events = fault_events(read_faults(folder))
     for path in node_files(folder):
         reader = LogReader(path.stem)
         events += [event for _, text in read_lines(path) for event in reader.read(text)]
-    for path in sorted(folder.glob(f"*{OUTPUT}")):  # of a foreign server
+    for path in sorted(folder.glob(f"*{OUTPUT}")):  # output of a system under test
         events += read_output(path)
     return sorted(events, key=time_of)
 
@@ -49,7 +49,7 @@ class LogReader:
         self._runs = False  # whether the process has started and not stopped
 
     def read(self, text: str) -> Iterator[Event]:
-        """Yield the event of the line, without events that say nothing new, and a message if the process was killed."""
+        """Yield the line's event unless it is redundant, preceded by a `killed` event if the process had died."""
         event = json_object(text)
         if event is None or not isinstance(event.get("ts"), str) or "event" not in event:
             event = {"ts": self.latest, "event": "message", "text": text}
@@ -57,7 +57,7 @@ class LogReader:
                 return  # before the first event, the time is unknown
         self.latest = str(event["ts"])
         if event["event"] == "leader_elected" and event.get("leader_id") == self.node:
-            return  # became_leader has said it
+            return  # redundant after became_leader
         if event["event"] == "node_started" and self._runs:
             yield {"ts": self.latest, "event": "killed", "node": self.node}
         if event["event"] in ("node_started", "node_stopped"):
@@ -66,7 +66,7 @@ class LogReader:
 
 
 def follow(commands: Mapping[str, Sequence[str]]) -> Generator[list[Event]]:
-    """Yield new events in batches until the caller closes the generator. The command of each node prints its log."""
+    """Yield batches of new events until the generator is closed. `commands` print each node's log."""
     arrived: queue.SimpleQueue[Event] = queue.SimpleQueue()
     followers = [_Follower(node, command, arrived) for node, command in commands.items()]
     try:
@@ -86,7 +86,7 @@ class _Follower:
         self._command = command
         self._arrived = arrived
         self._stopped = threading.Event()
-        self._starting = threading.Lock()  # either `stop` ends a process, or the process does not start
+        self._starting = threading.Lock()  # either `stop` terminates a process, or the process never starts
         self._process: subprocess.Popen[str] | None = None
         self._thread = threading.Thread(target=self._run, name=f"log of {node}", daemon=True)
         self._thread.start()
@@ -99,7 +99,7 @@ class _Follower:
         self._thread.join()
 
     def _run(self) -> None:
-        """`kubectl logs` ends when the container does, so start it again for the next one."""
+        """`kubectl logs` exits with the container, so restart it to follow the next one."""
         while process := self._start():
             seen = self._reader.latest
             with process:
@@ -112,7 +112,7 @@ class _Follower:
 
     def _start(self) -> "subprocess.Popen[str] | None":
         seen = self._reader.latest
-        newer = [*self._command, f"--since-time={seen}"] if seen else self._command  # `tail` does not end
+        newer = [*self._command, f"--since-time={seen}"] if seen else self._command  # `tail` never exits
         with self._starting:
             if self._stopped.is_set():
                 return None
@@ -131,13 +131,13 @@ def pod_commands(release: Release) -> dict[str, list[str]]:
     """Commands for the pods that run nodes. Raises SettingsError without pods."""
     found = json.loads(release.kubectl("get", "pods", NODES, "--output=json"))["items"]
     if not found:
-        raise SettingsError("No pods with nodes in this namespace. Choose another one with --namespace.")
+        raise SettingsError("There are no Raft pods in this namespace. Choose another with --namespace.")
     names = in_order(pod["metadata"]["name"] for pod in found)
     return {name: [*release.command, "logs", "--follow", name] for name in names}
 
 
 def time_of(event: Event) -> str:
-    """The time, as text that can be sorted."""
+    """The timestamp, as a sortable string."""
     return str(event["ts"])
 
 

@@ -59,7 +59,7 @@ def test_a_drill_is_solved_by_its_commands_only(name, tmp_path):
                 break
         assert done.returncode == 0, done
         assert "Solved in" in done.stdout
-        lost = "are lost: those after the backup" if name == "lost-everything" else "\n  0 of "
+        lost = "were lost: those made after the backup" if name == "lost-everything" else "\n  0 of "
         assert lost in done.stdout, done.stdout
         assert not folder.exists()
         customer = ("pgrep", "-f", f"raftlab.drills.customer {folder}")

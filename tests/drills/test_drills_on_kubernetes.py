@@ -120,7 +120,7 @@ def test_a_drill_is_solved_by_documented_commands_only(drill, name):
         time.sleep(1)
     assert done.returncode == 0, done
     assert "Solved in" in done.stdout
-    lost = "are lost: those after the backup" if name == "lost-everything" else "\n  0 of "
+    lost = "were lost: those made after the backup" if name == "lost-everything" else "\n  0 of "
     assert lost in done.stdout, done.stdout
     assert not drill.folder.exists()
 
@@ -137,7 +137,7 @@ def test_a_drill_leaves_other_namespaces_alone(drill):
         place = ("--on=kubernetes", f"--namespace={drill.namespace}", f"--dir={drill.folder}")
         rejected = drill.run("raftlab", "drill", "start", "new-leader", *place)
         assert rejected.returncode == 2
-        assert "exists already" in rejected.stderr
+        assert "already exists" in rejected.stderr
         assert not drill.folder.exists()
     finally:
         drill.solve("kubectl delete namespace $N")

@@ -58,7 +58,7 @@ def test_folder_of_a_run(tmp_path: Path) -> None:
     assert shown.exit_code == 0, shown.output
     assert shown.output.split()[:5] == ["time", "(UTC)", "raft-0", "raft-1", "raft-2"]
     assert "12:00:04.000  raft-0 was killed at 12:00:04.000." in shown.output
-    assert "had been killed, or had crashed" in shown.output
+    assert "was killed or crashed" in shown.output
 
 
 def test_traceback_is_shown_after_the_event_before_it() -> None:
@@ -110,8 +110,8 @@ def test_follow_shows_all_pods(install_kubectl: Callable[[str], None], monkeypat
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        ([], "Give the folder of a run, or --follow"),
-        (["."], "contains no events of nodes"),
+        ([], "Specify a run directory, or use --follow"),
+        (["."], "contains no node events"),
     ],
 )
 def test_invalid_usage(arguments: list[str], problem: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
