@@ -27,6 +27,14 @@ GAP_DECAY = 0.9  # decay of the longest gap between acknowledgements, applied at
 GAP_S_MAX = 15.0
 
 
+def may_apply(state: State) -> bool:
+    """Whether a follower is catching up or has full memory, so that the caller may have to limit its proposals."""
+    for progress in state.progress.values():  # noqa: SIM110  # `any` is slower, and this runs for each Ready
+        if progress.catching_up or progress.memory:
+            return True
+    return False
+
+
 def may_send_to(state: State, node_id: str, progress: Progress) -> bool:
     """Rule 1: a follower's remaining space is reserved for elections and for entries that need it for a quorum."""
     if not progress.out_of_space:

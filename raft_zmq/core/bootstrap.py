@@ -146,14 +146,26 @@ def use_first_membership(state: State) -> None:
     state.memberships = [(0, first)]
 
 
+def admit(state: State, sender: str, bootstrap_id: str, message: PeerMessage) -> bool:
+    """Whether to handle a message. It may belong to another cluster, or to an unfinished attempt to create one."""
+    if bootstrap_id == state.bootstrap_id:
+        return not is_premature(state, message)
+    if is_foreign(state, sender, bootstrap_id) or is_premature(state, message):
+        return False
+    drop_unfinished(state, bootstrap_id, message)
+    return True
+
+
 def is_premature(state: State, message: PeerMessage) -> bool:
     """Whether a leader sends the first configuration, uncommitted, to a server without a vote in it.
 
     If this leader failed, the server would have the only copy. It could not be elected, and its data would prevent
     another bootstrap. A server has no vote in that entry if it lost its disk or started late.
     """
-    match message:
-        case AppendEntries(leader_commit=0, entries=(Entry(index=1, kind=EntryKind.CONFIGURATION, data=data), *_)):
+    if not isinstance(message, AppendEntries) or message.leader_commit:
+        return False
+    match message.entries:
+        case (Entry(index=1, kind=EntryKind.CONFIGURATION, data=data), *_):
             return not memberships.decode(data).is_voter(state.config.node_id, state.config.incarnation)
     return False
 

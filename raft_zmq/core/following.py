@@ -2,6 +2,7 @@
 
 from raft_zmq.core import bootstrap, rules
 from raft_zmq.core import membership as memberships
+from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSnapshot, MatchCheck, SnapshotReply
 from raft_zmq.core.state import SnapshotIn, State
 from raft_zmq.events import CommittedEntryConflict, SyncedEntriesLost
@@ -11,7 +12,8 @@ def follow_leader(state: State, sender: str) -> None:
     """After a message from the leader of this term, follow it and restart the election timer (§5.2)."""
     if state.bootstrap is not None:
         bootstrap.give_up(state, f"{sender} already leads a cluster")
-    rules.become_follower(state, state.current_term, sender)
+    if state.leader_id != sender or state.role is not Role.FOLLOWER:
+        rules.become_follower(state, state.current_term, sender)
     state.heard_leader_s = state.waiting_since_s = state.now_s
 
 
@@ -25,7 +27,8 @@ def handle_append_entries(state: State, sender: str, request: AppendEntries) -> 
             _reply(state, sender, request, ok=True)
         return
     # Skip the entries that are already committed here, and compare the one before the rest.
-    skipped = min(max(0, state.commit_index - request.prev_log_index), len(request.entries))
+    committed = state.commit_index - request.prev_log_index
+    skipped = min(committed, len(request.entries)) if committed > 0 else 0
     index = request.prev_log_index + skipped
     term = request.entries[skipped - 1].term if skipped else request.prev_log_term
     own_term = state.log.term_at(index)

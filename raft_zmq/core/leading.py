@@ -67,7 +67,8 @@ def _record_reply(state: State, sender: str, incarnation: str, read_token: int) 
                     )
                 )
     reads.confirm(state, progress, read_token)
-    configuration.continue_requested_change(state)
+    if state.requested_change is not None:
+        configuration.continue_requested_change(state)
     return progress
 
 
@@ -172,6 +173,13 @@ def commit(state: State) -> None:
     """Advance the commit index, and continue a membership change that waited for it (§5.3, §6)."""
     if rules.advance_commit_index(state):
         configuration.committed(state)
+
+
+def synced(state: State) -> None:
+    """Count the leader's own copy (rule 2). It completes a majority only on its own, or after a follower's copy."""
+    copied = [progress for progress in state.progress.values() if progress.match_index > state.commit_index]
+    if copied or len(state.membership.voters) < 2:
+        commit(state)
 
 
 def check_quorum(state: State) -> None:

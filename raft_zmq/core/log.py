@@ -1,10 +1,18 @@
 """The log in memory (§5.3), and how much of it is synced."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from operator import attrgetter
 
 from raft_zmq.core.messages import Entry
 
 ENTRY_BYTES = 32  # maximum size of an entry in a message, without its data
+
+_data_of = attrgetter("data")
+
+
+def data_bytes(entries: Iterable[Entry]) -> int:
+    """The total size of the data in these entries."""
+    return sum(map(len, map(_data_of, entries)))
 
 
 class RaftLog:
@@ -17,15 +25,12 @@ class RaftLog:
     def __init__(self, entries: Sequence[Entry], start_term: int, snapshot_index: int, snapshot_term: int) -> None:
         self._entries = list(entries)
         self.first_index = entries[0].index if entries else snapshot_index + 1
+        self.last_index = self.first_index + len(entries) - 1
         self.start_term = start_term if entries else snapshot_term
         self.snapshot_index = snapshot_index
         self.snapshot_term = snapshot_term
         self.stable_index = self.last_index
         self._written_index = self.last_index  # last entry included in a Ready; it may not be synced yet
-
-    @property
-    def last_index(self) -> int:
-        return self.first_index + len(self._entries) - 1
 
     @property
     def last_term(self) -> int:
@@ -61,17 +66,19 @@ class RaftLog:
     def append(self, entries: Sequence[Entry]) -> None:
         assert not entries or entries[0].index == self.last_index + 1
         self._entries.extend(entries)
+        self.last_index += len(entries)
 
     def truncate(self, first: int) -> None:
         """Remove the entries from `first` on. A write in progress no longer marks these indexes as stable (rule 21)."""
         del self._entries[first - self.first_index :]
+        self.last_index = self.first_index + len(self._entries) - 1
         self.stable_index = min(self.stable_index, first - 1)
         self._written_index = min(self._written_index, first - 1)
 
     def reset(self, index: int, term: int) -> None:
         """Drop all entries and restart the log after an installed snapshot (rule 20)."""
         self._entries.clear()
-        self.first_index = index + 1
+        self.first_index, self.last_index = index + 1, index
         self.start_term = term
         self.snapshot_index, self.snapshot_term = index, term
         self.stable_index = self._written_index = index
@@ -124,7 +131,7 @@ class RaftLog:
 
     def begin_write(self) -> list[Entry]:
         """Return the entries to write now. Call `end_write` after the sync."""
-        entries = self.entries(self._written_index + 1, self.last_index)
+        entries = self._entries[self._written_index + 1 - self.first_index :]
         self._written_index = self.last_index
         return entries
 

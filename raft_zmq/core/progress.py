@@ -68,10 +68,11 @@ class Progress:
         """Record that the logs match up to match_index, which never decreases (rule 8). True if it increased."""
         while self._in_flight and self._in_flight[0][0] <= match_index:
             self.in_flight_bytes -= self._in_flight.popleft()[1]
-        moved = match_index > self.match_index
-        self.match_index = max(self.match_index, match_index)
+        if match_index <= self.match_index:
+            return False
+        self.match_index = match_index
         self.next_index = max(self.next_index, match_index + 1)
-        return moved
+        return True
 
     def become_probe(self, next_index: int) -> None:
         """Send one message at a time, from next_index on, but never before matchIndex + 1."""

@@ -57,18 +57,18 @@ class Raft:
         """Process one input. Time never moves backward."""
         state = self.state
         before_s = state.now_s
-        state.now_s = max(before_s, now_s)
+        if now_s > before_s:
+            state.now_s = now_s
         if state.config.lease_reads:
             reads.suspect_pause(state, before_s)
-        match item:
-            case inputs.Received(sender, incarnation, message, bootstrap_id):
-                if not (bootstrap.is_foreign(state, sender, bootstrap_id) or bootstrap.is_premature(state, message)):
-                    bootstrap.drop_unfinished(state, bootstrap_id, message)
-                    self._receive(sender, incarnation, message)
-            case inputs.Propose(ticket, commands):
-                leading.propose(state, ticket, commands)
-            case inputs.Read(ticket):
-                reads.request(state, ticket)
+        match item:  # the first three are frequent, and patterns with arguments are slow
+            case inputs.Received():
+                if bootstrap.admit(state, item.sender, item.bootstrap_id, item.message):
+                    self._receive(item.sender, item.incarnation, item.message)
+            case inputs.Propose():
+                leading.propose(state, item.ticket, item.commands)
+            case inputs.Read():
+                reads.request(state, item.ticket)
             case inputs.Tick():
                 self._tick()
             case inputs.Bootstrap():
@@ -113,14 +113,15 @@ class Raft:
         assert self._applying_up_to is None, "advance() must follow each ready()"
         state = self.state
         if state.role is Role.LEADER:
-            if reads.can_begin_round(state):
+            if state.new_reads and reads.can_begin_round(state):
                 reads.begin_round(state)
             sending.send_appends(state)
             if state.read_rounds:
                 sending.confirm_reads(state)
-            state.outbox.credit_bytes = backpressure.credit_bytes(state)
-            state.outbox.full_memory = backpressure.needed_full_memory(state)
-        if state.memory is not MemoryLevel.GOOD and state.log.first_index < state.trailing_from:
+            if backpressure.may_apply(state):
+                state.outbox.credit_bytes = backpressure.credit_bytes(state)
+                state.outbox.full_memory = backpressure.needed_full_memory(state)
+        if state.log.first_index < state.trailing_from and state.memory is not MemoryLevel.GOOD:
             self._compact(state.log.snapshot_index, state.log.snapshot_term)  # followers may have caught up since
         ready, state.outbox = state.outbox, Ready()
         ready.entries = state.log.begin_write()
@@ -130,9 +131,10 @@ class Raft:
             ready.messages = []
         if vote_changed or ready.entries:  # a commit index change alone need not be synced
             ready.hard_state = state.written_hard_state = state.hard_state()
-        entries_max = 0 if state.is_installing else COMMITTED_ENTRIES_MAX
-        self._applying_up_to = min(state.commit_index, state.last_applied + entries_max)
-        ready.committed = state.log.entries(state.last_applied + 1, self._applying_up_to)
+        self._applying_up_to = state.last_applied
+        if state.commit_index > state.last_applied and not state.is_installing:
+            self._applying_up_to = min(state.commit_index, state.last_applied + COMMITTED_ENTRIES_MAX)
+            ready.committed = state.log.entries(state.last_applied + 1, self._applying_up_to)
         return ready
 
     def advance(self, sync_s: float = 0.0) -> None:
@@ -147,8 +149,8 @@ class Raft:
         state.log.end_write()
         state.last_applied = max(state.last_applied, self._applying_up_to)
         self._applying_up_to = None
-        if state.role is Role.LEADER and state.log.stable_index > state.commit_index:
-            leading.commit(state)
+        if state.log.stable_index > state.commit_index and state.role is Role.LEADER:
+            leading.synced(state)
 
     @property
     def log(self) -> RaftLog:
@@ -283,4 +285,4 @@ class Raft:
 
     def _vote_changed(self) -> bool:
         state, written = self.state, self.state.written_hard_state
-        return (state.current_term, state.voted_for) != (written.current_term, written.voted_for)
+        return state.current_term != written.current_term or state.voted_for != written.voted_for

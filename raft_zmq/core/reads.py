@@ -35,7 +35,8 @@ def begin_round(state: State) -> None:
     state.read_token += 1
     tickets, state.new_reads = state.new_reads, []
     state.read_rounds.append(ReadRound(state.read_token, state.commit_index, tickets, state.now_s))
-    _grant_confirmed(state)
+    if len(state.membership.voters) < 2:  # otherwise, the round needs a reply
+        _grant_confirmed(state)
 
 
 def confirm(state: State, progress: Progress, token: int) -> None:
@@ -57,7 +58,8 @@ def _grant_confirmed(state: State) -> None:
         progress.confirms_reads = progress.read_token >= confirmed
     while state.read_rounds and state.read_rounds[0].token <= confirmed:
         round_ = state.read_rounds.pop(0)
-        state.outbox.reads.extend(ReadGranted(ticket, round_.read_index) for ticket in round_.tickets)
+        for ticket in round_.tickets:
+            state.outbox.reads.append(ReadGranted(ticket, round_.read_index))
         _extend_lease(state, round_.sent_s)
 
 

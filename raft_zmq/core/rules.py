@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from raft_zmq.core import membership as memberships
 from raft_zmq.core import quorum
 from raft_zmq.core.interface import Role
+from raft_zmq.core.log import data_bytes
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.progress import Progress
@@ -83,10 +84,8 @@ def _leave_leadership(state: State, reason: str) -> None:
 
 def append(state: State, kind: EntryKind, datas: list[bytes]) -> int:
     """Append entries to the leader's log (§5.3). Returns the index of the first one."""
-    first_index = state.log.last_index + 1
-    term = state.current_term
-    entries = [Entry(first_index + offset, term, kind, data) for offset, data in enumerate(datas)]
-    state.log.append(entries)
+    first_index, term = state.log.last_index + 1, state.current_term
+    state.log.append([Entry(index, term, kind, data) for index, data in enumerate(datas, first_index)])
     state.uncommitted_bytes += sum(map(len, datas))
     return first_index
 
@@ -144,16 +143,18 @@ def forget_before(state: State, index: int) -> None:
 
 
 def adopt_configurations(state: State, entries: Sequence[Entry]) -> None:
+    configuration = EntryKind.CONFIGURATION
     for entry in entries:
-        if entry.kind is EntryKind.CONFIGURATION:
+        if entry.kind is configuration:
             use_membership(state, entry.index, memberships.decode(entry.data))
 
 
 def progress_of_voters(state: State) -> dict[str, Progress]:
     """The progress of the other voters, except those whose disk is not the one in the configuration (rule 15)."""
+    membership = state.membership
     return {
         member.node_id: progress
-        for member in (*state.membership.voters, *state.membership.outgoing)
+        for member in membership.voters + membership.outgoing
         if (progress := state.progress.get(member.node_id)) and progress.incarnation == member.incarnation
     }
 
@@ -161,7 +162,8 @@ def progress_of_voters(state: State) -> dict[str, Progress]:
 def match_indexes(state: State) -> dict[str, int]:
     """matchIndex of each voter. For the leader itself, it is the last synced entry (rule 2)."""
     held = {node_id: progress.match_index for node_id, progress in progress_of_voters(state).items()}
-    return {**held, state.config.node_id: state.log.stable_index}
+    held[state.config.node_id] = state.log.stable_index
+    return held
 
 
 def advance_commit_index(state: State) -> bool:
@@ -172,9 +174,10 @@ def advance_commit_index(state: State) -> bool:
     index = quorum.reached_by_majority(state.membership, match_indexes(state))
     if index <= state.commit_index or state.log.term_at(index) != state.current_term:
         return False
-    committed = state.log.entries(state.commit_index + 1, index)
-    counted = (entry for entry in committed if entry.term == state.current_term)  # `append` added only these
-    state.uncommitted_bytes -= sum(len(entry.data) for entry in counted)
+    counted = state.log.entries(state.commit_index + 1, index)
+    if counted[0].term != state.current_term:  # `append` added only the entries of this term
+        counted = [entry for entry in counted if entry.term == state.current_term]
+    state.uncommitted_bytes -= data_bytes(counted)
     state.commit_index = index
     return True
 

@@ -16,6 +16,7 @@ from raft_zmq.core import backpressure, reads, rules
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.interface import Follower
+from raft_zmq.core.log import data_bytes
 from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, MemoryLevel
 from raft_zmq.core.progress import Progress, ProgressState
 from raft_zmq.core.state import State
@@ -126,7 +127,7 @@ def _send_next(state: State, node_id: str, progress: Progress, made: dict[int, A
         entries = tuple(state.log.batch(progress.next_index, state.config.append_bytes_max))
         message = made[progress.next_index] = _make_append(state, prev_log_index, prev_log_term, entries)
     _send_append(state, node_id, progress, message)
-    progress.sent_entries(message.entries[-1].index, sum(len(entry.data) for entry in message.entries), state.now_s)
+    progress.sent_entries(message.entries[-1].index, data_bytes(message.entries), state.now_s)
 
 
 def begin_snapshot(state: State, node_id: str, progress: Progress) -> None:

@@ -66,7 +66,8 @@ class KeyRing:
         return key.encode() in self.current.nodes
 
     def client_of(self, key: str) -> ClientUser | None:
-        return NODE if self.is_node(key) else self.current.clients.get(key)
+        current = self.current
+        return NODE if key.encode() in current.nodes else current.clients.get(key)
 
 
 def _content(folder: Path) -> list[bytes]:

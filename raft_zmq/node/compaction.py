@@ -15,6 +15,7 @@ import msgspec
 from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore
+from raft_zmq.core.log import data_bytes
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry
 from raft_zmq.measures import Counters
@@ -77,7 +78,7 @@ class Compaction(msgspec.Struct, eq=False):
             self._begin()
 
     def applied(self, entries: Sequence[Entry]) -> None:
-        self._applied_bytes += sum(len(entry.data) for entry in entries) + ENTRY_BYTES * len(entries)
+        self._applied_bytes += data_bytes(entries) + ENTRY_BYTES * len(entries)
 
     def remove_old_entries(self) -> None:
         """Delete from disk the entries that the core has dropped from its log."""

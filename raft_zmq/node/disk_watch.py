@@ -76,9 +76,11 @@ class DiskWatch:
             self.state = state
             self._log.emit(_EVENTS[state](free_bytes=self._wal.free_bytes))
             self._raft.step(now_s, inputs.DiskChanged(self.full))
-        is_slow = sum(seconds > self._slow_s for seconds in self._syncs_s) >= SLOW_SYNCS
-        if (self.full or is_slow) and now_s >= self._transfer_at_s:
+        if now_s >= self._transfer_at_s and (state != "usable" or self._is_slow()):
             self._transfer_leadership(now_s)
+
+    def _is_slow(self) -> bool:
+        return len(self._syncs_s) >= SLOW_SYNCS and sorted(self._syncs_s)[-SLOW_SYNCS] > self._slow_s
 
     @property
     def full(self) -> bool:

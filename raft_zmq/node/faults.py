@@ -38,7 +38,7 @@ class Faults(msgspec.Struct, eq=False):
     sleep: Callable[[float], None] = time.sleep
     uniform: Callable[[float, float], float] = random.uniform
     _faults: dict[tuple[str, str], tuple[InjectFault, float]] = {}  # fault and expiry time, by kind and peer
-    _held: list[tuple[float, int, str, NodeMessage]] = []  # a heap of release time, order, receiver, message
+    delayed: list[tuple[float, int, str, NodeMessage]] = []  # a heap of release time, order, receiver, message
     _numbers: Iterator[int] = msgspec.field(default_factory=itertools.count)
     _messages: int = 0  # messages affected by the active network faults
 
@@ -64,7 +64,7 @@ class Faults(msgspec.Struct, eq=False):
         return self._clear() if self and now_s >= max(until_s for _, until_s in self._faults.values()) else None
 
     def disk_is_full(self) -> bool:
-        return self._hits("full_disk", _EVERYONE) is not None
+        return bool(self._faults) and self._hits("full_disk", _EVERYONE) is not None
 
     def prolong_sync(self) -> None:
         if slow := self._hits("slow_disk", _EVERYONE):
@@ -85,7 +85,7 @@ class Faults(msgspec.Struct, eq=False):
             self._messages += len(copies) > 1 or delay is not None
             if delay:
                 for copy in copies:
-                    heapq.heappush(self._held, (self.clock() + delay.seconds, next(self._numbers), to, copy))
+                    heapq.heappush(self.delayed, (self.clock() + delay.seconds, next(self._numbers), to, copy))
             else:
                 sent += copies
         return sent
@@ -99,17 +99,17 @@ class Faults(msgspec.Struct, eq=False):
     @property
     def next_release_s(self) -> float:
         """Time of the next delayed message; infinity if there is none."""
-        return self._held[0][0] if self._held else math.inf
+        return self.delayed[0][0] if self.delayed else math.inf
 
     def released(self, now_s: float) -> Iterator[tuple[str, NodeMessage]]:
         """Remove and return the delayed messages that are due, with their receivers."""
-        while self._held and self.next_release_s <= now_s:
-            _, _, to, message = heapq.heappop(self._held)
+        while self.delayed and self.next_release_s <= now_s:
+            _, _, to, message = heapq.heappop(self.delayed)
             yield to, message
 
     def _clear(self) -> FaultCleared:
         self._faults.clear()
-        self._held = sorted((0.0, number, to, message) for _, number, to, message in self._held)  # all are due now
+        self.delayed = sorted((0.0, number, to, message) for _, number, to, message in self.delayed)  # all are due now
         messages, self._messages = self._messages, 0
         return FaultCleared(messages=messages)
 

@@ -21,12 +21,10 @@ from raft_zmq.wire.client_messages import InjectFault, NodeStatus
 class NodeHost(Host):
     """The real operating system, as opposed to the simulator's."""
 
+    now_s = staticmethod(monotonic_s)  # also runs while the machine is suspended
+
     def __init__(self) -> None:
         self._random = random.Random()  # seeding the shared generator would give all nodes identical timeouts
-
-    def now_s(self) -> float:
-        """Seconds on a monotonic clock that also runs while the machine is suspended."""
-        return monotonic_s()
 
     def unix_time_s(self) -> float:
         return time.time()

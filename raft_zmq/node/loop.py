@@ -138,8 +138,8 @@ class Node:
         self._mailbox = Mailbox(host.socket_pair())
         self._closers.callback(self._mailbox.close)
         self._measures = Measures()
-        admission = Admission(settings.requests_max, settings.client_requests_max)
-        self._responses = Responses(admission, self._measures.counters)
+        self._admission = Admission(settings.requests_max, settings.client_requests_max)
+        self._responses = Responses(self._admission, self._measures.counters)
         self._requests = Requests(
             self._raft,
             self._responses,
@@ -281,31 +281,37 @@ class Node:
     def turn(self, timeout_s: float = math.inf) -> None:
         """Wait for messages until work is due or the timeout expires, and process them. Raises StorageError."""
         tick_at_s = self._raft.wake_at_s()
-        arrivals = self._network.wait(self._wait_ms(min(tick_at_s, self._now_s() + timeout_s)))
+        arrivals = self._network.wait(self._wait_ms(tick_at_s, timeout_s))
         woke_s = self._now_s()
         self._receive(arrivals)
-        for item in self._requests.begin_turn():
-            self._step(item)
+        if self._admission.pending:
+            for item in self._requests.begin_turn():
+                self._step(item)
         self._do_timed_work(tick_at_s)
         self._run_rounds()
         self._send_responses()
         self._measures.turn_s.observe(self._now_s() - woke_s)
 
-    def _wait_ms(self, until_s: float) -> int:
-        if self._unfinished or self._requests.has_work or self._local_requests:
+    def _wait_ms(self, tick_at_s: float, timeout_s: float) -> int:
+        if self._unfinished or (self._admission.pending and (self._requests.has_work or self._local_requests.waiting)):
             return 0
-        wake_at_s = min(until_s, self._maintained_s + MAINTENANCE_S_MAX, self._faults.next_release_s)
-        return self._until_ms(wake_at_s)
+        now_s = self._now_s()
+        wake_at_s = min(tick_at_s, now_s + timeout_s, self._maintained_s + MAINTENANCE_S_MAX)
+        if self._faults.delayed:
+            wake_at_s = min(wake_at_s, self._faults.next_release_s)
+        return _whole_ms(wake_at_s - now_s)
 
     def _receive(self, arrivals: Arrivals) -> None:
-        if arrivals.peers:
+        peers, clients, mailbox = arrivals
+        if peers:
             self._receive_from_peers()
-        if arrivals.clients:
+        if clients:
             self._receive_requests(self._network.from_clients())
-        if arrivals.mailbox:
+        if mailbox:
             self._mailbox.run_waiting()
-        self._local_requests.begin_turn()
-        self._local_requests.run()
+        if self._local_requests.waiting:
+            self._local_requests.begin_turn()
+            self._local_requests.run()
 
     def _receive_from_peers(self) -> None:
         messages, forwarded = self._network.from_peers()
@@ -315,7 +321,7 @@ class Node:
         for header, message in messages:
             if isinstance(message, MemoryFull):
                 self._memory.peer_is_full(header.sender, now_s)
-            elif isinstance(message, ReportRequest | Report):
+            elif isinstance(message, (ReportRequest, Report)):
                 self._reports.receive(header.sender, message)
             elif self._stuck or (isinstance(message, InstallSnapshot) and not self._disk.may_snapshot(now_s)):
                 continue  # treat it as lost; the sender will retransmit
@@ -335,7 +341,8 @@ class Node:
             self._raft.step(now_s, inputs.Tick())
         if now_s >= self._maintained_s + MAINTENANCE_S:
             self._run_maintenance(now_s)
-        self._network.send_delayed(now_s)
+        if self._faults.delayed:
+            self._network.send_delayed(now_s)
 
     def _run_maintenance(self, now_s: float) -> None:
         """Run the periodic checks that are not needed for every message."""
@@ -406,11 +413,16 @@ class Node:
     def _run_round(self) -> float:
         """Process one Ready in the order that Raft requires. Returns the sync duration."""
         ready = self._raft.ready()
-        self._network.to_peers(ready.messages)  # followers write while this node does (thesis 10.2.1)
-        self._send_snapshot_chunks(ready)
-        sync_s = self._write_and_sync(ready)
-        self._network.to_peers(ready.messages_after_sync)
-        self._check_disk_after(ready, sync_s)
+        if ready.messages:
+            self._network.to_peers(ready.messages)  # followers write while this node does (thesis 10.2.1)
+        if ready.snapshot_sends:
+            self._send_snapshot_chunks(ready)
+        writes = ready.hard_state or ready.entries or ready.reset_log_to
+        sync_s = self._write_and_sync(ready) if writes else 0.0
+        if ready.messages_after_sync:
+            self._network.to_peers(ready.messages_after_sync)
+        if writes:
+            self._check_disk_after(ready, sync_s)
         for event in ready.events:
             self._log.emit(event)  # log the event before applying the entries that it committed
         self._requests.decided(ready, self._replica.last_applied)
@@ -424,7 +436,7 @@ class Node:
         for chunk in ready.snapshot_chunks:
             self._requests.retry_granted_reads()
             self._installation.receive(chunk)
-        if self._memory.is_due_after(ready.entries):
+        if ready.entries and self._memory.is_due_after(ready.entries):
             self._check_memory(self._now_s())
         return sync_s
 
@@ -443,9 +455,7 @@ class Node:
                 self._network.to_peers([(to, filled)])
 
     def _write_and_sync(self, ready: Ready) -> float:
-        """Make the Ready durable; returns how long that took, 0 if there was nothing to write."""
-        if not (ready.hard_state or ready.entries or ready.reset_log_to):
-            return 0.0
+        """Make the Ready durable; returns how long that took."""
         while True:
             begun_s = self._now_s()
             try:
@@ -456,7 +466,8 @@ class Node:
                 self._wait_for_space(error)
             else:
                 self._stuck = False
-                self._faults.prolong_sync()
+                if self._faults:
+                    self._faults.prolong_sync()
                 return self._now_s() - begun_s
 
     def _check_disk_after(self, ready: Ready, sync_s: float) -> None:
@@ -474,7 +485,8 @@ class Node:
         results = self._replica.apply(committed)
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
         self._compaction.applied(committed)
-        self._report_checkpoints()
+        if self._replica.checkpoints:
+            self._report_checkpoints()
 
     def _report_checkpoints(self) -> None:
         for checkpoint in self._replica.checkpoints:
@@ -482,8 +494,8 @@ class Node:
         self._replica.checkpoints.clear()
 
     def _send_responses(self) -> None:
-        if responses := self._responses.take():
-            self._network.to_clients(responses)
+        if self._responses.by_connection:
+            self._network.to_clients(self._responses.take())
 
     def _react_to(self, event: events.CoreEvent) -> None:
         if isinstance(event, events.MembershipChanged):
@@ -528,7 +540,7 @@ class Node:
                 raise error
             self._requests.reject_waiting("disk_full", str(error))
             self._send_responses()
-            self._receive(self._network.wait(self._until_ms(retry_at_s)))
+            self._receive(self._network.wait(_whole_ms(retry_at_s - self._now_s())))
 
     # -- requests about this node --------------------------------------------------------------------------------------
 
@@ -589,5 +601,7 @@ class Node:
     def _step(self, item: inputs.Input) -> None:
         self._raft.step(self._now_s(), item)
 
-    def _until_ms(self, time_s: float) -> int:
-        return max(0, int((time_s - self._now_s()) * 1000 + 0.999))
+
+def _whole_ms(seconds: float) -> int:
+    """Round a timeout up to milliseconds."""
+    return int(seconds * 1000 + 0.999) if seconds > 0 else 0

@@ -13,6 +13,7 @@ from typing import Final
 import msgspec
 
 from raft_zmq import events
+from raft_zmq.core.log import data_bytes
 from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSnapshot, MemoryLevel, PeerMessage
 from raft_zmq.node.memory_gauge import MemoryGauge
 
@@ -110,7 +111,7 @@ class MemoryWatch:
     def is_due_after(self, entries: Sequence[Entry]) -> bool:
         """Whether to `check` now. Large writes can use up the reserve between two regular checks."""
         if self.limit_bytes:
-            self._logged_bytes += sum(len(entry.data) for entry in entries)
+            self._logged_bytes += data_bytes(entries)
         return self._logged_bytes >= CHECK_SHARE * self.limit_bytes > 0
 
     def peer_is_full(self, peer: str, now_s: float) -> None:
@@ -127,7 +128,7 @@ class MemoryWatch:
         if isinstance(message, AppendEntries) and message.entries:
             if self.used_bytes + ENTRY_COPIES * self._admitted_bytes >= last_bytes:
                 return None
-            self._admitted_bytes += sum(len(entry.data) for entry in message.entries)
+            self._admitted_bytes += data_bytes(message.entries)
         elif isinstance(message, InstallSnapshot) and self._empty_bytes + message.total_bytes >= last_bytes:
             self._too_large_until_s = now_s + SNAPSHOT_RETRY_S
             return None

@@ -4,7 +4,6 @@ import contextlib
 import socket
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import NamedTuple
 
 import zmq
 
@@ -29,6 +28,8 @@ from raft_zmq.wire.client_messages import Batch, Response
 from raft_zmq.wire.node_messages import NodeMessage
 
 KEYS_INTERVAL_S = 1.0  # interval for reloading the keys
+
+Arrivals = tuple[bool, bool, bool]  # whether the peer port, the client port and the mailbox are readable
 
 
 class Network:
@@ -85,12 +86,12 @@ class Network:
         for polled in (mailbox, self.peers.socket, self._clients.socket, *([self._zap.socket] if self._zap else [])):
             self._poller.register(polled, zmq.POLLIN)
 
-    def wait(self, timeout_ms: int) -> "Arrivals":
+    def wait(self, timeout_ms: int) -> Arrivals:
         """Wait for messages until the timeout. Handshakes are handled here."""
-        readable = [polled for polled, _ in self._poller.poll(timeout_ms)]
+        readable = dict(self._poller.poll(timeout_ms))
         if self._zap is not None and self._zap.socket in readable:
             self._zap.handle()
-        return Arrivals(self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable)
+        return self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable
 
     def from_peers(self) -> tuple[list[OtherDelivery], list[Batch]]:
         """Return the messages from other nodes, and the requests that they forwarded."""
@@ -102,16 +103,11 @@ class Network:
 
     def to_peers(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
         """Send each peer its messages in order. Identical messages for several peers are encoded once."""
-        if not messages:
-            return
-        by_peer: dict[str, list[PeerMessage]] = {}
-        for to, message in messages:
-            by_peer.setdefault(to, []).append(message)
-        by_messages: dict[tuple[int, ...], list[str]] = {}
-        for to, batch in by_peer.items():
-            by_messages.setdefault(tuple(map(id, batch)), []).append(to)
-        for peers in by_messages.values():
-            self._send(peers, by_peer[peers[0]])
+        receivers = [to for to, message in messages if message is messages[0][1]]
+        if 0 < len(receivers) == len(messages):  # usually, all peers get the same single message
+            self._send(receivers, (messages[0][1],))
+        else:
+            self._send_in_batches(messages)
         self._host.yield_cpu()  # otherwise libzmq's I/O thread is starved when all cores are busy
 
     def to_clients(self, responses_by_client: dict[bytes, list[Response]]) -> None:
@@ -159,6 +155,16 @@ class Network:
         for to, message in self._faults.released(now_s):
             self.peers.send([to], [message])
 
+    def _send_in_batches(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
+        by_peer: dict[str, list[PeerMessage]] = {}
+        for to, message in messages:
+            by_peer.setdefault(to, []).append(message)
+        by_messages: dict[tuple[int, ...], list[str]] = {}
+        for to, batch in by_peer.items():
+            by_messages.setdefault(tuple(map(id, batch)), []).append(to)
+        for peers in by_messages.values():
+            self._send(peers, by_peer[peers[0]])
+
     def _send(self, peers: Sequence[str], messages: Sequence[NodeMessage]) -> None:
         if not self._faults:
             self.peers.send(peers, messages)
@@ -196,11 +202,3 @@ class Network:
         self._log.emit((events.PeerConnected if connected else events.PeerLost)(peer=peer, address=address))
         if not connected:
             self._peer_lost(peer)
-
-
-class Arrivals(NamedTuple):
-    """Which sockets are readable."""
-
-    peers: bool
-    clients: bool
-    mailbox: bool

@@ -5,7 +5,7 @@ for one scan and WORK_S at most.
 """
 
 import time
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
@@ -22,45 +22,42 @@ class FairQueue(Generic[T]):
     def __init__(self, process: Callable[[T], int], clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
         self._process = process
-        self._waiting: dict[bytes, deque[T]] = {}  # the first connection is next
+        self.waiting: OrderedDict[bytes, deque[T]] = OrderedDict()  # the first connection is next
         self._worked_s = 0.0
         self._response_bytes = 0
 
     def __bool__(self) -> bool:
-        return bool(self._waiting)
+        return bool(self.waiting)
 
     def add(self, connection: bytes, item: T) -> None:
         """Add an item after the others of its connection."""
-        waiting = self._waiting.get(connection)
+        waiting = self.waiting.get(connection)
         if waiting is None:
-            waiting = self._waiting[connection] = deque()
+            waiting = self.waiting[connection] = deque()
         waiting.append(item)
 
     def run(self) -> None:
         """Process items until the time or the size limit of this turn is reached."""
-        if not self._waiting:
-            return
-        begun_s = self._clock()
-        while self._waiting and not self._turn_is_full(self._clock() - begun_s):
-            connection, waiting = next(iter(self._waiting.items()))
-            del self._waiting[connection]
-            for _ in range(min(ITEMS_IN_TURN, len(waiting))):
-                self._response_bytes += self._process(waiting.popleft())
-                if self._turn_is_full(self._clock() - begun_s):
-                    break
-            if waiting:
-                self._waiting[connection] = waiting
-        self._worked_s += self._clock() - begun_s
+        begun_s = now_s = self._clock()
+        until_s = begun_s + WORK_S - self._worked_s
+        has_room = now_s <= until_s and self._response_bytes <= RESPONSE_BYTES_MAX
+        while self.waiting and has_room:
+            connection, items = self.waiting.popitem(last=False)
+            left = ITEMS_IN_TURN
+            while items and left and has_room:
+                self._response_bytes += self._process(items.popleft())
+                left, now_s = left - 1, self._clock()
+                has_room = now_s <= until_s and self._response_bytes <= RESPONSE_BYTES_MAX
+            if items:
+                self.waiting[connection] = items
+        self._worked_s += now_s - begun_s
 
     def take(self) -> list[T]:
         """Remove all items without processing them."""
-        taken, self._waiting = self._waiting, {}
+        taken, self.waiting = self.waiting, OrderedDict()
         return [item for waiting in taken.values() for item in waiting]
 
     def begin_turn(self) -> None:
         """Reset the limits: a new turn has begun."""
         self._worked_s = 0.0
         self._response_bytes = 0
-
-    def _turn_is_full(self, working_s: float) -> bool:
-        return self._worked_s + working_s > WORK_S or self._response_bytes > RESPONSE_BYTES_MAX

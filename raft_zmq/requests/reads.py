@@ -33,7 +33,7 @@ class Reads:
 
     def __bool__(self) -> bool:
         """Whether there is something to do in the next turn."""
-        return bool(self.waiting or self._due)
+        return bool(self.waiting or self._due.waiting)
 
     def add(self, pending: Pending, query: bytes) -> None:
         if len(query) > QUERY_BYTES_MAX:
@@ -63,7 +63,8 @@ class Reads:
     def begin_turn(self) -> None:
         """Resume the reads that did not fit into the previous turn."""
         self._due.begin_turn()
-        self._due.run()
+        if self._due.waiting:
+            self._due.run()
 
     def take_waiting(self) -> list[Pending]:
         taken, self.waiting = self.waiting, []

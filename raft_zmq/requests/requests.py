@@ -4,7 +4,7 @@ import itertools
 import math
 import os
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.inputs import Input, Propose, Read
@@ -76,19 +76,23 @@ class Requests:
         if memory_full and self._raft.status().role is not Role.LEADER:
             memory_full = ""
         others: list[Pending] = []
-        for pending in self._admitted(batches, now_s):
-            request = pending.request
-            kind = type(request)
-            if kind is wire.Write:
-                self._writes.add(pending, request.command, memory_full)  # type: ignore[union-attr]
-            elif kind is wire.Read:
-                self._reads.add(pending, request.query)  # type: ignore[union-attr]
-            elif kind is wire.Watch or kind is wire.AwaitLock:
-                self._add_long_poll(pending)
-            elif isinstance(request, wire.BootstrapCluster | wire.ChangeMembers | wire.Transfer):
-                self._administration.append(pending)
-            else:
-                others.append(pending)
+        admit = self._responses.admission.admit
+        for connection, client, requests in batches:
+            admitted = admit(client, len(requests))
+            for request in requests[:admitted]:
+                pending = Pending(connection, client, request, now_s)
+                if type(request) is wire.Write:
+                    self._writes.add(pending, request.command, memory_full)
+                elif type(request) is wire.Read:
+                    self._reads.add(pending, request.query)
+                elif isinstance(request, (wire.Watch, wire.AwaitLock)):
+                    self._add_long_poll(pending)
+                elif isinstance(request, wire.BootstrapCluster | wire.ChangeMembers | wire.Transfer):
+                    self._administration.append(pending)
+                else:
+                    others.append(pending)
+            if admitted < len(requests):
+                self._responses.over_limit(connection, requests[admitted:])
         return others
 
     def _add_long_poll(self, pending: Pending) -> None:
@@ -124,10 +128,10 @@ class Requests:
     def begin_turn(self) -> list[Input]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
         asked: list[Input] = []
-        if self._may_propose:
+        if self._writes.waiting and self._credit_bytes > 0:  # a follower that catches up gives the credit
             ticket = next(self._tickets)
             writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX, self._credit_bytes)
-            asked.append(Propose(ticket, [command_of(write) for write in writes]))
+            asked.append(Propose(ticket, list(map(command_of, writes))))
         if self._reads.waiting:
             ticket = next(self._tickets)
             self._asked[ticket] = self._reads.take_waiting()
@@ -169,6 +173,13 @@ class Requests:
 
         Entries of the next leader can arrive before this node reports that it has stepped down (rule 22).
         """
+        if self._in_log:
+            self._respond_to_writes(entries, results, committed_s)
+        self._reads.applied(last_applied)
+        self._lock_waits.applied()
+        self._watches.run(writes_waited=True)
+
+    def _respond_to_writes(self, entries: Sequence[Entry], results: Sequence[bytes | None], committed_s: float) -> None:
         oldest_s = committed_s
         for entry, result in zip(entries, results, strict=True):
             if entry.term != self._term:
@@ -183,9 +194,6 @@ class Requests:
                     self._responses.done_encoded(write, result)
         if oldest_s < committed_s:
             self._measures.commit_s.observe(committed_s - oldest_s)
-        self._reads.applied(last_applied)
-        self._lock_waits.applied()
-        self._watches.run(writes_waited=True)
 
     def _membership_changed(self, entry: Entry) -> None:
         """Report success once the final configuration of a membership change is committed.
@@ -210,31 +218,19 @@ class Requests:
 
     def reject_waiting(self, kind: str, message: str) -> None:
         """Reject the requests that have not reached the core."""
-        writes = self._writes.take(len(self._writes))
+        writes = self._writes.take(len(self._writes.waiting))
         for pending in (*writes, *self._reads.take_waiting(), *self._take_administration()):
             self._responses.reject(pending, kind, message)
 
     @property
-    def _may_propose(self) -> bool:
-        """Writes wait while a lagging follower has exhausted the credit (core/backpressure.py)."""
-        return self._credit_bytes > 0 and bool(self._writes)
-
-    @property
     def has_work(self) -> bool:
         """Whether the next turn has work to do immediately."""
-        return bool(self._may_propose or self._reads or self._administration or self._watches)
+        may_propose = self._writes.waiting and self._credit_bytes > 0
+        return bool(may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests and uncommitted writes. Any thread may call this."""
         return {"pending_requests": self._responses.admission.pending, "uncommitted_writes": len(self._in_log)}
-
-    def _admitted(self, batches: Iterable[wire.Batch], now_s: float) -> Iterator[Pending]:
-        for connection, client, requests in batches:
-            admitted = self._responses.admission.admit(client, len(requests))
-            for request in requests[:admitted]:
-                yield Pending(connection, client, request, now_s)
-            if admitted < len(requests):
-                self._responses.over_limit(connection, requests[admitted:])
 
     def _rejected(self, rejection: Rejected) -> None:
         """Respond to a request that the core rejected, with a redirect, a retry delay or the reason."""

@@ -36,7 +36,7 @@ class Admission:
     def admit(self, client: str, wanted: int) -> int:
         """Return how many of these requests are accepted; they count from now on."""
         mine = self._of_client.get(client, 0)
-        admitted = max(0, min(wanted, self._most_of_client - mine, self._most - self.pending))
+        admitted = min(wanted, self._most_of_client - mine, self._most - self.pending)
         if admitted:
             self._of_client[client] = mine + admitted
             self.pending += admitted
@@ -60,11 +60,11 @@ class Responses:
     def __init__(self, admission: Admission, counters: Counters) -> None:
         self.admission = admission
         self._counters = counters
-        self._by_connection: dict[bytes, list[wire.Response]] = {}
+        self.by_connection: dict[bytes, list[wire.Response]] = {}
 
     def take(self) -> dict[bytes, list[wire.Response]]:
         """The responses since the last call, by connection."""
-        taken, self._by_connection = self._by_connection, {}
+        taken, self.by_connection = self.by_connection, {}
         return taken
 
     def done(self, pending: Pending, result: object) -> None:
@@ -104,9 +104,9 @@ class Responses:
     def over_limit(self, connection: bytes, requests: list[wire.Request]) -> None:
         """Reject requests that were never admitted."""
         self._counters.busy += len(requests)
-        responses = self._by_connection.setdefault(connection, [])
+        responses = self.by_connection.setdefault(connection, [])
         responses += [wire.Busy(request.request_id, OVERLOADED_RETRY_S) for request in requests]
 
     def _add(self, pending: Pending, response: wire.Response) -> None:
         self.admission.ended(pending.client)
-        self._by_connection.setdefault(pending.connection, []).append(response)
+        self.by_connection.setdefault(pending.connection, []).append(response)

@@ -4,6 +4,7 @@ import itertools
 import math
 from collections import deque
 from collections.abc import Callable
+from operator import attrgetter
 
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.kv import failed
@@ -16,6 +17,8 @@ from raft_zmq.wire.commands import (
     frees_memory,
 )
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
+
+command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
 
 
 class Writes:
@@ -31,11 +34,8 @@ class Writes:
         self._is_store = is_store
         self._responses = responses
         self._waiting_bytes_max = waiting_bytes_max
-        self._waiting: deque[Pending] = deque()
+        self.waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
-
-    def __len__(self) -> int:
-        return len(self._waiting)
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
@@ -59,22 +59,17 @@ class Writes:
             self._responses.reject(pending, "not_ready", f"{message}, found {len(command)}. Try again later")
         elif memory_full and not frees_memory(decoded):
             self._responses.reject(pending, "memory_full", memory_full)
-        elif self._waiting and self._waiting_bytes + len(command) > self._waiting_bytes_max:
+        elif self.waiting and self._waiting_bytes + len(command) > self._waiting_bytes_max:
             self._responses.retry_later(pending)
         else:
-            self._waiting.append(pending)
+            self.waiting.append(pending)
             self._waiting_bytes += len(command)
 
     def take(self, count: int, credit_bytes: float = math.inf) -> list[Pending]:
         """Remove the oldest writes, at most `count`. Only the last one may exceed the credit."""
         if credit_bytes < self._waiting_bytes:
-            ends = itertools.accumulate(len(command_of(write)) for write in itertools.islice(self._waiting, count))
+            ends = itertools.accumulate(len(command_of(write)) for write in itertools.islice(self.waiting, count))
             count = min(count, 1 + sum(end < credit_bytes for end in ends))
-        taken = [self._waiting.popleft() for _ in range(min(count, len(self._waiting)))]
-        self._waiting_bytes -= sum(len(command_of(write)) for write in taken)
+        taken = [self.waiting.popleft() for _ in range(min(count, len(self.waiting)))]
+        self._waiting_bytes -= sum(map(len, map(command_of, taken)))
         return taken
-
-
-def command_of(write: Pending) -> bytes:
-    """The command of a write that `add` has accepted."""
-    return write.request.command  # type: ignore[union-attr]

@@ -45,6 +45,7 @@ class _Expired(bytes):
 
 SESSION_EXPIRED: Final = _Expired()  # instead of an outcome: the session has expired, so the command was ignored
 
+_COMMAND: Final = EntryKind.COMMAND  # in Python 3.11, each lookup of a member costs as much as two calls
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode_command: Final = msgspec.msgpack.Decoder(commands.Command).decode
 _DONE: Final = _encode(Outcome())
@@ -125,9 +126,12 @@ class Replica:
             self._digest = chain(self._digest, entry)
             if not entry.index & (entry.index - 1):
                 self.checkpoints.append(self.position())
+            if entry.kind == _COMMAND:
+                results.append(self._command(entry))
+                continue
             if entry.kind == EntryKind.CONFIGURATION:
                 self._configure(memberships.decode(entry.data), entry.index)
-            results.append(self._command(entry) if entry.kind == EntryKind.COMMAND else None)
+            results.append(None)
         return results
 
     def query(self, query: bytes) -> bytes:
@@ -283,6 +287,8 @@ class Replica:
 
 def _as_bytes(result: object) -> bytes:
     """Check the result of a custom state machine. Raises TypeError."""
+    if type(result) is bytes:
+        return result
     if not isinstance(result, (bytes, bytearray)):
         raise TypeError(f"expected bytes as the result, found {type(result).__name__}")
     return bytes(result)

@@ -30,7 +30,9 @@ class Session(msgspec.Struct, array_like=True):
         if newly <= 0:
             return
         self.acknowledged = acknowledged
-        if newly <= len(self.outcomes):
+        if newly == 1:
+            self.outcomes.pop(acknowledged, None)
+        elif newly <= len(self.outcomes):
             for number in range(acknowledged - newly + 1, acknowledged + 1):
                 self.outcomes.pop(number, None)
         else:  # a client may send any number, so the cost must not depend on it

@@ -73,21 +73,26 @@ class ClientPort:
 
         If the client is disconnected or reads too slowly, its responses are dropped and counted.
         """
-        is_one = len(responses) == 1
-        for batch in [responses] if is_one else batches(responses, _size_bytes, CLIENT_BATCH_MAX, _RESPONSES_BYTES_MAX):
-            body = codec.encode(batch)
-            try:
-                self.socket.send(routing_id, MORE_FRAMES)
-                self.socket.send(self._header, MORE_FRAMES)
-                self.socket.send(body, LAST_FRAME)
-            except zmq.ZMQError:  # EHOSTUNREACH: disconnected; EAGAIN: its queue is full
-                self._counters.responses_dropped += len(batch)
-            else:
-                self._counters.responses_sent += len(batch)
+        if len(responses) == 1:
+            self._send_batch(routing_id, responses)
+            return
+        for batch in batches(responses, _size_bytes, CLIENT_BATCH_MAX, _RESPONSES_BYTES_MAX):
+            self._send_batch(routing_id, batch)
 
     def close(self) -> None:
         """Close immediately and drop unsent responses."""
         self.socket.close(linger=0)
+
+    def _send_batch(self, routing_id: bytes, responses: Sequence[wire.Response]) -> None:
+        send, body = self.socket.send, codec.encode(responses)
+        try:
+            send(routing_id, MORE_FRAMES)
+            send(self._header, MORE_FRAMES)
+            send(body, LAST_FRAME)
+        except zmq.ZMQError:  # EHOSTUNREACH: disconnected; EAGAIN: its queue is full
+            self._counters.responses_dropped += len(responses)
+        else:
+            self._counters.responses_sent += len(responses)
 
     def _accept(self, routing_id: bytes, frames: list[Frame]) -> wire.Batch | None:
         user = self._keys.client_of(user_key(frames[0])) if self._keys else ANONYMOUS
@@ -95,8 +100,8 @@ class ClientPort:
             found = "This client's key has been revoked. Ask an administrator for a new one."
             self._reject(routing_id, "", "revoked_key", wire.Rejected(0, "not_allowed", found))
             return None
-        rejection = self._check_frames(frames)
-        if rejection:
+        is_usual = len(frames) == _FRAMES and frames[0].bytes == self._header
+        if not is_usual and (rejection := self._check_frames(frames)):
             reason, found = rejection
             self._reject(routing_id, user.name, reason, *([wire.Rejected(0, "invalid", found)] if found else []))
             return None

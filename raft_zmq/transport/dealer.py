@@ -61,9 +61,10 @@ class Connection:
     def send_frames(self, frames: Sequence[bytes]) -> bool:
         """Send one ZeroMQ message without blocking; returns False if it was dropped."""
         try:
+            send = self.socket.send
             for frame in frames[:-1]:
-                self.socket.send(frame, sockets.MORE_FRAMES)
-            self.socket.send(frames[-1], sockets.LAST_FRAME)
+                send(frame, sockets.MORE_FRAMES)
+            send(frames[-1], sockets.LAST_FRAME)
         except zmq.Again:
             # In the middle of a message, this means the connection was lost. libzmq then drops the remaining frames of
             # the message.

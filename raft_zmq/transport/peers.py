@@ -115,7 +115,7 @@ class PeerTransport:
     def send(self, peers: Sequence[str], messages: Sequence[NodeMessage]) -> None:
         """Send all peers the same messages in order, encoded once. Never blocks; may drop messages."""
         for first in range(0, len(messages), PEER_MESSAGES_MAX):
-            frames = [codec.encode(message) for message in messages[first : first + PEER_MESSAGES_MAX]]
+            frames = list(map(codec.encode, messages[first : first + PEER_MESSAGES_MAX]))
             for peer in peers:
                 self._send_frames(peer, frames)
 

@@ -29,20 +29,19 @@ class MessageReader:
 
         A message with too many frames is truncated to frames_max + 1.
         """
-        until_s, is_first = self._clock() + _READ_S, True
+        clock, receive, frames_max = self._clock, self._socket.recv, self._frames_max
+        until_s, is_first = clock() + _READ_S, True
         try:
-            while self._clock() < until_s:
+            while clock() < until_s:
                 if self._more:
-                    self._more = self._socket.recv(_DONTWAIT, copy=False).more
+                    self._more = receive(_DONTWAIT, copy=False).more
                     continue
-                routing_id = self._socket.recv(_DONTWAIT)
-                frames: list[Frame] = []
-                self._more = True
-                while self._more and len(frames) <= self._frames_max:
-                    # copy=False returns a Frame with `more` and the sender's properties, without copying the data.
-                    frame = self._socket.recv(_DONTWAIT, copy=False)
-                    frames.append(frame)
-                    self._more = frame.more
+                routing_id = receive(_DONTWAIT)
+                # copy=False returns a Frame with `more` and the sender's properties, without copying the data.
+                frames = [frame := receive(_DONTWAIT, copy=False)]
+                while (more := frame.more) and len(frames) <= frames_max:
+                    frames.append(frame := receive(_DONTWAIT, copy=False))
+                self._more = more
                 yield routing_id, frames
                 if is_first and not is_readable(self._socket):  # a system call; in a burst, one exception is cheaper
                     return

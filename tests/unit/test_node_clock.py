@@ -2,6 +2,7 @@
 
 import threading
 import time
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from raft_zmq.core.inputs import Input
 from raft_zmq.core.raft import Raft
 from raft_zmq.node import Node, monotonic
+from raft_zmq.node.host import NodeHost
 from raft_zmq.settings import load
 from tests.lone_node import lone_node
 from tests.waiting import wait_until
@@ -29,7 +31,7 @@ def test_clock_includes_time_of_suspended_machine(tmp_path: Path, monkeypatch: p
             Spy.times_s += (now_s,)
             super().step(now_s, item)
 
-    monkeypatch.setattr(time, "clock_gettime", clock_gettime)
+    monkeypatch.setattr(NodeHost, "now_s", staticmethod(partial(clock_gettime, *NodeHost.now_s.args)))
     node = Node(load(lone_node(tmp_path), {}), make_raft=Spy)
     thread = threading.Thread(target=node.run)
     thread.start()
