@@ -1,7 +1,7 @@
-"""The actions of experiments: what each one means, its options, and what it does to a node.
+"""The actions that experiments can perform, with their descriptions and options.
 
-An injector does it: in simulated nodes (experiments/simulated_faults.py), in nodes of this project
-(experiments/raft_nodes.py), or in those of any server (experiments/injectors.py).
+Injectors carry them out: on simulated nodes (experiments/simulated_faults.py), on this project's nodes
+(experiments/raft_nodes.py), or on any server's nodes (experiments/injectors.py).
 """
 
 from typing import NamedTuple
@@ -10,7 +10,7 @@ from typing import NamedTuple
 class Action(NamedTuple):
     """What an action does during its step, and the options it takes besides `at` and `duration`.
 
-    `done` says what happened, after "n1 and n2 were"; "" if checker/fault_words.py has a sentence of its own.
+    `done` completes the sentence "n1 and n2 were …"; it is "" if checker/fault_words.py has a special sentence.
     """
 
     meaning: str
@@ -54,8 +54,8 @@ ACTIONS = {
     "remove_member": Action("Remove the target from the cluster.", "removed from the cluster"),
     "snapshot": Action("Make the target write a snapshot.", "asked to write a snapshot"),
 }
-ENDS_PROCESS = ("kill", "restart", "lose_disk", "power_failure")  # the actions that do it …
+ENDS_PROCESS = ("kill", "restart", "lose_disk", "power_failure")  # actions that terminate the process …
 STOPS = (*ENDS_PROCESS, "pause")  # … or suspend it
-# After these, another node must lead, if they hit the leader.
+# If one of these affects the leader, another node must take over.
 UNSEATING = (*STOPS, "partition", "transfer_leadership", "remove_member")
-PERMANENT = ("lose_disk", "add_member", "remove_member")  # the end of the step does not undo these
+PERMANENT = ("lose_disk", "add_member", "remove_member")  # not undone when the step ends

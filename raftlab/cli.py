@@ -1,4 +1,4 @@
-"""The command `raftlab`: examine real and simulated clusters."""
+"""The `raftlab` command: examine real and simulated clusters."""
 
 import click
 

@@ -1,6 +1,7 @@
-"""Read a YAML file whose fields are described. A mistake in it is one line with the file and the allowed values.
+"""Read and write YAML files that have a schema.
 
-`to_yaml` writes such a file."""
+A validation error is a single line with the file name, the line number and the allowed values.
+"""
 
 import re
 from collections.abc import Mapping
@@ -14,11 +15,11 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_yaml
 
-Structs = Mapping[str, type]  # by the field that has such a mapping; "" is the file
+Structs = Mapping[str, type]  # keyed by the field that holds the mapping; "" is the top level
 
 
 def read_file(path: Path, kind: type, structs: Structs, example: str) -> Any:
-    """Read a YAML file with the fields of `kind`, which `structs` describes. Raises SettingsError.
+    """Read a YAML file into `kind`, whose nested mappings `structs` describes. Raises SettingsError.
 
     `example` is a command that prints a valid file.
     """
@@ -30,13 +31,13 @@ def read_file(path: Path, kind: type, structs: Structs, example: str) -> Any:
         raise SettingsError(f"{path} is empty. `{example}` writes an example.")
     value = parse_yaml(text, path)
     try:
-        return msgspec.convert(value, kind, strict=False)  # a number in quotes is a number
+        return msgspec.convert(value, kind, strict=False)  # accepts quoted numbers
     except msgspec.ValidationError as error:
         raise SettingsError(f"{path}:{_explain(text, str(error), structs)}") from None
 
 
 def to_yaml(value: msgspec.Struct) -> str:
-    """The text of a file with these fields, without those that have their default value."""
+    """Serialize the struct as YAML, omitting fields that have their default value."""
     return yaml.safe_dump(_plain(value), sort_keys=False, allow_unicode=True, width=120)
 
 
@@ -48,17 +49,17 @@ def _plain(value: Any) -> Any:
 
 
 def value_line(path: Path, field: str) -> int:
-    """The line of a field in a valid file."""
+    """The line number of a field in a valid file."""
     return _line(_fields(yaml.compose(read_text(path)))[field][0])
 
 
 def item_line(path: Path, field: str, number: int) -> int:
-    """The line of an item in a list of a valid file."""
+    """The line number of a list item in a valid file."""
     return _line(_fields(yaml.compose(read_text(path)))[field][1].value[number])
 
 
 def _explain(text: str, error: str, structs: Structs) -> str:
-    """The line and the mistake, from msgspec's "what - at `$.steps[0].action`"."""
+    """Convert msgspec's "what - at `$.steps[0].action`" into a line number and a message."""
     what, _, place = error.partition(" - at `$")
     node: Any = yaml.compose(text)
     field = ""
@@ -70,7 +71,7 @@ def _explain(text: str, error: str, structs: Structs) -> str:
         allowed = ", ".join(_hints(structs[field]))
         return f"{_line(fields[unknown[1]][0])}: unknown field {unknown[1]}. Allowed: {allowed}."
     name = what.partition(":")[0]
-    if name in fields:  # a mistake that the structs in experiment.py found
+    if name in fields:  # an error raised by the structs in experiment.py
         return f"{_line(fields[name][0])}: {what}"
     line = _line(node) if node else 1
     if "missing" in what or not (expected := _describe(field, structs)):
@@ -84,7 +85,7 @@ def _line(node: Any) -> int:
 
 
 def _fields(node: Any) -> dict[str, tuple[Any, Any]]:
-    """The nodes of the key and the value of each field, if the node is a mapping."""
+    """The key and value nodes of each field, if the node is a mapping."""
     return {key.value: (key, value) for key, value in node.value} if isinstance(node, yaml.MappingNode) else {}
 
 
@@ -93,7 +94,7 @@ def _hints(struct: type) -> dict[str, Any]:
 
 
 def _describe(field: str, structs: Structs) -> str:
-    """What the field takes; no two structs have a field of the same name."""
+    """Describe the values that the field accepts. Field names are unique across structs."""
     hint = next((hints[field] for hints in map(_hints, structs.values()) if field in hints), None)
     metas = [meta for part in (hint, *get_args(hint)) for meta in getattr(part, "__metadata__", ())]
     return next((meta.description for meta in metas if isinstance(meta, msgspec.Meta) and meta.description), "")

@@ -1,4 +1,4 @@
-"""One line of a history: an operation of a client, with its response. docs/histories.md describes the format."""
+"""One line of a history: a client operation and its response. docs/histories.md describes the format."""
 
 import math
 from typing import Annotated
@@ -11,15 +11,15 @@ from raft_zmq.wire.invocations import Invocation, OperationName, Result
 Output = str | int | bool | UnsetType | None
 Int64 = Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
-SERVICE = "service/"  # begins the `node` of an operation that any node may have served
+SERVICE = "service/"  # prefix of `node` for an operation that any node may have served
 
 
 class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaults=True):
-    """One operation of one client, with its response.
+    """A client operation and its response.
 
-    `call` and `return_` are nanoseconds of one monotonic clock; `return_` is None without a response. The `result`
-    "fail" means "certainly not applied", "unknown" means "applied at any time since the call, or never". `node` is the
-    server that got the request, and `answer` its raw response, if the client recorded them.
+    `call` and `return_` are nanoseconds on a single monotonic clock; `return_` is None if there was no response. A
+    `result` of "fail" means definitely not applied, and "unknown" means applied at any time after the call, or never.
+    `node` is the server that received the request and `answer` is its raw response, if the client recorded them.
     """
 
     client: str | int
@@ -42,7 +42,7 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaul
 
     @property
     def end(self) -> float:
-        """Time of the response; infinite without one."""
+        """The response time; infinite if there was no response."""
         return math.inf if self.return_ is None else self.return_
 
     @property
@@ -57,7 +57,7 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaul
 
     @property
     def found(self) -> str | UnsetType | None:
-        """The value that the operation found (None: no key), if its response shows it."""
+        """The value that the operation observed (None for a missing key), if its response reveals it."""
         if self.op == "cas":
             return self.expected if self.output is True else UNSET
         if self.op == "delete":
@@ -66,13 +66,13 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaul
 
     @property
     def changed_nothing(self) -> bool:
-        """Whether it is certain that the operation changed nothing."""
+        """Whether the operation definitely changed nothing."""
         rejected = self.output is None if self.op == "incr" else self.output is False
         return self.op == "get" or (rejected and self.op != "put" and self.result == "ok")
 
 
 def begin(client: str | int, number: str | int, invocation: Invocation, call: int) -> Operation:
-    """An operation without a response yet."""
+    """Create an operation that has no response yet."""
     fields = msgspec.structs.asdict(invocation)
     return Operation(client=client, id=number, **fields, call=call, return_=None, result="unknown", output=None)
 
@@ -82,5 +82,5 @@ _encode = msgspec.json.Encoder().encode
 
 
 def to_line(operation: Operation) -> bytes:
-    """One JSON object with a line break."""
+    """Encode the operation as one line of JSON."""
     return _encode(operation) + b"\n"

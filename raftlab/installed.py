@@ -1,4 +1,4 @@
-"""The installed package: the address that it came from, and a copy for others."""
+"""The installed package: the URL it was installed from, and a wheel for sharing it."""
 
 import base64
 import hashlib
@@ -16,7 +16,7 @@ FORMAT = "Wheel-Version: 1.0\nGenerator: raftlab\nRoot-Is-Purelib: true\nTag: py
 
 
 def address() -> str:
-    """What others give to pip for this package: its repository with the commit. "" if it came from this machine."""
+    """The pip URL for this package, including the commit; "" if it was installed from a local path."""
     source = msgspec.json.decode(distribution(NAME).read_text("direct_url.json") or "{}")
     version = source.get("vcs_info", {})
     is_path = source.get("url", "").startswith("file:")
@@ -24,14 +24,14 @@ def address() -> str:
 
 
 def sources() -> dict[str, Path]:
-    """All files of this package, by their places in it."""
+    """All files in this package, keyed by relative path."""
     folders = [Path(package.__path__[0]) for package in (raft_zmq, raftlab)]
     files = ((path.relative_to(folder.parent), path) for folder in folders for path in sorted(folder.rglob("*")))
     return {place.as_posix(): path for place, path in files if path.is_file() and "__pycache__" not in place.parts}
 
 
 def write_wheel(folder: Path) -> Path:
-    """Write this package as a file that pip can install, also without an address."""
+    """Write this package as a wheel, so that it can be installed without a repository URL."""
     name = f"{NAME.replace('-', '_')}-{version(NAME)}"
     contents = {place: path.read_bytes() for place, path in sources().items()}
     for each in ("METADATA", "entry_points.txt"):

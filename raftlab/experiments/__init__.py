@@ -1,6 +1,6 @@
-"""Experiments: inject faults into a cluster while clients work, and check what Raft promises.
+"""Experiments: inject faults into a cluster under client load, and check Raft's guarantees.
 
-`experiment.py` is the file format, and `read.py` reads a file. `runner.py` runs one file after the other, `run.py` one
-of them on a platform, and `expectations.py` compares the evidence with what the file expects. `platform.py` says what a
-platform is, and `platforms.py` lists all.
+`experiment.py` defines the file format, and `read.py` reads it. `runner.py` runs a series of experiments, `run.py` runs
+a single one on a platform, and `expectations.py` compares the evidence with its expectations. `platform.py` defines the
+platform interface, and `platforms.py` lists the implementations.
 """

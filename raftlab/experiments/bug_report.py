@@ -1,4 +1,4 @@
-"""A bug report about a server under test: the text of an issue, and a folder that repeats the failure elsewhere."""
+"""Bug reports for a server under test: an issue draft, and a directory that reproduces the failure elsewhere."""
 
 import os
 import platform
@@ -27,12 +27,12 @@ from raftlab.experiments.smallest import in_words
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
 from raftlab.installed import write_wheel
 
-FOLDER = "bug-report"  # in the folder of the run that failed …
-SERVER, RUN = "server", "run"  # … and the folders in it
+FOLDER = "bug-report"  # inside the failed run's directory …
+SERVER, RUN = "server", "run"  # … and its subdirectories
 EXPERIMENT, ISSUE, REPEAT = "experiment.yaml", "issue.md", "repeat.sh"
 LEFT_OUT = "environment variables, hidden files, private keys, or the path of your home directory"
 
-TITLES = {  # by what failed, the most serious first
+TITLES = {  # by failure, most serious first
     **{str(finding.__struct_config__.tag): described.title for finding, described in KINDS.items()},
     "write_gap_below": "No write is acknowledged for a long time",
 }
@@ -54,7 +54,7 @@ exec .venv/bin/raftlab experiment run {experiment} --server {server} --seed {see
 def write_bug_report(
     run: Path, server: Path, experiment: Experiment, seed: int, limit_s: float, say: Callable[[str], None]
 ) -> Path:
-    """Write the report to the folder of the run, also as a zip file. Raises SettingsError if the run has not failed."""
+    """Write the report, and a zip of it, to the run's directory. Raises SettingsError if the run did not fail."""
     files = gather(run)
     violations = check_run(files).violations
     if not violations:
@@ -91,17 +91,17 @@ def write_bug_report(
 
 
 def most_telling(violations: Sequence[Violation]) -> Violation:
-    """The most serious one: other runs must show the same finding."""
+    """The most serious violation. Later runs must reproduce the same finding."""
     return min(violations, key=lambda one: _rank(kind(one)))
 
 
 def _rank(failure: str) -> int:
-    """The place of what failed in the order of seriousness."""
+    """The failure's rank by severity."""
     return [*TITLES, failure].index(failure)
 
 
 def how_often(experiment: Experiment, outcomes: Sequence[Outcome]) -> str:
-    """How often each failure was seen, and after which faults. Runs without a result do not count."""
+    """Describe how often each failure occurred, and after which faults. Inconclusive runs do not count."""
     faults = in_words(experiment.steps)
     after = f"after {listed(faults)}" if faults else "without a fault"
     seen = f"Seen with {experiment.nodes} nodes on one machine, {after}"
@@ -118,7 +118,7 @@ def _title(failure: str) -> str:
 
 
 def _write_script(folder: Path, experiment: Experiment, seed: int) -> None:
-    """Write the one command that repeats the experiment, and what it needs."""
+    """Write the script that reproduces the experiment, and the files that it needs."""
     (folder / EXPERIMENT).write_text(to_yaml(experiment), encoding="utf-8")
     names = {"wheel": write_wheel(folder).name, "experiment": EXPERIMENT, "server": f"{SERVER}/{FILE}", "seed": seed}
     (folder / REPEAT).write_text(SCRIPT.format(**names), encoding="utf-8")
@@ -126,7 +126,7 @@ def _write_script(folder: Path, experiment: Experiment, seed: int) -> None:
 
 
 def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
-    """The text for an issue."""
+    """The issue draft."""
     files = gather(folder / RUN)
     violations = check_run(files).violations
     failure = min(map(kind, violations), key=_rank)
@@ -152,7 +152,7 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
 
 
 def _hide_paths(folder: Path) -> None:
-    """Remove the paths of this machine from what the lab and the nodes wrote."""
+    """Remove local paths from the output of the lab and the nodes."""
     for path in (folder / RUN).iterdir():
         text = path.read_text(encoding="utf-8", errors="surrogateescape")
         path.write_text(_without_paths(text, folder), encoding="utf-8", errors="surrogateescape")

@@ -1,4 +1,4 @@
-"""The command `raftlab experiment`."""
+"""The `raftlab experiment` command."""
 
 import random
 import shlex
@@ -31,7 +31,7 @@ from raftlab.foreign.file import describes_pods
 from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import release_options
 
-# `all` begins with those that find most mistakes, because a slow server may not have the time for the others.
+# `all` starts with the experiments that find the most bugs, because a slow server may run out of time.
 FIRST = (
     *("leader-isolated", "leader-killed", "leader-restarted", "power-failure", "failing-disk"),
     *("stale-leader-read", "snapshot-catch-up", "follower-isolated", "leader-paused"),
@@ -42,7 +42,7 @@ FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
 
 
 class _Results(NamedTuple):
-    """What is known so far: the rows, why other experiments are impossible, and what else is not tested."""
+    """The results so far, the reasons why other experiments cannot run, and anything else that is untested."""
 
     rows: list[Row]
     impossible: dict[str, str]
@@ -139,7 +139,7 @@ def _run(
     jobs: int | None,
     **options: Any,
 ) -> None:
-    """Run what the options say, and add to the results."""
+    """Run the selected experiments, and add their rows to the results."""
     given = [one for one, value in options.items() if value and call.get_parameter_source(one) != DEFAULT]
     place, kind = choose(place, given, is_running=bool(options["server"]) and describes_pods(options["server"]))
     if jobs and jobs > 1 and not kind.cores:
@@ -207,9 +207,9 @@ def bug_report(folder: Path, time_limit: float) -> None:
 
 
 def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], dict[str, str]]:
-    """The experiment, or all that are possible, by what selects them in a command; and why the others are not.
+    """Return the supported experiments, keyed by command-line argument, and the reason for each unsupported one.
 
-    Raises SettingsError if the only one is not possible.
+    Raises SettingsError if a single experiment was requested and is unsupported.
     """
     possible, problems = {}, {}
     for argument in read.names() if name == "all" else [name]:
@@ -220,7 +220,7 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
             continue
         try:
             possible[argument] = msgspec.structs.replace(one, nodes=platform.nodes or one.nodes)
-        except ValueError as error:  # a step has another node as its target
+        except ValueError as error:  # a step targets a node that does not exist
             where, problems[argument] = str(path), str(error)
     if name != "all" and problems:
         hint = f" Available with --server: {', '.join(_choose_experiments('all', place, platform)[0])}."
@@ -229,13 +229,13 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
     ordered = sorted(
         possible.items(), key=lambda item: (order.get(item[0], len(order)), item[1].nodes, length_s(item[1].steps))
     )
-    if not platform.starts_nodes:  # a node without its disk may never return
+    if not platform.starts_nodes:  # a node that loses its disk may never rejoin
         ordered.sort(key=lambda item: any(step.action == "lose_disk" for step in item[1].steps))
     return dict(ordered), problems
 
 
 def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> tuple[str, str] | None:
-    """The place in the file of the first step or situation that is impossible with these nodes, and why it is."""
+    """The location of the first step or situation that these nodes do not support, and the reason."""
     for number, step in enumerate(one.steps):
         problem = platform.forbids(step)
         if step.action not in platform.actions:

@@ -1,9 +1,9 @@
-"""What an experiment does to a running cluster: clients, faults, and the requests of an administrator.
+"""Operations that an experiment performs on a running cluster: client load, faults, and admin requests.
 
     python -m raftlab.experiments.control FOLDER
 
-This process is where it reaches the nodes: on this machine or in a pod. Its input has the text of client.yaml, and then
-calls (remote/calls.py). It ends with its input, so that no client outlives the experiment.
+This process runs wherever it can reach the nodes: locally or in a pod. Its input is the contents of client.yaml,
+followed by calls (remote/calls.py). It exits when its input closes, so no client outlives the experiment.
 """
 
 import asyncio
@@ -33,21 +33,21 @@ from raftlab.workload.clients import Keys, Workload, run
 from raftlab.workload.history import HistoryWriter, to_history
 from raftlab.workload.loop import output_of_call
 
-STATUS_S = 1.0  # how long a node may take to respond
+STATUS_S = 1.0  # timeout for a status request
 REQUEST_S = 2.0
 OPERATION_S = 5.0
 RETRY_S = 0.1
-OPS_PER_S = 400.0  # of all clients together: enough to notice a fault, and a history that can be checked in seconds
+OPS_PER_S = 400.0  # across all clients: enough to notice a fault, yet the history can be checked in seconds
 
 
 class Control:
-    """The connections to one cluster. Requests to nodes return what went wrong, or ""."""
+    """The connections to one cluster. Requests to nodes return an error message, or "" on success."""
 
     def __init__(self, config: ClientConfig, history: Path) -> None:
         self._config = config
         self._history = history
         self._client = RaftClient(config, timeout_s=REQUEST_S)
-        self._addresses: dict[str, str] = {}  # by node ID, also of nodes that do not respond now
+        self._addresses: dict[str, str] = {}  # by node ID, including nodes that are currently unresponsive
         self._stop = threading.Event()
         self._clients: threading.Thread | None = None
         self._probes: dict[str, Engine] = {}  # by node ID
@@ -86,7 +86,7 @@ class Control:
         self._clients.start()
 
     def stop_clients(self) -> None:
-        """Stop them, and read every key once more."""
+        """Stop the clients, and read every key one last time."""
         for thread in self._probing.values():
             thread.join()
         self._stop.set()
@@ -111,7 +111,7 @@ class Control:
             self.probe(node_id)
 
     def probe(self, node_id: str) -> None:
-        """Read a key from this node alone, in the background."""
+        """Read a key from this specific node, in the background."""
         is_busy = node_id in self._probing and self._probing[node_id].is_alive()
         if node_id in self._probes and not is_busy:
             self._probing[node_id] = threading.Thread(target=self._read_from, args=(node_id,), daemon=True)
@@ -131,11 +131,11 @@ class Control:
         return _trouble(lambda: self._client.fault(self._addresses[node_id], kind, peers, **options))
 
     def transfer(self, within_s: float) -> str:
-        """Transfer leadership. A leader rejects it while no other node is up to date, so try again."""
+        """Transfer leadership. Retries, because the leader rejects the request until another node is up to date."""
         return _retry(self._client.transfer, within_s)
 
     def add_member(self, node_id: str, peer_address: str, client_address: str, within_s: float) -> str:
-        """Add a node. Only one change can be in progress, so try again."""
+        """Add a node. Retries, because only one membership change can be in progress."""
         member = Member(node_id, peer_address, client_address)
         return _retry(lambda: self._client.change_members(add=[member]), within_s)
 
@@ -147,11 +147,11 @@ class Control:
 
 
 async def main(folder: Path) -> None:
-    """Execute calls until the input ends. The history is written to the folder."""
+    """Serve calls until the input closes. The history is written to `folder`."""
     config, calls = await open_input()
     (folder / "client.yaml").write_text(config, encoding="utf-8")
     control = Control(load(folder / "client.yaml"), folder / HISTORY)
-    (folder / "client.yaml").unlink()  # it has a key
+    (folder / "client.yaml").unlink()  # it contains a key
     await serve(calls, control)
     control.close()
 

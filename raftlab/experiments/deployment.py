@@ -1,7 +1,7 @@
-"""A deployment is what differs between servers under test: who starts the nodes, where, and which faults reach them.
+"""A deployment covers the differences between servers under test: how and where they run, and which faults apply.
 
-`ServerPlatform` (foreign.py) runs the experiments in the same way on each one. described_server.py has those that the
-lab starts, and running_pods.py the one that it finds.
+`ServerPlatform` (foreign.py) runs experiments the same way on every deployment. described_server.py implements the
+deployments that the lab starts, and running_pods.py the one that is already running.
 """
 
 from collections.abc import Sequence
@@ -17,21 +17,21 @@ from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import Behavior
 from raftlab.foreign.trial import Trial
 
-DATA = run_folder.RUNS / "servers"  # of running nodes
+DATA = run_folder.RUNS / "servers"  # data directories of running nodes
 
 
 class Pace(NamedTuple):
-    """How slow a deployment may be."""
+    """Timing allowances for a deployment."""
 
-    time_factor: float  # for the time limits of experiments
-    all_s: float  # for all experiments together
-    write_interval_s: float  # a leader acknowledges writes more often than that
-    restart_s: float = 0.0  # after a fault, in addition to what its first start took
+    time_factor: float  # multiplies the time limits in experiments
+    all_s: float  # for all experiments combined
+    write_interval_s: float  # upper bound on the gap between a leader's acknowledgments
+    restart_s: float = 0.0  # allowed after a fault, in addition to the initial startup time
     rejoin_s: float = 0.0  # for a node that has lost its data
 
 
 class Deployment(Protocol):
-    """The nodes of a server. `Platform` describes the attributes and methods that have the same names there."""
+    """The nodes of a server. See `Platform` for the attributes and methods of the same name."""
 
     behavior: Behavior
     pace: Pace
@@ -39,7 +39,7 @@ class Deployment(Protocol):
     actions: frozenset[str]
     starts_nodes: bool
     is_raft: bool
-    primary: Primary | None  # if one node acknowledges writes, and the others do not vote
+    primary: Primary | None  # set if a single node acknowledges writes and the replicas do not vote
 
     def lacks(self, action: str) -> str: ...
 
@@ -52,16 +52,16 @@ class Deployment(Protocol):
     def agree(self, experiments: Sequence[Experiment]) -> None: ...
 
     def open(self, cleanup: ExitStack) -> None:
-        """Provide what all clusters of the command need, such as an image."""
+        """Prepare anything that all of the command's clusters need, such as an image."""
 
     def start(self, count: int) -> Cluster:
-        """Start the clients and whatever injects the faults, but not the nodes."""
+        """Start the clients and the fault injection helpers, but not the nodes."""
 
     def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:
-        """What injects faults into the cluster, whose first operations have succeeded."""
+        """Return the injectors for a cluster that has passed its smoke test."""
 
     def wipes(self, action: str) -> bool:
         """Whether nodes restart without data after this action."""
 
     def check_recovery(self, seen: Responses) -> Recovery:
-        """Whether the server works again."""
+        """Whether the server has recovered."""

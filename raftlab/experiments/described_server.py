@@ -1,4 +1,4 @@
-"""The deployments of a server that the lab starts from its server.yaml: as local processes, or in pods."""
+"""Deployments that the lab starts from a server.yaml, as local processes or in pods."""
 
 import os
 from abc import abstractmethod
@@ -38,7 +38,7 @@ def lacked(behavior: Behavior, situation: str) -> str:
 
 
 def not_tested(behavior: Behavior) -> list[str]:
-    """The operations that the description lacks, and the anomalies that it allows."""
+    """The operations that the description omits, and the anomalies that it allows."""
     missing = [op for op in MORE_OPERATIONS if op not in behavior.more_operations]
     twice = ", so duplicate writes go undetected" * (len(missing) == len(MORE_OPERATIONS))
     found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
@@ -47,7 +47,7 @@ def not_tested(behavior: Behavior) -> list[str]:
 
 
 class DescribedServer(Deployment):
-    """What server.yaml implies in any place. `impossible` are the actions that the place lacks, with the reasons."""
+    """Platform-independent logic for a server.yaml. `impossible` maps each unsupported action to the reason."""
 
     pace = Pace(time_factor=5.0, all_s=300.0, write_interval_s=1.0)
     starts_nodes = True
@@ -65,7 +65,7 @@ class DescribedServer(Deployment):
         return f"{action} {self._impossible.get(action, NOT_FROM_OUTSIDE)}"
 
     def forbids(self, step: Step) -> str:
-        """Without disks, the data is gone when a majority stops at the same time, and no disk can have a fault."""
+        """An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into."""
         if not self._uses_proxy and step.action in NetworkFaults.actions:
             return NO_PROXY
         if self._server.in_memory and step.action in ENDS_PROCESS and step.target in ("all", "majority"):
@@ -83,7 +83,7 @@ class DescribedServer(Deployment):
         return not_tested(self.behavior)
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
-        """The nodes are the lab's own."""
+        """No confirmation is needed, because the lab owns the nodes."""
 
     def open(self, cleanup: ExitStack) -> None:
         """Local programs need no preparation."""
@@ -105,14 +105,14 @@ class DescribedServer(Deployment):
 
 
 class ServerProcesses(DescribedServer):
-    """The nodes are processes of this machine."""
+    """Runs the nodes as local processes."""
 
     def __init__(self, file: Path) -> None:
         server = read_server(file, runs_here=True)
         impossible: dict[str, str] = {}
         if problem := system_calls.problem():
             impossible |= dict.fromkeys(DiskFaults.actions, f"is unavailable: {problem}")
-        # If all nodes have the same addresses for each other, only the kernel knows who opens a connection.
+        # If all nodes use the same peer addresses, only the kernel knows which node opened a connection.
         if not sockets.is_possible() and server.placeholders & {"advertise", "cluster"}:
             why = "requires Linux if all nodes get the same address list. Use {peers}."
             impossible |= dict.fromkeys(NetworkFaults.actions, why)
@@ -123,7 +123,7 @@ class ServerProcesses(DescribedServer):
 
 
 class ServerPods(DescribedServer):
-    """The nodes are pods, with the image that the server's folder describes."""
+    """Runs the nodes as pods, with an image built from the server's directory."""
 
     def __init__(self, file: Path, release: Release, registry: str) -> None:
         super().__init__(read_server(file, runs_here=False), file.parent, {})

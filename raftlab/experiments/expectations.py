@@ -1,4 +1,4 @@
-"""Compares the evidence of a run with the expectations: each one passes, fails or is inconclusive."""
+"""Compare a run's evidence with its expectations. Each expectation passes, fails or is inconclusive."""
 
 import itertools
 import math
@@ -21,15 +21,15 @@ from raftlab.experiments.targets import Fault
 Status = Literal["passed", "failed", "inconclusive"]
 RULES = "raft_rules"
 TIME_LIMITS = ("new_leader_within", "write_gap_below")
-PROMISES: dict[str, Any] = {"lost_writes": 0, "linearizable": True}  # asynchronous replicas cannot keep them
-NEED_EVENTS = (RULES, "new_leader_within", "same_leader", "voters")  # of nodes that log what they do
+PROMISES: dict[str, Any] = {"lost_writes": 0, "linearizable": True}  # asynchronous replication cannot guarantee these
+NEED_EVENTS = (RULES, "new_leader_within", "same_leader", "voters")  # need nodes that log events
 WORKS_AGAIN = "works_again"
 LAB = "lab"
 MAJORITY = "writes_need_majority"
-SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # no fault and no delay may break these
-LATE_S = 0.2  # longer than a server may wait for its leader
-STILL_S = 2.0  # clients that wait that long can miss a whole fault
-LOST_SHOWN = 2  # lost writes that the result names
+SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
+LATE_S = 0.2  # a stall this long can trigger a server's election timeout
+STILL_S = 2.0  # clients that stall this long can miss an entire fault
+LOST_SHOWN = 2  # maximum number of lost writes listed in the result
 
 
 class Result(msgspec.Struct):
@@ -38,18 +38,18 @@ class Result(msgspec.Struct):
     expectation: str
     status: Status
     detail: str
-    violation: Violation | None = None  # if the platform stopped at a broken rule
-    findings: tuple[checker.Finding, ...] = ()  # of a failure that the history alone does not show
+    violation: Violation | None = None  # set if the platform stopped at a violation
+    findings: tuple[checker.Finding, ...] = ()  # for failures that the history alone does not show
 
 
 Finding = tuple[Status, str]
 
 
 class Evidence(msgspec.Struct, kw_only=True):
-    """What a run left. All times are of one clock, that of the operations.
+    """The evidence from a run. All times use the same clock as the operations.
 
-    For a server whose nodes log no events, `recovery` is whether it works again after the last step, and `nodes` are
-    those that the operations name, and `forwards` is whether they all accept writes.
+    For a server whose nodes log no events, `recovery` says whether it recovered after the last step, `nodes` lists the
+    nodes that appear in the operations, and `forwards` says whether all of them accept writes.
     """
 
     histories: Histories
@@ -60,17 +60,17 @@ class Evidence(msgspec.Struct, kw_only=True):
     missing: Sequence[str] = ()  # evidence that Raft's rules need
     rules_checked_on: str = ""  # how much evidence there was: "1,200 log lines"
     recovery: Finding | None = None
-    findings: tuple[checker.Finding, ...] = ()  # why it does not work again
+    findings: tuple[checker.Finding, ...] = ()  # why the server did not recover
     nodes: Sequence[str] = ()
     forwards: bool = False
-    primary: Primary | None = None  # of a server whose replicas only follow
+    primary: Primary | None = None  # set for primary-replica servers
     allows_stale_reads: bool = False
 
 
 class Observed(msgspec.Struct):
-    """The evidence, the steps, the time from the first step to the end of the clients, and how late the lab was.
+    """The evidence, the faults, the time span from the first step until the clients stopped, and the lab's stalls.
 
-    `limits` are those of the phases of a platform. The web page has no phases, because its clients never stop.
+    `limits` holds the platform's phase limits. The web page has no phases, because its clients never stop.
     """
 
     evidence: Evidence
@@ -82,7 +82,7 @@ class Observed(msgspec.Struct):
 
     @property
     def seen(self) -> Seen:
-        """The part of the evidence that shows situations."""
+        """The part of the evidence that is needed to detect situations."""
         evidence = self.evidence
         elections = None if evidence.recovery else evidence.elections
         return Seen(evidence.histories.operations, elections, evidence.installs, self.limits or Limits())
@@ -94,9 +94,9 @@ def verdict(results: Sequence[Result]) -> Status:
 
 
 def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) -> list[Result]:
-    """Check Raft's rules, every expectation of the file, and its situations. Timeouts are longer by the factor.
+    """Check Raft's rules and the experiment's expectations and situations. `time_factor` scales the time limits.
 
-    If a fault had no effect or the lab was late, this comes first, and only a broken promise about data is a failure.
+    If a fault had no effect or the lab stalled, that is reported first, and only safety violations count as failures.
     """
     observed = msgspec.structs.replace(
         observed, faults=[reach.as_observed(one, observed.seen) for one in observed.faults]
@@ -105,7 +105,7 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     missed = reach.without_effect(observed.faults)
     doubts = [Result(reach.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
     failed = [one for one in results if one.status == "failed" and one.expectation.partition(":")[0] not in SAFETY]
-    is_foreign = observed.evidence.recovery is not None  # the nodes of this project do not wait for the lab
+    is_foreign = observed.evidence.recovery is not None  # this project's nodes do not depend on the lab
     limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
     late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
     if max(observed.late_s.values(), default=0.0) > limit_s:
@@ -145,7 +145,7 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
             results.append(Result(f"{name}: except stale reads", *CHECKS[name](observed, expected)))
             continue
         limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
-        if name == "write_gap_below":  # the time for which the lab holds a fault is not the server's
+        if name == "write_gap_below":  # time spent holding a fault is not the server's fault
             limit += sum(fault.held_s for fault in observed.faults)
         status, detail = CHECKS[name](observed, limit)
         if name in TIME_LIMITS and time_factor > 1:
@@ -155,7 +155,7 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
 
 
 def _majority(observed: Observed) -> Result | None:
-    """Whether nodes acknowledged writes alone. Answers that may not mean "done" prove nothing."""
+    """Check for writes acknowledged without a quorum. Ambiguous responses prove nothing."""
     evidence, weighed = observed.evidence, observed.evidence.histories.weighed
     seen = check_majority(evidence.histories.operations, observed.faults, evidence.nodes)
     found = check_majority(weighed.operations, observed.faults, evidence.nodes)
@@ -165,7 +165,7 @@ def _majority(observed: Observed) -> Result | None:
 
 
 def expected_values(experiment: Experiment) -> dict[str, Any]:
-    """The expectations that the file gives."""
+    """The expectations that the experiment file sets."""
     fields = msgspec.structs.asdict(experiment.expect)
     return {name: value for name, value in fields.items() if value is not msgspec.UNSET}
 
@@ -188,9 +188,9 @@ def _raft_rules(evidence: Evidence) -> Finding:
 
 
 def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
-    """Every step that unseats the leader is followed by an election in time.
+    """Check that every step that unseats the leader is followed by a timely election.
 
-    If the step stops a majority, the time counts from the moment when all nodes respond again.
+    If the step stops a majority, the time is measured from when all nodes respond again.
     """
     slowest_s, last = 0.0, ""
     hits = [fault for fault in observed.faults if fault.unseats]
@@ -270,7 +270,7 @@ def _linearizable(observed: Observed, expected: bool) -> Finding:
 
 
 def _without_violation(found: Checked, status: Status) -> Finding:
-    """The status, unless evidence is missing: then say which."""
+    """Return the status, or "inconclusive" with the reason if evidence is missing."""
     if found.missing:
         return "inconclusive", found.missing[0]
     return (status if found.checked else "inconclusive"), found.detail

@@ -9,9 +9,9 @@ from msgspec import UNSET, Meta, UnsetType
 from raftlab.actions import ACTIONS
 
 SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
-SHAPES = ("ring", "bridge")  # of partitions
+SHAPES = ("ring", "bridge")  # partition topologies
 GROUPS = ("leader", "follower", "other_follower", "minority", "majority", "all")
-# The situations of situations.py, and those among them for which a step can wait.
+# The situations in situations.py, and the subset that a step can wait for.
 HOLDS = ("failover", "old_leader_read", "write_during_fault", "backlog")
 SITUATION_NAMES = (
     *HOLDS,
@@ -49,20 +49,20 @@ def seconds(duration: str) -> float:
 
 
 class _Fields(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
-    """A mapping in the file."""
+    """Base class for the mappings in an experiment file."""
 
 
 class Workload(_Fields, frozen=True, kw_only=True):
-    """Clients that read and write random keys during the whole experiment."""
+    """Clients that read and write random keys throughout the experiment."""
 
     clients: Annotated[int, Meta(ge=1, le=100, description="a number from 1 to 100")] = 4
     keys: Annotated[int, Meta(ge=1, le=1000, description="a number from 1 to 1000")] = 5
 
 
 class Step(_Fields, frozen=True, kw_only=True):
-    """One action. A step begins when all earlier ones have ended, or `at` a time since the first step.
+    """One action. A step starts when all earlier steps have finished, or `at` a given time after the first step.
 
-    With `until`, it lasts beyond its duration until that situation arises. All later moments move by the same time.
+    With `until`, it is held past its duration until that situation occurs, and later steps are delayed accordingly.
     """
 
     action: ActionName
@@ -100,7 +100,7 @@ class Expectations(_Fields, frozen=True, kw_only=True):
 
 
 class Experiment(_Fields, frozen=True, kw_only=True):
-    """One file."""
+    """The contents of an experiment file."""
 
     name: Annotated[str, Meta(pattern="^[a-z0-9-]+$", description="lowercase letters, digits and hyphens")]
     lesson: Annotated[str, Meta(min_length=1, description="one sentence")]
@@ -112,7 +112,7 @@ class Experiment(_Fields, frozen=True, kw_only=True):
 
     @property
     def situations(self) -> list[str]:
-        """Those that a run must reach to pass: the declared ones, and those for which steps wait."""
+        """The situations that a run must reach to pass: those in `reach`, and those that steps wait for."""
         return [*dict.fromkeys([*(self.reach or ()), *(step.until for step in self.steps if step.until)])]
 
     def __post_init__(self) -> None:
@@ -124,15 +124,15 @@ class Experiment(_Fields, frozen=True, kw_only=True):
 
 
 class Moment(NamedTuple):
-    """When a step begins or ends, in seconds since the first step."""
+    """When a step starts or ends, in seconds since the first step."""
 
     at_s: float
     begins: bool
-    number: int  # of the step, from 0
+    number: int  # zero-based step index
 
 
 def schedule(steps: Sequence[Step]) -> list[Moment]:
-    """All beginnings and ends in their order. At equal times, a step ends before the next one begins."""
+    """The start and end of every step, in order. On a tie, a step ends before the next one starts."""
     moments: list[Moment] = []
     end_s = 0.0
     for number, step in enumerate(steps):
@@ -148,5 +148,5 @@ def schedule(steps: Sequence[Step]) -> list[Moment]:
 
 
 def length_s(steps: Sequence[Step]) -> float:
-    """The time from the first beginning to the last end."""
+    """The time from the start of the first step to the end of the last."""
     return max((moment.at_s for moment in schedule(steps)), default=0.0)

@@ -1,4 +1,4 @@
-"""Runs experiments on a server under test. The lab injects faults and observes it only from outside."""
+"""Run experiments on a server under test. The lab injects faults and observes the server as a black box."""
 
 import time
 from collections.abc import Sequence
@@ -34,21 +34,21 @@ from raftlab.foreign.trial import begin, some_lines
 from raftlab.remote.release import NAMESPACE, Release
 
 LEADER_S = 8.0
-ANSWER_S = 10.0  # after the last fault, until each node must respond …
-RECOVERY_S = 20.0  # … and until one must acknowledge a write
-START_FACTOR = 2.0  # clients work at the same time
+ANSWER_S = 10.0  # after the last fault, every node must respond within this time …
+RECOVERY_S = 20.0  # … and some node must acknowledge a write within this time
+START_FACTOR = 2.0  # restarts are slower, because clients are running
 WARM_UP_WRITES = 30
 CLIENTS_PER_NODE = 3  # two that read and write, and one that only reads
 
 
 class ServerPlatform(LivePlatform):
-    """The phases of an experiment, for any deployment. Experiments share a cluster as long as all pass."""
+    """Runs the phases of an experiment on any deployment. Experiments share a cluster as long as they pass."""
 
     _cluster: Cluster | None = None
-    _proxy: Proxy | None = None  # if the nodes talk through it
+    _proxy: Proxy | None = None  # set if the nodes communicate through the proxy
     _forwards = False  # followers also acknowledge writes
-    _is_intact = True  # the cluster
-    _primaries: Sequence[str] = ()  # if the cluster has not settled on one
+    _is_intact = True  # whether the cluster can be reused
+    _primaries: Sequence[str] = ()  # set if the cluster has not settled on a single primary
 
     def __init__(self, deployment: Deployment) -> None:
         self._deployment, self._pace, self.behavior = deployment, deployment.pace, deployment.behavior
@@ -70,7 +70,7 @@ class ServerPlatform(LivePlatform):
         return self._deployment.lacks(action)
 
     def forbids(self, step: Step) -> str:
-        if self.active and not self.starts_nodes:  # an error has ended the last experiment, and the nodes stay
+        if self.active and not self.starts_nodes:  # an error aborted the last experiment, and the nodes persist
             return "A fault from the previous experiment may still be active."
         return self._deployment.forbids(step)
 
@@ -84,10 +84,10 @@ class ServerPlatform(LivePlatform):
         self._deployment.agree(experiments)
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Start the server, unless it runs, and execute the first operations."""
+        """Start the server if necessary, and run the smoke test."""
         super().prepare(experiment, seed, folder)
         self._cluster = cluster = self._provide_cluster(experiment)
-        self._is_intact = not self.starts_nodes  # an error can end the experiment at any moment
+        self._is_intact = not self.starts_nodes  # an error can abort the experiment at any time
         trial = begin(cluster, folder)
         self._forwards, self._proxy = trial.forwards, cluster.proxy if trial.uses_proxy else None
         self.limits = Limits(
@@ -97,17 +97,18 @@ class ServerPlatform(LivePlatform):
             backlog_writes=self.behavior.snapshot_writes,
         )
         if cluster.has_watched_disks:
-            cluster.control.sync_disks(cluster.names)  # Linux also writes everything, half a minute after a start
+            cluster.control.sync_disks(cluster.names)  # Linux would also flush everything about 30 s after startup
         self.injectors = self._deployment.injectors(cluster, trial)
         self._clients, self._processes = cluster.clients, cluster.control
         self._set_clock(self._clients.now_s)
-        self.late_s()  # what was before does not count
+        self.late_s()  # discard earlier stalls
         self._names = cluster.names
         self._last_leader = cluster.names[0]
-        self._start_s = START_FACTOR * cluster.start_s + self._pace.restart_s  # after a fault that ends processes
+        # Allowed after a fault that terminates processes
+        self._start_s = START_FACTOR * cluster.start_s + self._pace.restart_s
 
     def _provide_cluster(self, experiment: Experiment) -> Cluster:
-        """The cluster of the last experiment, or a new one if that is broken or does not fit."""
+        """Reuse the previous experiment's cluster, or start a new one if it is broken or unsuitable."""
         needed = experiment.nodes, breaks_disks(experiment)
         if self._cluster and self._is_intact and (len(self._cluster.names), self._cluster.has_watched_disks) == needed:
             return self._cluster
@@ -123,14 +124,14 @@ class ServerPlatform(LivePlatform):
         self._is_intact |= verdict(results) == "passed" and not self._processes.ended()
 
     def wait_until_healthy(self, limit_s: float) -> bool:  # noqa: ARG002
-        """The server works when the experiment begins. Whether it works again after the faults is evidence."""
+        """The server is known to work when the experiment starts. Its recovery is checked as part of the evidence."""
         return True
 
     def node_ids(self) -> list[str]:
         return self._names
 
     def leader(self) -> str:
-        """The node that acknowledges writes, or does it fastest; without one, the last leader."""
+        """The node that acknowledges writes, or does so fastest. Falls back to the last known leader."""
         wait(self._find_leader, LEADER_S)
         return self._last_leader
 
@@ -162,7 +163,7 @@ class ServerPlatform(LivePlatform):
         return self._led.state == "installed"
 
     def _ask_for_leader(self, running: Sequence[str]) -> bool:
-        """Use `leader` of server.yaml. The cluster must also acknowledge writes, as without it."""
+        """Use the `leader` check from server.yaml. The cluster must also be acknowledging writes."""
         found = [name for name in running if not self._clients.check("leader", name)]
         if len(found) != 1 or not self._writes(self._pace.write_interval_s):
             self._led = Effect("unknown", f"leader unknown: `leader` succeeds for {counted(len(found), 'node')}")
@@ -174,7 +175,7 @@ class ServerPlatform(LivePlatform):
         return True
 
     def _writes(self, within_s: float) -> dict[str, list[float]]:
-        """The durations of the last writes, by the node that acknowledged them."""
+        """The latencies of recent writes, keyed by the node that acknowledged them."""
         return self._clients.writes(self.now_s() - within_s)
 
     def begin(self, fault: Fault) -> None:
@@ -206,7 +207,7 @@ class ServerPlatform(LivePlatform):
             self._clients.connect_probes()
 
     def end(self, fault: Fault) -> None:
-        """Undo it. A fault that began late also ends late."""
+        """Clear the fault. A fault that started late also ends late."""
         self.wait_until(fault.at_s + seconds(fault.step.duration))
         if fault.step.until == "backlog":
             self._clients.stop_bulk()
@@ -217,14 +218,14 @@ class ServerPlatform(LivePlatform):
         super().end(fault)
 
     def _others_wrote_s(self, fault: Fault, since_s: float) -> float:
-        """When a node without the fault last acknowledged a write; 0 if none did since then."""
+        """When an unaffected node last acknowledged a write; 0 if none has since `since_s`."""
         others = (
             at_s for name, at_s in self._clients.acknowledged().items() if name not in fault.nodes and at_s > since_s
         )
         return max(others, default=0.0)
 
     def stop_clients(self) -> None:
-        """Wait until the server works again with one primary; then stop the clients after the final reads."""
+        """Wait until the server has recovered with a single primary, then stop the clients after the final reads."""
         self._ended_s = self._asked_s = self.now_s()  # a node may work for a moment after a fault, and then hang …
         if not wait(lambda: self._responses().is_complete, ANSWER_S + self._start_s):
             wait(lambda: self._responses().has_written, RECOVERY_S - ANSWER_S)
@@ -235,12 +236,12 @@ class ServerPlatform(LivePlatform):
         self._primaries = primaries(self.seen(), self._ended_s) if is_split else []
         self._clients.stop(self._responses().overdue)
         if self._recovery.status == "passed":
-            self._asked_s = self.now_s()  # … also during the last reads
+            self._asked_s = self.now_s()  # … even during the final reads
             wait(self._all_still_respond, ANSWER_S + self._start_s)
             self._recovery = self._deployment.check_recovery(self._responses())
 
     def _has_one_primary(self) -> bool:
-        """Each node that responds must have got a write, or a deposed primary could go unnoticed."""
+        """Every responsive node must have received a write; otherwise a deposed primary could go unnoticed."""
         if self._forwards:
             return True
         seen = self.seen()
@@ -267,7 +268,7 @@ class ServerPlatform(LivePlatform):
         )
 
     def evidence(self) -> Evidence:
-        """Read the run folder as `raftlab verify` does."""
+        """Read the run's directory the same way as `raftlab verify`."""
         assert self._cluster
         self._cluster.save()
         run_folder.write_faults(self.folder, self.faults, 0.0)
@@ -298,7 +299,7 @@ class ServerPlatform(LivePlatform):
         return {**proxy, "clients": self._clients.late_s(), CONTROL: control_s}
 
     def remarks(self) -> list[str]:
-        """What the nodes printed that crashed or do not respond."""
+        """The output of nodes that crashed or are unresponsive."""
         remarks = []
         for name in self._recovery.broken:
             lines = "".join(f"\n    {line}" for line in some_lines(self.folder / f"{name}{OUTPUT}"))
@@ -308,7 +309,7 @@ class ServerPlatform(LivePlatform):
 
 
 class ForeignServer(ServerPlatform):
-    """The server that a file describes, on this machine."""
+    """A server described by a server.yaml, running as local processes."""
 
     cores: ClassVar[int] = 2
 
@@ -317,14 +318,14 @@ class ForeignServer(ServerPlatform):
 
 
 class ForeignPods(ServerPlatform):
-    """The same server in pods."""
+    """A server described by a server.yaml, running in pods."""
 
     def __init__(self, *, server: Path, context: str = "", namespace: str = NAMESPACE, registry: str = "") -> None:
         super().__init__(ServerPods(server, Release(context, namespace), registry))
 
 
 class RunningPods(ServerPlatform):
-    """A server that already runs on Kubernetes."""
+    """A server that is already running on Kubernetes."""
 
     def __init__(self, *, server: Path, context: str = "", namespace: str = NAMESPACE, yes: bool = False) -> None:
         super().__init__(RunningDatabase(server, Release(context, namespace), yes))

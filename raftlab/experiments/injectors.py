@@ -1,4 +1,4 @@
-"""Faults from outside, which every server can have: of its processes, and of the network between its nodes."""
+"""Black-box faults that work on any server: process, disk and network faults."""
 
 import signal
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -22,11 +22,11 @@ _DID = {
     "failing_disk": "rejected",
 }
 
-Restart = Callable[[Sequence[str]], object]  # starts nodes that have ended
+Restart = Callable[[Sequence[str]], object]  # restarts nodes that have exited
 
 
 class ProcessFaults:
-    """Ends and suspends all processes of a node, with the calls of remote/processes.py."""
+    """Terminates or suspends all of a node's processes, using remote/processes.py."""
 
     actions: ClassVar[frozenset[str]] = frozenset(("kill", "pause", "restart", "lose_disk"))
 
@@ -50,21 +50,21 @@ class ProcessFaults:
 
 
 def _stopped(processes: Calls, names: Collection[str]) -> str:
-    """Name the nodes that have ended by themselves; "" if all run."""
+    """Describe the nodes that exited on their own; "" if all are running."""
     return "; ".join(
         f"{name} was not running: exit code {code}" for name, code in processes.ended().items() if name in names
     )
 
 
 class DiskFaults:
-    """Breaks the disks of nodes whose syncs the lab sees (remote/disk.py)."""
+    """Injects disk faults into nodes whose syncs the lab intercepts (remote/disk.py)."""
 
     actions: ClassVar[frozenset[str]] = frozenset(("power_failure", "slow_disk", "failing_disk"))
 
     def __init__(self, processes: Calls, restart: Restart) -> None:
         self._processes, self._restart = processes, restart
         self._active: list[Fault] = []
-        self._syncs: dict[int, int] = {}  # until the begin of a fault, by fault
+        self._syncs: dict[int, int] = {}  # sync count at the start of each fault
 
     def begin(self, fault: Fault) -> str:
         if fault.step.action == "power_failure":
@@ -82,7 +82,7 @@ class DiskFaults:
         return stopped
 
     def end(self, fault: Fault) -> Effect:
-        """Repair the disks, and start the nodes again that have ended."""
+        """Clear the disk fault, and restart any nodes that have exited."""
         if fault.step.action == "power_failure":
             self._restart(fault.nodes)
             return Effect()
@@ -96,11 +96,11 @@ class DiskFaults:
         return Effect("installed" if count else "skipped", did)
 
     def _nodes(self, action: str) -> set[str]:
-        """The nodes that have this fault now."""
+        """The nodes that currently have this fault."""
         return {name for fault in self._active if fault.step.action == action for name in fault.nodes}
 
     def _change(self, names: Sequence[str]) -> int:
-        """Apply all faults that act now. Returns the number of syncs of these nodes until now."""
+        """Apply all active faults. Returns the total number of syncs on these nodes so far."""
         delays_s = {
             name: seconds(one.step.latency)
             for one in self._active
@@ -112,12 +112,12 @@ class DiskFaults:
 
 
 def breaks_disks(experiment: Experiment) -> bool:
-    """Whether the lab must see the syncs of the nodes. This costs some time, so only some experiments do it."""
+    """Whether the lab must intercept the nodes' syncs. This adds overhead, so it is done only when needed."""
     return any(step.action in DiskFaults.actions for step in experiment.steps)
 
 
 def effect_of(losses: Mapping[str, Loss]) -> Effect:
-    """What the nodes lost with their power."""
+    """Describe what the nodes lost in the power failure."""
     if killed := {name: loss.problem for name, loss in losses.items() if loss.problem}:
         were = "was" if len(killed) == 1 else "were"
         reason = next(iter(killed.values()))
@@ -126,21 +126,21 @@ def effect_of(losses: Mapping[str, Loss]) -> Effect:
 
 
 def _in_words(lost: Mapping[str, int]) -> str:
-    """The lost bytes of the file that lost most, and the number of the others."""
+    """Describe the file that lost the most bytes, and count the other affected files."""
     file, count = max(lost.items(), key=lambda item: item[1])
     others = f" and data in {counted(len(lost) - 1, 'other file')}" if len(lost) > 1 else ""
     return f"{counted(count, 'unsynced byte')} of `{file}`{others}"
 
 
 class NetworkFaults:
-    """Holds back, delays and loses messages, which the proxy carries."""
+    """Holds back, delays and drops the messages that pass through the proxy."""
 
     actions: ClassVar[frozenset[str]] = frozenset(("partition", "delay", "drop"))
 
     def __init__(self, proxy: Proxy, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
         self._proxy, self._find_shortcuts = proxy, find_shortcuts
         self._active: list[Fault] = []
-        self._before: dict[int, dict[str, int]] = {}  # the messages that had met faults, by fault
+        self._before: dict[int, dict[str, int]] = {}  # affected message counts at the start of each fault
 
     def begin(self, fault: Fault) -> str:
         self._before[id(fault)] = self._proxy.broken()
@@ -149,7 +149,7 @@ class NetworkFaults:
         return ""
 
     def end(self, fault: Fault) -> Effect:
-        """Repair it, as far as no other fault acts, and count the messages that met the fault."""
+        """Clear the fault, leaving other active faults in place, and count the messages that it affected."""
         shortcuts = self._find_shortcuts()
         self._active.remove(fault)
         self._change()
@@ -173,5 +173,5 @@ class NetworkFaults:
 
 
 def _concerns(fault: Fault, sender: str, to: str) -> bool:
-    """Whether the fault acts on messages between these nodes."""
+    """Whether the fault affects messages between these nodes."""
     return bool(fault.links & {(sender, to), (to, sender)}) if fault.links else sender in fault.nodes

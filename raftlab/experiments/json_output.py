@@ -1,4 +1,4 @@
-"""The results of `raftlab experiment run` for other programs, such as those that build a server."""
+"""Machine-readable results of `raftlab experiment run`, for CI systems and other programs."""
 
 import contextlib
 import sys
@@ -43,7 +43,7 @@ def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Cov
 
 
 def _as_markdown(result: str, problem: str, rows: Sequence[Row], coverage: Coverage) -> str:
-    """The same as a page: why the server does not work, or a table and the evidence of each failure."""
+    """The results as Markdown: either the error, or a table and the evidence for each failure."""
     return paragraphs(
         f"### Experiments: {result}",
         code([problem]) if problem else "",

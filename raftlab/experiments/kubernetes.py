@@ -1,7 +1,7 @@
-"""The platform `kubernetes`: a release of the chart in kind or any other cluster, reached with kubectl.
+"""The `kubernetes` platform: a Helm release on kind or any other cluster, accessed through kubectl.
 
-The value raft.fault_injection must be true. The nodes end each fault by themselves, and the pod that runs the clients
-ends with this process, so a crash leaves no fault behind.
+The Helm value raft.fault_injection must be true. The nodes clear each fault themselves, and the client pod exits with
+this process, so a crash leaves no fault behind.
 """
 
 import contextlib
@@ -29,11 +29,11 @@ LEADER_S = 120.0
 
 
 class Kubernetes(RaftNodes):
-    """The nodes of a release. It gets as many nodes as an experiment needs, and afterwards its own number again."""
+    """The nodes of a release. It is scaled to the size that an experiment needs, and scaled back afterwards."""
 
     def __init__(self, *, context: str = "", namespace: str = NAMESPACE) -> None:
         self._release = Release(context, namespace)
-        self._may_get_machines = True  # some clusters start them on demand
+        self._may_get_machines = True  # some clusters add machines on demand
 
     def cannot_reach(self, situation: str) -> str:
         return (
@@ -51,11 +51,11 @@ class Kubernetes(RaftNodes):
         return self
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Start the pod with the clients, and make the cluster as large as the experiment needs it."""
+        """Start the client pod, and scale the cluster to the size that the experiment needs."""
         super().prepare(experiment, seed, folder)
         self.running.close()
         self.running.callback(self._delete_pod)
-        self._delete_pod()  # of an interrupted run
+        self._delete_pod()  # left over from an interrupted run
         self._start_pod()
         self.control = connect([*self._release.command, "attach", POD, "--stdin", "--quiet"], self._config)
         self.running.callback(self.control.close)
@@ -65,7 +65,7 @@ class Kubernetes(RaftNodes):
         self._resize(experiment.nodes)
 
     def _restore(self, error: object, *_: object) -> None:
-        """Give the cluster its own number of nodes again, unless it may be broken."""
+        """Restore the cluster's original size, unless it may be broken."""
         if error is None:
             self._resize(self._replicas_before)
 
@@ -73,7 +73,7 @@ class Kubernetes(RaftNodes):
         self._release.kubectl("delete", "pod", POD, "--ignore-not-found", "--grace-period=1")
 
     def _admin(self) -> str:
-        """The name of a client that may inject faults."""
+        """The name of a client that is allowed to inject faults."""
         written = self._release.kubectl("get", "configmap", self._name, r"--output=jsonpath={.data.clients\.yaml}")
         if not written:  # auth.mode=none
             return "experiment"
@@ -87,15 +87,15 @@ class Kubernetes(RaftNodes):
         return [f"{self._name}-{number}" for number in range(self._replicas)]
 
     def add_node(self, node_id: str) -> str:
-        """Start another pod. It joins the cluster by itself."""
+        """Start another pod, which joins the cluster automatically."""
         self._scale(self._replicas + 1)
         problem = self._wait_for_voters(lambda voters: node_id in voters)
         return f"{node_id} did not become a voter {problem}" if problem else ""
 
     def save_logs(self) -> None:
-        """Copy the logs of the pods. The containers go on when a node restarts, so their logs are complete.
+        """Copy the pod logs. They are complete, because a container keeps running when its node restarts.
 
-        The checks need the log of every member, also of those that earlier experiments removed.
+        The checks need every member's log, including members that earlier experiments removed.
         """
         for path in self._removed.glob("*.log"):
             shutil.copy(path, self.folder)
@@ -109,7 +109,7 @@ class Kubernetes(RaftNodes):
             file.write(self._release.kubectl("logs", node_id, "--container=raft", accept=1))  # none if it never started
 
     def _end_earlier_faults(self) -> None:
-        """Those of an experiment that was killed; this also shows whether the nodes allow faults."""
+        """Clear any faults left by a killed experiment. This also verifies that the nodes allow fault injection."""
         for node_id in self.control.statuses():
             if problem := self.control.fault(node_id, "clear"):
                 raise RaftLabError(explain(problem))
@@ -117,7 +117,7 @@ class Kubernetes(RaftNodes):
     def _resize(self, nodes: int) -> None:
         """Make the first `nodes` pods the members of the cluster."""
         members = self._members()
-        for node_id in set(self.node_ids()[:nodes]) - members:  # an experiment removed it: on a new disk, it joins
+        for node_id in set(self.node_ids()[:nodes]) - members:  # removed by an experiment; it rejoins with a new disk
             self._append_log(node_id, self._removed)
             self._release.kubectl("delete", "--wait=false", f"pod/{node_id}", f"pvc/data-{node_id}")
         if surplus := self.node_ids()[nodes:]:
@@ -133,12 +133,12 @@ class Kubernetes(RaftNodes):
         wanted = set(self.node_ids())
         if problem := self._wait_for_voters(lambda voters: voters == wanted):
             if nodes > self._replicas_before:
-                with contextlib.suppress(RaftLabError):  # the first problem is the cause
+                with contextlib.suppress(RaftLabError):  # report the original problem instead
                     self._resize(self._replicas_before)
             raise PodsError(f"The cluster did not reach {nodes} voters {problem}")
 
     def _wait_for_voters(self, is_done: Callable[[set[str]], bool]) -> str:
-        """Wait for a change of the voters. Returns why it does not happen; "" if it does."""
+        """Wait for the set of voters to change. Returns the reason if it does not, otherwise ""."""
 
         def has_happened() -> bool:
             return is_done(voters_of(self.control.statuses()))
@@ -156,7 +156,7 @@ class Kubernetes(RaftNodes):
         return f"within {START_S:g} s: {reason or 'check `raftctl status`.'}"
 
     def _members(self) -> set[str]:
-        """The voters. Without a leader they are unknown, so raise PodsError: nothing may happen to their disks."""
+        """The voters. Raises PodsError without a leader, because deleting disks is unsafe if the voters are unknown."""
         members = wait(lambda: voters_of(self.control.statuses()), LEADER_S)
         if not members:
             reason = why_not_ready(self._release, NODES, self._replicas) or "Check `raftctl status`."
@@ -168,13 +168,13 @@ class Kubernetes(RaftNodes):
         self._replicas = nodes
 
     def _start_pod(self) -> None:
-        """Start the pod that runs the clients: with their image, and without a secret."""
+        """Start the client pod, with the client image and no Secret."""
         container = {
             "name": POD,
             "image": container_of(self._set)["image"].replace("raft-zmq-server", "raft-zmq-client"),
             "command": ["python", "-m", CONTROL, POD_FOLDER],
             "stdin": True,
-            "stdinOnce": True,  # its input ends with this process
+            "stdinOnce": True,  # its input closes when this process exits
             "volumeMounts": [{"name": "history", "mountPath": POD_FOLDER}],
         }
         volumes = [{"name": "history", "emptyDir": {}}]

@@ -1,4 +1,4 @@
-"""Who leads, as clients see it, and as the messages between the nodes show it."""
+"""Identify the leader from write latencies and from the traffic between nodes."""
 
 from collections.abc import Mapping, Sequence
 from statistics import median
@@ -6,18 +6,19 @@ from statistics import median
 from raftlab.checker.words import counted
 from raftlab.experiments.targets import Effect
 
-FORWARD_S = 0.04  # how much longer a message between nodes takes while the lab looks for the leader
-FEW = 3  # messages that any node may send to another one meanwhile, such as a question whether it is there
+FORWARD_S = 0.04  # delay added to each peer message while the lab looks for the leader
+FEW = 3  # messages that any node may send to a peer in that time, such as liveness probes
 
 
 def find_leader(
     writes: Mapping[str, Sequence[float]], sent: Mapping[str, int], delayed: bool = True, forwards: bool = False
 ) -> tuple[str, Effect]:
-    """The leader, and how it is known; "" if no node acknowledged a write.
+    """Return the leader and the evidence for it; "" if no node acknowledged a write.
 
-    `writes` has the durations of the writes that each node has just acknowledged. If there are several nodes, each
-    message between them took longer than usual, if the lab can do that: `delayed`. `sent` is how many messages a node
-    sent to each other node at least. If the server `forwards` writes, the leader may have had no client just now.
+    `writes` holds the latencies of the writes that each node recently acknowledged. `delayed` says whether the lab
+    could delay peer messages, which it does if several nodes acknowledge writes. `sent` is the minimum number of
+    messages that a node sent to any of its peers. If the server `forwards` writes, the leader may have had no client
+    recently.
     """
     if not writes:
         return "", Effect("unknown", "leader unknown: no node had recently acknowledged a write")
@@ -31,7 +32,8 @@ def find_leader(
         return first, Effect(
             "installed", f"{first} was the leader: writes to {others[0]} took {1000 * later_s:.0f} ms longer"
         )
-    # All nodes seem equally fast if client programs look for the leader. But only it sends entries to all others.
+    # All nodes look equally fast if the client program finds the leader itself. But only the leader sends entries to
+    # every peer.
     first, second, *_ = [*sorted({**writes, **sent}, key=lambda name: -sent.get(name, 0)), "another node"]
     if sent.get(first, 0) > 2 * sent.get(second, 0) + FEW:
         return first, Effect("installed", f"{first} was the leader: it sent the most messages to its peers")

@@ -1,7 +1,7 @@
-"""The platform `local`: the nodes are processes on this machine, with a new cluster for each experiment.
+"""The `local` platform: the nodes run as local processes, with a new cluster for each experiment.
 
-The process that runs the nodes stops them when this one ends, even by SIGKILL, and deletes their data. Only logs and
-results stay in the folder of the run.
+A helper process runs the nodes. When this process exits, even on SIGKILL, the helper stops them and deletes their data.
+Only logs and results remain in the run's directory.
 """
 
 import os
@@ -31,8 +31,8 @@ from raftlab.remote.connection import start_process
 START_S = 60.0
 SETTINGS: dict[str, Setting] = {
     "fault_injection": True,
-    "segment_bytes": 1 << 20,  # the nodes of many short runs would otherwise spend their time on empty files
-    # Other programs may take the processor for a moment, which must not look like a failed leader.
+    "segment_bytes": 1 << 20,  # otherwise short runs spend most of their time creating empty files
+    # Other programs may briefly take over the CPU, which must not look like a leader failure.
     "election_timeout_s_min": 0.5,
     "election_timeout_s_max": 1.0,
 }
@@ -61,7 +61,7 @@ class Local(RaftNodes):
         return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Start a new cluster, instead of the previous one."""
+        """Replace the previous cluster with a new one."""
         super().prepare(experiment, seed, folder)
         self.running.close()
         self._has_watched_disks = breaks_disks(experiment) and system_calls.is_possible()
@@ -80,12 +80,12 @@ class Local(RaftNodes):
         self.control = connect(command, (self._data / "client.yaml").read_text(encoding="utf-8"))
         self.running.callback(self.control.close)
         own = self._processes, self._processes.restart
-        # Without the lab's disks, the nodes break their own.
+        # If the lab does not intercept syncs, the nodes inject disk faults themselves.
         disks = [DiskFaults(*own)] if self._has_watched_disks else []
         self.injectors = (ProcessFaults(*own), *disks, NodeFaults(self.control, self.add_node))
 
     def _start(self, nodes: Sequence[LocalNode]) -> None:
-        """Start new nodes. Variables for other nodes do not reach them."""
+        """Start new nodes, without inheriting any RAFT_* environment variables."""
         others = [word for name in os.environ if name.startswith("RAFT_") for word in ("-u", name)]
         python = ["env", *others, sys.executable, "-P", "-m", "raft_zmq.cli.node", "--config"]
         programs = [
@@ -100,14 +100,14 @@ class Local(RaftNodes):
         self._processes.start(msgspec.to_builtins(programs), self._has_watched_disks)
 
     def _check_running(self) -> None:
-        """Raise RaftLabError if a node has ended."""
+        """Raise RaftLabError if a node has exited."""
         for node_id in self._processes.ended():
             lines = (self._data.parent / f"{node_id}.log").read_text(encoding="utf-8", errors="replace").splitlines()
             raise RaftLabError(f"Node {node_id} did not start: {lines[-1] if lines else 'it logged nothing'}")
 
     def end(self, fault: Fault) -> None:
-        """Undo the fault. Processes that start again are back when they respond."""
-        if fault.step.action in ProcessFaults.actions:  # one that began late also ends late
+        """Clear the fault. Restarted processes count as back once they respond."""
+        if fault.step.action in ProcessFaults.actions:  # a fault that started late also ends late
             self.wait_until(fault.acted_s[0] + seconds(fault.step.duration))
         super().end(fault)
         if fault.step.action in ProcessFaults.actions:
@@ -115,11 +115,11 @@ class Local(RaftNodes):
             fault.end_s = self.now_s()
 
     def node_ids(self) -> list[str]:
-        """All nodes that run or have run."""
+        """All nodes, including those that have stopped."""
         return [node.node_id for node in self._cluster.nodes]
 
     def add_node(self, node_id: str) -> str:
-        """Start it, then add it."""
+        """Start the node, then add it to the cluster."""
         (node,) = files.new_nodes([node_id], self._cluster.nodes)
         node.joins = True
         self._cluster.nodes.append(node)

@@ -1,4 +1,4 @@
-"""Whether nodes acknowledged writes without a majority: the history shows it, even if no write is lost."""
+"""Detect writes that were acknowledged without a quorum. The history shows this even if no write is lost."""
 
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal, NamedTuple
@@ -10,7 +10,7 @@ from raftlab.checker.linearizability import Operation
 from raftlab.checker.words import counted
 from raftlab.experiments.targets import Fault
 
-ALONE_MIN = 3  # a node may have sent one or two writes to another one, as a client does
+ALONE_MIN = 3  # a node may have forwarded one or two writes to another node, as a client would
 
 
 class Outcome(NamedTuple):
@@ -22,10 +22,10 @@ class Outcome(NamedTuple):
 
 
 def check_majority(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Outcome | None:
-    """Find the writes of nodes that no majority could know.
+    """Find acknowledged writes that cannot have reached a majority.
 
-    Returns None if no fault separated a node from every majority, or if writes reached the others all the same, for
-    example because the client program asks another node.
+    Returns None if no fault cut a node off from every majority, or if the writes reached the other nodes anyway, for
+    example because the client program contacts a different node.
     """
     is_apart = False
     alone: list[Operation] = []
@@ -54,13 +54,13 @@ def check_majority(operations: Sequence[Operation], faults: Sequence[Fault], nod
 
 
 def _unreachable(node: str, fault: Fault) -> set[str]:
-    """The other nodes from which the node gets no response during the fault."""
+    """The peers that cannot respond to this node during the fault."""
     if fault.step.action in STOPS and node not in fault.nodes:
         return set(fault.nodes)
     return {one for link in fault.links if node in link for one in link} - {node}
 
 
 def _during(fault: Fault, operations: Sequence[Operation]) -> Iterator[Operation]:
-    """The operations that began and ended while the fault certainly acted."""
+    """The operations that started and finished while the fault was definitely active."""
     begin_s, end_s = fault.acted_s
     return (one for one in operations if one.result == "ok" and begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s)

@@ -1,4 +1,4 @@
-"""Results as Markdown, for an issue or the page of a build. They say what was seen, and no more."""
+"""Results as Markdown, for an issue or a CI summary. They report only what was observed."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -14,7 +14,7 @@ FENCE = "```"
 
 
 def evidence(run: Run, violations: Sequence[Violation]) -> str:
-    """The most important violation, the operations that prove it, and what the nodes printed then; "" without one."""
+    """The most serious violation, the operations that prove it, and the node output at that time; "" if none."""
     if not violations:
         return ""
     shown = violations[by_severity(violations)[0]]
@@ -28,23 +28,23 @@ def evidence(run: Run, violations: Sequence[Violation]) -> str:
 
 
 def paragraphs(*parts: str) -> str:
-    """Join the parts that are not empty."""
+    """Join the non-empty parts."""
     return "\n\n".join(filter(None, parts))
 
 
 def folded(title: str, lines: Sequence[str], kind: str = "text") -> str:
-    """Lines of text that the reader opens with a click; "" without any."""
+    """A collapsible block; "" if there are no lines."""
     return f"<details><summary>{title}</summary>\n\n{code(lines, kind)}\n\n</details>" if lines else ""
 
 
 def code(lines: Iterable[str], kind: str = "text") -> str:
-    """Lines that are no Markdown, whatever they contain."""
+    """A code block that is safe for any content."""
     text = "\n".join(lines)
     fence = max([FENCE, *(f"{found}`" for found in re.findall("`{3,}", text))], key=len)
     return f"{fence}{kind}\n{text}\n{fence}"
 
 
 def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
-    """A table, in which no text can add a column or a line."""
+    """A table whose cells are escaped, so they cannot add columns or rows."""
     cells = [[" ".join(text.split()).replace("|", "\\|") for text in row] for row in rows]
     return "\n".join(f"| {' | '.join(row)} |" for row in (titles, ["---"] * len(titles), *cells))

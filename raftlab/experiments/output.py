@@ -1,4 +1,4 @@
-"""Explain a failed experiment: by the log events of the nodes, or else by what they printed."""
+"""Explain a failed experiment, using the nodes' log events if available, and their raw output otherwise."""
 
 from collections.abc import Sequence
 
@@ -16,14 +16,14 @@ from raftlab.events.columns import show
 from raftlab.events.sources import Event, fault_events, time_of
 from raftlab.report.foreign import near
 
-LINES_MAX = 8  # of each node
+LINES_MAX = 8  # per node
 
 
 def explain(run: Run, found: Verdict, console: Console) -> str:
-    """Print the violations. Returns what happened in the most serious one; "" without any.
+    """Print the violations. Returns a description of the most serious one; "" if there are none.
 
-    Nodes that log no events show what happened only from outside. Then most violations have the same cause, so only one
-    is printed, with the output of the nodes around it.
+    Nodes that log no events can only be observed from outside. Most violations then share a cause, so only one is
+    printed, along with the node output around it.
     """
     if not run.outputs:
         table.explain(found, console)
@@ -42,7 +42,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
 
 
 def around(run: Run, shown: Sequence[Violation]) -> list[Event]:
-    """The faults and the last lines of each node when a rule was broken, or else at the last fault."""
+    """The faults and each node's output around the first violation, or else around the last fault."""
     moments = [one.ts for one in shown] + [one.ts for one in reversed(run.faults)]
     moment = next(filter(None, moments), "")
     if not run.outputs or not moment:

@@ -1,8 +1,8 @@
-"""What an experiment runs on: nodes of some kind in some place.
+"""The interface for platforms: a type of node combined with an environment to run it in.
 
-A platform is one class with a line in platforms.py. It lives as long as the command, and prepares a cluster for each
-experiment. Its injectors do the actions: the place where the nodes run, the network between them, or the nodes
-themselves. So the actions that are possible follow from what these can do.
+A platform is a class registered in platforms.py. It lives as long as the command, and prepares a cluster for each
+experiment. Its injectors carry out the actions through the environment, the network or the nodes themselves, and so
+determine which actions the platform supports.
 """
 
 import math
@@ -25,76 +25,76 @@ from raftlab.history import Operation, decode
 from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote.lateness import Lateness
 
-CONTROL = "control"  # the part of the lab that starts and breaks the nodes
-RECENT_S = 5.0  # operations that began this long before a fault can still belong to its situation
+CONTROL = "control"  # the part of the lab that starts nodes and injects faults
+RECENT_S = 5.0  # operations that started this long before a fault can still be part of its situation
 
 
 class Injector(Protocol):
-    """Does some of the actions to nodes, and undoes them."""
+    """Applies a set of actions to nodes, and reverts them."""
 
     actions: ClassVar[frozenset[str]]
 
     def begin(self, fault: Fault) -> str:
-        """Do it to all nodes of the fault at the same time. Returns what went wrong, or ""."""
+        """Apply the fault to all of its nodes at once. Returns an error message, or ""."""
 
     def end(self, fault: Fault) -> Effect:
-        """Undo it, if it does not end by itself, and say what it did."""
+        """Clear the fault unless it expires on its own, and report its effect."""
 
 
 class Platform(Cluster):
-    """The nodes, the clients and the clock of one experiment after the other.
+    """Provides the nodes, clients and clock for a series of experiments.
 
-    The keyword arguments of the constructor are the options of `raftlab experiment run` that the platform knows.
+    The constructor's keyword arguments are the `raftlab experiment run` options that the platform supports.
     """
 
-    time_factor = 1.0  # other programs delay real nodes, so their limits are longer
-    starts_nodes = True  # so it can replace broken ones, and others can repeat a failure
-    cores: ClassVar[int] = 0  # that one experiment needs, if several can run side by side
+    time_factor = 1.0  # real nodes compete for CPU, so their limits are longer
+    starts_nodes = True  # if so, broken nodes can be replaced and failures reproduced elsewhere
+    cores: ClassVar[int] = 0  # needed per experiment; 0 if experiments cannot run in parallel
     limits = Limits()
     actions: frozenset[str]
-    injectors: Sequence[Injector] = ()  # the first one that can do an action does it
-    nodes = 0  # the only possible number of nodes; 0 if any is
+    injectors: Sequence[Injector] = ()  # the first one that supports an action handles it
+    nodes = 0  # the required cluster size; 0 for any
     all_s = math.inf  # timeout for all experiments
-    clock_error_s = 0.0  # how much later than `now_s` it can be for the clients
+    clock_error_s = 0.0  # how far the clients' clock can be ahead of `now_s`
     utc_offset_s: float = 0.0  # from `now_s` to Unix time
-    is_raft = True  # the nodes should follow its rules
-    histories: Histories | None = None  # what the clients saw, if it has been checked already
+    is_raft = True  # whether Raft's rules apply to the nodes
+    histories: Histories | None = None  # the client history, if it has already been checked
 
     def __enter__(self) -> Self:
-        self.running = ExitStack()  # what ends with the platform, or with the cluster that it belongs to
+        self.running = ExitStack()  # resources released with the platform or its current cluster
         return self
 
     def __exit__(self, *error: Any) -> None:
         self.running.__exit__(*error)
 
     def lacks(self, action: str) -> str:
-        """Why an action is impossible, if there is more to say than the names of the platforms that can do it."""
+        """Why an action is unsupported; "" if listing the platforms that support it is enough."""
         return f"{action} requires the built-in Raft. Remove --raft." if action in LACKS else ""
 
     def forbids(self, step: Step) -> str:  # noqa: ARG002
-        """Why no server of this kind can survive a step, although the platform can do it; "" if one can."""
+        """Why this kind of server cannot survive a step that the platform supports; "" if it can."""
         return ""
 
     def cannot_reach(self, situation: str) -> str:  # noqa: ARG002
-        """Why no run can reach this situation; "" if one can."""
+        """Why this situation is unreachable; "" if it is reachable."""
         return ""
 
     def untested(self) -> list[str]:
-        """What no experiment covers with these nodes, besides the situations."""
+        """Gaps in coverage with these nodes, other than situations."""
         return []
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
-        """Ask the user, if the nodes are not the lab's own. Raises SettingsError without an agreement."""
+        """Ask for confirmation if the lab does not own the nodes. Raises SettingsError if the user declines."""
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
-        """Start the nodes for this experiment, or use those that run. Its evidence belongs to the folder."""
+        """Start the nodes for this experiment, or reuse running ones. The evidence goes into `folder`."""
         self.experiment, self.seed, self.folder = experiment, seed, folder
-        self.faults: list[Fault] = []  # that have begun
+        self.faults: list[Fault] = []  # all faults started so far
         self.active: list[Fault] = []
         self.began_s: float | None = None  # when the warm-up ended
 
     def begin(self, fault: Fault) -> None:
-        """Do the fault to its nodes."""
+        """Apply the fault to its nodes."""
         self.faults.append(fault)
         self.active.append(fault)
         problem = self._injector(fault).begin(fault) if fault.nodes else f"found no {fault.step.target} to target"
@@ -103,7 +103,7 @@ class Platform(Cluster):
             fault.effect += Effect("skipped", problem)
 
     def end(self, fault: Fault) -> None:
-        """Undo the fault. Leaving the context also undoes every fault that still acts."""
+        """Clear the fault. Leaving the context also clears all active faults."""
         is_restarted_early = not self.starts_nodes and fault.step.action in ENDS_PROCESS  # by its supervisor
         fault.acted_s = fault.acted_s[0], fault.acted_s[0] if is_restarted_early else self.now_s()
         if fault.nodes:
@@ -119,44 +119,44 @@ class Platform(Cluster):
 
     @abstractmethod
     def wait_until(self, at_s: float) -> None:
-        """Let the nodes work until then."""
+        """Let the cluster run until this time."""
 
     @abstractmethod
     def wait_until_healthy(self, limit_s: float) -> bool:
-        """Wait until all nodes work together, but not longer than the limit."""
+        """Wait until the cluster is healthy, for at most `limit_s`."""
 
     @abstractmethod
     def start_clients(self) -> None:
-        """Start them, and wait until they write."""
+        """Start the clients, and wait until they are writing."""
 
     @abstractmethod
     def stop_clients(self) -> None:
-        """Stop them after a last read of every key."""
+        """Stop the clients after a final read of every key."""
 
     @abstractmethod
     def evidence(self) -> Evidence:
-        """Gather what the nodes and the clients have seen."""
+        """Collect what the nodes and clients observed."""
 
     def late_s(self) -> dict[str, float]:
-        """The longest time that each part of the lab itself was late."""
+        """The longest stall in each part of the lab."""
         return {}
 
     def record(self, observed: Observed) -> None:
-        """Keep the evidence, so that the verdict can be computed again."""
+        """Save the evidence so that the verdict can be recomputed."""
 
     def save(self, results: Sequence[Result]) -> None:
-        """Write to the folder what it does not have yet."""
+        """Write any remaining files to the run's directory."""
         run_folder.write_expectations(self.folder, results)
 
     def remarks(self) -> list[str]:
-        """What helps to understand a failure besides the evidence."""
+        """Additional information that helps to explain a failure."""
         return []
 
 
 class LivePlatform(Platform):
-    """Nodes in real time. All times are Unix times of the machine with the clients."""
+    """Nodes that run in real time. All times are Unix times on the clients' machine."""
 
-    _offset_s = 0.0  # from the monotonic clock of this process
+    _offset_s = 0.0  # relative to this process's monotonic clock
 
     def __enter__(self) -> Self:
         self._lateness = Lateness()
@@ -172,7 +172,7 @@ class LivePlatform(Platform):
         """The complete lines of the history after this offset."""
 
     def recent_operations(self) -> list[Operation]:
-        """The operations since shortly before the oldest fault that acts, or else the last one; at first, all."""
+        """The operations since just before the oldest active fault, or the last fault; all before the first fault."""
         text = self.history_since(self._history_bytes)
         self._history_bytes += len(text.encode())
         since_s = min((fault.at_s for fault in self.active or self.faults[-1:]), default=0.0) - RECENT_S
@@ -184,14 +184,14 @@ class LivePlatform(Platform):
         record.write(self.folder, self.experiment, observed, self.time_factor)
 
     def _set_clock(self, ask: Callable[[], float]) -> None:
-        """Use the clock of the clients, which `ask` returns."""
+        """Synchronize with the clients' clock, which `ask` reads."""
         before_s = time.monotonic()
         now_s, after_s = ask(), time.monotonic()
         self._offset_s, self.clock_error_s = now_s - after_s, after_s - before_s
         self._lateness.take()
 
     def late_s(self) -> dict[str, float]:
-        """The longest time that the lab was late since the clock was set."""
+        """The lab's longest stall since the clock was set."""
         return {CONTROL: self._lateness.take()}
 
     def now_s(self) -> float:

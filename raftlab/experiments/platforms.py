@@ -1,4 +1,4 @@
-"""All platforms: what runs, and where. A new place is a line in PLACES."""
+"""The platform registry: which nodes can run where. To add an environment, add an entry to PLACES."""
 
 import inspect
 from collections.abc import Collection
@@ -14,14 +14,14 @@ from raftlab.experiments.simulator import Simulator
 
 
 class Place(NamedTuple):
-    """The platform for each kind of nodes; None if they cannot run in this place."""
+    """The platform for each type of node; None if that type cannot run in this environment."""
 
-    own: type[Platform] | None  # the nodes of this project
-    server: type[Platform] | None  # another server, which the lab starts
-    running: type[Platform] | None  # a server that runs already
+    own: type[Platform] | None  # this project's nodes
+    server: type[Platform] | None  # a server under test that the lab starts
+    running: type[Platform] | None  # a server that is already running
 
 
-PLACES = {  # the first possible one is the default of --on
+PLACES = {  # --on defaults to the first suitable entry
     "simulator": Place(Simulator, None, None),
     "local": Place(Local, ForeignServer, None),
     "kubernetes": Place(Kubernetes, ForeignPods, RunningPods),
@@ -32,7 +32,7 @@ RUNNING = {name: place.running for name, place in PLACES.items() if place.runnin
 
 
 def choose(place: str | None, given: Collection[str], is_running: bool = False) -> tuple[str, type[Platform]]:
-    """The platform in this place, or the first one that knows the given options. Raises click.UsageError."""
+    """The platform for this environment, or the first that supports the given options. Raises click.UsageError."""
     platforms = RUNNING if is_running else WITH_SERVER if "server" in given else PLATFORMS
     place = place or next(iter(platforms))
     if place not in platforms:
@@ -52,5 +52,5 @@ def choose(place: str | None, given: Collection[str], is_running: bool = False) 
 
 
 def options_of(platform: type[Platform]) -> Collection[str]:
-    """The options of `raftlab experiment run` that a platform knows: the arguments of its constructor."""
+    """The `raftlab experiment run` options that a platform supports, which are its constructor's arguments."""
     return inspect.signature(platform).parameters

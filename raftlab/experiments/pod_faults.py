@@ -1,4 +1,4 @@
-"""Faults of pods that run without the lab: Kubernetes starts them again, and each fault also ends without the lab."""
+"""Faults for pods that the lab does not own. Kubernetes restarts the pods, and faults clear even without the lab."""
 
 from collections.abc import Collection
 from typing import ClassVar
@@ -11,13 +11,13 @@ from raftlab.foreign.guests import Object
 from raftlab.foreign.running import RunningCluster, owners_of
 from raftlab.remote.release import Release
 
-DELETING = frozenset(("restart", "lose_disk"))  # everybody who may delete pods can do these
+DELETING = frozenset(("restart", "lose_disk"))  # these need only permission to delete pods
 
 
 def renaming(owners: Collection[str]) -> frozenset[str]:
-    """The actions after which a pod has another name, so that the lab cannot find it.
+    """The actions after which a pod comes back under a different name, so that the lab cannot find it.
 
-    Operators without a StatefulSet keep the name with the volume. A Deployment never does.
+    Operators that do not use a StatefulSet keep the name as long as the volume exists. A Deployment never keeps it.
     """
     if "ReplicaSet" in owners or not owners:
         return DELETING
@@ -25,7 +25,7 @@ def renaming(owners: Collection[str]) -> frozenset[str]:
 
 
 def find_impossible(release: Release, pods: Collection[Object], no_privileges: str) -> dict[str, str]:
-    """The actions that are not possible, with their reasons. `no_privileges` is why no privileged pod may start."""
+    """The unavailable actions and the reasons. `no_privileges` is the reason why privileged pods are rejected."""
     found = dict.fromkeys(
         renaming(owners_of(pods)), "without a StatefulSet, these pods are recreated with different names"
     )
@@ -62,7 +62,7 @@ class PodFaults:
         return "; ".join(f"{name} had no running process" for name, count in act(nodes).items() if not count)
 
     def end(self, fault: Fault) -> Effect:
-        """Wait until deleted pods are back, or undo the fault."""
+        """Wait until deleted pods are back, or clear the fault."""
         action, names = fault.step.action, listed(fault.nodes)
         if action in DELETING:
             problem = self._cluster.wait_for(fault.nodes)
@@ -77,17 +77,17 @@ class PodFaults:
         return Effect(what=_DID[action].format(names))
 
 
-_NAMES = {"pause": "pause", "partition": "cut"}  # of the calls in remote/machine.py
+_NAMES = {"pause": "pause", "partition": "cut"}  # as named in remote/machine.py
 _DID = {"pause": "suspended all processes in {}", "partition": "only clients could reach {}"}
 
 
 def _reachable(fault: Fault, name: str) -> list[str]:
-    """The other pods of the fault that are on the same side of the partition."""
+    """The fault's other pods that are on the same side of the partition."""
     return [one for one in fault.nodes if one != name and (name, one) not in fault.links]
 
 
 def in_words(actions: frozenset[str], count: int) -> str:
-    """What will happen to that many pods, for the user who must agree."""
+    """Describe what will happen to the pods, for the confirmation prompt."""
     words = {
         "restart": "delete them gracefully",
         "kill": "kill their processes",

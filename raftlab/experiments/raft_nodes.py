@@ -1,7 +1,7 @@
-"""The nodes of this project, with the built-in Raft or a learner's: what the platforms share that run them.
+"""Code shared by the platforms that run this project's nodes, with the built-in Raft or a student's.
 
-The nodes apply faults of the network and the disk themselves, and end them at the time that each fault carries. So a
-fault ends even if this process is killed.
+The nodes apply network and disk faults themselves, and clear each one when its duration expires, so faults end even if
+this process is killed.
 """
 
 from abc import abstractmethod
@@ -30,23 +30,23 @@ if TYPE_CHECKING:
     from raftlab.experiments.control import Control
 
 CONTROL = "raftlab.experiments.control"
-_RESULTS = {"statuses": dict[str, NodeStatus], "now_s": float}  # the other calls return what went wrong
+_RESULTS = {"statuses": dict[str, NodeStatus], "now_s": float}  # all other calls return an error message
 
 REQUESTS = ("transfer_leadership", "snapshot", "add_member", "remove_member")
 LIMITS = Limits(warm_up_writes=20, hold_s=30.0, backlog_writes=1000)
-RENEWABLE = (*NETWORK_FAULTS, *DISK_FAULTS)  # a second request replaces the end of such a fault
+RENEWABLE = (*NETWORK_FAULTS, *DISK_FAULTS)  # a second request changes when such a fault expires
 AT_ONCE_S = 0.001
-CHANGE_S = 30.0  # limit of a membership change
-LOGGED_S = 1.0  # after the end of a fault, until the node logs it
+CHANGE_S = 30.0  # timeout for a membership change
+LOGGED_S = 1.0  # time allowed for a node to log the end of a fault
 
 
 def connect(command: Sequence[str], config: str) -> "Control":
-    """Start the process, and return what behaves like the Control in it. `config` is the text of a client.yaml."""
+    """Start the control process, and return a stub for its Control. `config` is the contents of a client.yaml."""
     return cast("Control", Connection(command, config, _RESULTS, str | None))
 
 
 class NodeFaults:
-    """What the nodes do by themselves, on request of an administrator."""
+    """Actions that the nodes carry out themselves, at an admin's request."""
 
     actions: ClassVar[frozenset[str]] = frozenset((*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, *REQUESTS))
 
@@ -54,7 +54,7 @@ class NodeFaults:
         self._control, self._add_node = control, add_node
 
     def begin(self, fault: Fault) -> str:
-        """Ask all nodes at the same time, as far as possible."""
+        """Send the request to all nodes, concurrently where possible."""
         step = fault.step
         held_s = LIMITS.timeout_s(step.until) + 2 * LINGER_S if step.until and step.action in RENEWABLE else 0.0
         return self._request(fault, seconds(step.duration) + held_s)
@@ -80,13 +80,13 @@ class NodeFaults:
         return "; ".join(filter(None, troubles))
 
     def end(self, fault: Fault) -> Effect:
-        """The fault ends by itself, and the nodes have confirmed it. One that could be held has to end earlier."""
+        """The nodes have confirmed the fault and clear it themselves. Only a holdable fault must be cleared early."""
         is_held = fault.step.until and fault.step.action in RENEWABLE
         problem = self._request(fault, AT_ONCE_S) if is_held else ""
         return Effect("unknown", f"it could not be cleared: {problem}") if problem else Effect()
 
     def _cut(self, fault: Fault, duration_s: float) -> list[str]:
-        """Block the links at both ends, so that they stay cut if a node restarts. A node that is down cannot do it."""
+        """Block each link at both ends, so that it stays cut if a node restarts. Nodes that are down are skipped."""
         troubles = []
         for node_id in self._control.statuses():
             to_peers = {to for sender, to in fault.links if sender == node_id}
@@ -105,7 +105,7 @@ class NodeFaults:
 
 
 class RaftNodes(LivePlatform):
-    """A cluster of these nodes, which report who leads, and log what the checks need. A platform starts them."""
+    """Base class for clusters of this project's nodes, which report their leader and log the checker's events."""
 
     actions = NodeFaults.actions
     time_factor = 3.0
@@ -115,21 +115,21 @@ class RaftNodes(LivePlatform):
 
     @abstractmethod
     def add_node(self, node_id: str) -> str:
-        """Start a node and add it to the cluster; returns what went wrong."""
+        """Start a node and add it to the cluster. Returns an error message, or ""."""
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
-        self._term = 0  # of the leader that the last step found
+        self._term = 0  # of the leader found by the last step
 
     def save_logs(self) -> None:
-        """Write the logs of the nodes and the history of the clients to the folder, unless they are there."""
+        """Copy the node logs and the client history to the run's directory, if they are not already there."""
 
     def wait_until_healthy(self, limit_s: float) -> bool:
-        """Wait until all members are ready, vote, and follow one leader."""
+        """Wait until all members are ready voters that follow the same leader."""
         return wait(lambda: self._settled(self.control.statuses()), limit_s)
 
     def leader(self) -> str:
-        """The leader of the newest term that responds."""
+        """The responsive leader with the highest term."""
         leader = leader_of(self.control.statuses())
         self._term = leader.term if leader else self._term
         return leader.node_id if leader else ""
@@ -138,7 +138,7 @@ class RaftNodes(LivePlatform):
         return self.control.history_since(offset_bytes)
 
     def seen(self) -> Seen:
-        """The logs are gathered only at the end. Until then, the leader of a new term stands for its election."""
+        """The logs are collected only at the end. Until then, a leader in a new term is evidence of an election."""
         awaits_leader = any(fault.step.until and fault.unseats for fault in self.active)
         leader = leader_of(self.control.statuses()) if awaits_leader else None
         is_new = leader is not None and leader.term > self._term
@@ -146,7 +146,7 @@ class RaftNodes(LivePlatform):
         return Seen(self.recent_operations(), elections, limits=self.limits)
 
     def can_hold(self, fault: Fault) -> bool:
-        """A node that has stopped its own process cannot be told to stay down longer."""
+        """A node that stopped its own process cannot be told to stay down longer."""
         return not (fault.step.action in PROCESS_FAULTS and isinstance(self._injector(fault), NodeFaults))
 
     def probe(self, node_id: str) -> None:
@@ -162,7 +162,7 @@ class RaftNodes(LivePlatform):
         self.control.stop_clients()
 
     def evidence(self) -> Evidence:
-        """Gather the run folder, and check it as `raftlab verify` does."""
+        """Collect the run's files, and check them the same way as `raftlab verify`."""
         self.save_logs()
         self._read_effects()
         run_folder.write_faults(self.folder, self.faults, 0.0)
@@ -179,7 +179,7 @@ class RaftNodes(LivePlatform):
         )
 
     def _read_effects(self) -> None:
-        """Find out what the faults did that the nodes carry out: they log it when the faults have ended."""
+        """Read the effects of node-applied faults, which the nodes log when each fault ends."""
         run = gather(self.folder)
         lines = [line for line in run.of(FaultCleared) if line.event.messages >= 0]
         starts = [line for line in run.of(NodeStarted) if line.event.lost_bytes >= 0]
@@ -204,11 +204,11 @@ class RaftNodes(LivePlatform):
 
 
 def leader_of(statuses: dict[str, NodeStatus]) -> NodeStatus | None:
-    """The leader of the newest term."""
+    """The leader with the highest term."""
     return max((one for one in statuses.values() if one.role == "leader"), key=lambda one: one.term, default=None)
 
 
 def voters_of(statuses: dict[str, NodeStatus]) -> set[str]:
-    """The voters of the settled cluster; empty while it changes."""
+    """The voters; empty while a membership change is in progress."""
     leader = leader_of(statuses)
     return set() if leader is None or leader.outgoing or leader.learners else set(leader.voters)

@@ -1,4 +1,4 @@
-"""A long run: steps of experiments in random order, with pauses in which the server must recover."""
+"""Long runs: experiment steps in random order, with pauses in which the server must recover."""
 
 import random
 import re
@@ -11,12 +11,12 @@ from raft_zmq.errors import SettingsError
 from raftlab.actions import PERMANENT
 from raftlab.experiments.experiment import RANDOM_FAULTS, Expectations, Experiment, Step, Workload, seconds
 
-REST_S = (2.0, 5.0)  # between two steps
-NODES = 3  # for the steps of several experiments
+REST_S = (2.0, 5.0)  # between steps
+NODES = 3  # when mixing steps from several experiments
 
 
 def to_seconds(_: click.Context, parameter: click.Parameter, text: str | None) -> float | None:
-    """Convert the option: 90s, 10m or 2h."""
+    """Parse a duration option such as 90s, 10m or 2h."""
     if text is None:
         return None
     if not re.fullmatch(r"[1-9]\d{0,4}[smh]", text):
@@ -25,9 +25,9 @@ def to_seconds(_: click.Context, parameter: click.Parameter, text: str | None) -
 
 
 def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed: int, nodes: int) -> Experiment:
-    """Draw steps until the time is over. `nodes` is their number, if only one is possible.
+    """Draw random steps to fill the duration. `nodes` is the required cluster size, or 0 for any.
 
-    Raises SettingsError if no step can be repeated. Changes of the members and lost disks stay.
+    Raises SettingsError if no step can be repeated. Membership changes and disk losses are permanent, so they cannot.
     """
     rng = random.Random(seed)
     steps_of_all = (step for one in experiments if "backlog" not in one.situations for step in one.steps)

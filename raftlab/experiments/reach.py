@@ -1,4 +1,4 @@
-"""Whether a run could have failed: it must have completed each phase, and reached each situation that it declares."""
+"""Check that a run could have failed: it must complete every phase and reach every declared situation."""
 
 from collections.abc import Iterator, Sequence
 
@@ -15,7 +15,7 @@ FAULTS = "faults"
 
 
 def as_observed(fault: Fault, seen: Seen) -> Fault:
-    """The fault, without effect if the history contradicts it: a stopped node executes nothing."""
+    """Mark the fault as ineffective if the history contradicts it: a stopped node cannot execute operations."""
     begin_s, end_s = fault.acted_s
     if fault.step.action not in STOPS:
         return fault
@@ -35,14 +35,14 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
 
 
 def without_effect(faults: Sequence[Fault]) -> list[str]:
-    """Describe the kinds of steps that never had their effect. Of several equal steps, one is enough."""
+    """Describe the steps that never took effect. If several steps are identical, only one needs to."""
     acted = {(one.step.action, one.step.target) for one in faults if one.effect.state == "installed"}
     missed = (one for one in faults if (one.step.action, one.step.target) not in acted)
     return [*dict.fromkeys(f"{one.step.action}: {one.effect.what}" for one in missed)]
 
 
 def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
-    """For each situation of the experiment: its name, whether it was reached, and the proof or what to change."""
+    """For each of the experiment's situations, yield its name, whether it was reached, and the proof or a fix."""
     for name in experiment.situations:
         found = proof(name, seen, faults)
         yield name, bool(found), found or _why_not(name, experiment, seen, faults)
@@ -63,7 +63,7 @@ def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault])
 
 
 def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool) -> Iterator[tuple[str, str]]:
-    """The phases that ended with their timeout, and why. `forwards`: each node of the server accepts writes."""
+    """Yield the phases that timed out, and why. `forwards` means that every node accepts writes."""
     is_foreign = seen.elections is None
     warm_up = [*seen.acknowledged(end_s=began_s)]
     if len(warm_up) < seen.limits.warm_up_writes:

@@ -1,4 +1,4 @@
-"""Reads experiment files. A mistake in one is one line with the file, the line and the allowed values."""
+"""Read experiment files. Errors are single lines with the file name, the line number and the allowed values."""
 
 from pathlib import Path
 
@@ -13,12 +13,12 @@ _STRUCTS: Structs = {"": Experiment, "workload": Workload, "steps": Step, "expec
 
 
 def names() -> list[str]:
-    """The experiments of this project, in alphabetical order."""
+    """The built-in experiments, in alphabetical order."""
     return sorted(path.stem for path in FOLDER.glob("*.yaml"))
 
 
 def find(name: str) -> Path:
-    """The file of an experiment, given by its name or as a path. Raises SettingsError."""
+    """Find an experiment's file by name or path. Raises SettingsError."""
     if name in names():
         return FOLDER / f"{name}.yaml"
     if Path(name).is_file():
@@ -29,6 +29,6 @@ def find(name: str) -> Path:
 
 
 def read(path: Path) -> Experiment:
-    """Read and check one file. Raises SettingsError."""
+    """Read and validate an experiment file. Raises SettingsError."""
     experiment: Experiment = read_file(path, Experiment, _STRUCTS, "raftlab experiment show leader-killed")
     return experiment

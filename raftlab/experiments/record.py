@@ -1,4 +1,4 @@
-"""The file of a run with all that its verdict depends on, besides the history. Checking it again needs no clock."""
+"""Record everything except the history that a verdict depends on, so that it can be recomputed offline."""
 
 from pathlib import Path
 
@@ -20,7 +20,7 @@ class _Record(msgspec.Struct):
 
 
 def write(folder: Path, experiment: Experiment, observed: Observed, time_factor: float) -> None:
-    """Write the file. The history has a file of its own."""
+    """Write observed.json. The history is stored separately."""
     rest = replace(observed, evidence=replace(observed.evidence, histories=Histories()))
     (folder / FILE).write_bytes(msgspec.json.encode(_Record(experiment, rest, time_factor), enc_hook=str))
 

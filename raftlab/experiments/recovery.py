@@ -1,4 +1,4 @@
-"""Whether a server works again after the last fault, decided from what its clients and processes have shown."""
+"""Decide whether a server recovered after the last fault, based on its responses and process states."""
 
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
@@ -9,25 +9,25 @@ from raftlab.experiments.expectations import Status
 
 
 class Responses(NamedTuple):
-    """The state of the nodes at `now_s`. The last fault ended at `ended_s`, and requests count from `asked_s` on."""
+    """The state of the nodes at `now_s`. The last fault ended at `ended_s`; only responses after `asked_s` count."""
 
     now_s: float
     ended_s: float
     asked_s: float
     has_written: bool  # since the last fault
     silent: Sequence[str] = ()  # the nodes without a valid response
-    without_data: Sequence[str] = ()  # restarted with an empty disk: no protocol says how such a node rejoins
-    not_rejoined: Sequence[str] = ()  # those of them that have not responded since
-    exit_codes: Mapping[str, int] = {}  # of the nodes that do not run
+    without_data: Sequence[str] = ()  # restarted with an empty disk; there is no standard way for such a node to rejoin
+    not_rejoined: Sequence[str] = ()  # the subset that has not responded since
+    exit_codes: Mapping[str, int] = {}  # of the nodes that have exited
 
     @property
     def overdue(self) -> list[str]:
-        """The nodes that must respond, and have not."""
+        """The nodes that should have responded but have not."""
         return [name for name in self.silent if name not in self.without_data]
 
     @property
     def is_complete(self) -> bool:
-        """Whether waiting longer could change nothing."""
+        """Whether waiting longer would make no difference."""
         return self.has_written and not self.overdue
 
 
@@ -41,7 +41,7 @@ class Recovery(NamedTuple):
 
 
 def of_processes(seen: Responses) -> Recovery:
-    """Nodes that the lab has started itself must all run and respond."""
+    """All nodes that the lab started must be running and responsive."""
     at_ns, silent_s = int(seen.now_s * 1e9), seen.now_s - seen.asked_s
     hanging = [name for name in seen.overdue if name not in seen.exit_codes]
     found: list[Finding] = [NodeCrashed(name, code, at_ns=at_ns) for name, code in seen.exit_codes.items()]
@@ -61,7 +61,7 @@ def of_processes(seen: Responses) -> Recovery:
 
 
 def of_pods(seen: Responses) -> Recovery:
-    """How long a replica takes depends on Kubernetes and on the data that it must copy, so it is never a failure."""
+    """A slow replica is never a failure, because its recovery time depends on Kubernetes and on the data size."""
     if not seen.has_written:
         return Recovery("failed", _no_write(seen), (_unavailable(seen),))
     if seen.overdue:
@@ -75,7 +75,7 @@ def of_pods(seen: Responses) -> Recovery:
 
 
 def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bool, at_s: float) -> Recovery:
-    """Several nodes still acknowledged writes when the lab stopped waiting. If they agree, they may only forward."""
+    """Handle several nodes still acknowledging writes at the timeout. If their data agrees, they may be forwarding."""
     if result.status != "passed" or not primaries[1:]:
         return result
     detail = f"{listed(primaries)} still acknowledged writes after the last fault"
@@ -85,7 +85,7 @@ def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bo
 
 
 def damage(seen: Responses) -> str:
-    """What the user must repair; "" if nothing."""
+    """Describe any damage that the user must repair; "" if there is none."""
     lost = seen.not_rejoined
     return f"{listed(lost)} did not rejoin after losing its volume, and may need manual repair." if lost else ""
 

@@ -1,4 +1,4 @@
-"""Repeats a failure of a server under test with fewer faults. Runs vary, so one proves only that it can fail."""
+"""Reproduce a server's failure with fewer faults. Runs are nondeterministic, so a single pass proves nothing."""
 
 import re
 import time
@@ -20,14 +20,14 @@ from raftlab.experiments.run import run
 from raftlab.experiments.runner import examine
 from raftlab.experiments.smallest import fewest_steps, in_words
 
-RUNS = 5  # with the fewest faults
-TRIES = 2  # fewer faults are not enough if no run fails in so many
-PAUSE_S = 5.0  # the longest time between two steps
-LATE_S = 1.0  # a step can begin that much later than planned
+RUNS = 5  # repetitions with the minimal set of faults
+TRIES = 2  # a set of faults is considered insufficient after this many runs without a failure
+PAUSE_S = 5.0  # maximum gap between steps
+LATE_S = 1.0  # a step can start this much later than planned
 
 
 def kind(violation: Violation) -> str:
-    """What failed, without the numbers of this run: the ID of its finding, or else the expectation or the rule."""
+    """Identify a failure independently of the run: its finding ID, or else the expectation or rule."""
     if violation.finding:
         return violation.finding.id
     missed = re.match(r"Expected (\w+)", violation.what) if violation.rule_id == rules.EXPECTATION.id else None
@@ -35,23 +35,23 @@ def kind(violation: Violation) -> str:
 
 
 class Outcome(NamedTuple):
-    """A run with its folder, and its findings if the original one is among them; None if it is inconclusive."""
+    """A run's directory, and its findings if they include the original one; None if the run was inconclusive."""
 
     folder: Path
     failed: set[str] | None
 
 
 class Repeater:
-    """Runs variants of an experiment until the time is over.
+    """Runs variants of an experiment until time runs out.
 
-    The nodes write to the folder of a run until the next one begins, so all folders stay.
+    The nodes keep writing to a run's directory until the next run starts, so no directory is deleted.
     """
 
     def __init__(self, platform: Platform, seed: int, wrong: str, folder: Path, limit_s: float) -> None:
         self._platform, self._seed, self._wrong, self._folder = platform, seed, wrong, folder
         self._runs = 0
         self._until_s = time.monotonic() + limit_s
-        self._longest_s = 0.0  # of one run
+        self._longest_s = 0.0  # duration of the slowest run
 
     def reduce(self, experiment: Experiment, say: Callable[[str], None]) -> Experiment:
         """The experiment with the fewest steps that still fails."""
@@ -71,7 +71,7 @@ class Repeater:
         return with_steps(fewest_steps(experiment.steps, fails))
 
     def repeat(self, experiment: Experiment) -> list[Outcome]:
-        """Run it several times, and at least once."""
+        """Run the experiment several times, and at least once."""
         outcomes = [self._run(experiment)]
         while len(outcomes) < RUNS and self._has_time(1):
             outcomes.append(self._run(experiment))
@@ -98,17 +98,17 @@ class Repeater:
 
 
 def steps_before(violation: Violation, files: Run, steps: Sequence[Step]) -> Sequence[Step]:
-    """The steps that had begun when it happened."""
+    """The steps that had started when the violation occurred."""
     if not violation.ts or not files.faults:
         return steps
     after_s = to_unix_s(violation.ts) - to_unix_s(files.faults[0].ts) + LATE_S
-    # A step that was held has delayed the later ones, so this may include some that had not begun.
+    # Held steps delay later ones, so this may include steps that had not started yet.
     begun = {moment.number for moment in schedule(steps) if moment.begins and moment.at_s <= after_s}
     return [step for number, step in enumerate(steps) if number in begun]
 
 
 def without_pauses(steps: Iterable[Step]) -> list[Step]:
-    """Begin steps earlier that would wait for others, which are not there any more."""
+    """Move steps earlier to close the gaps left by removed steps."""
     found: list[Step] = []
     end_s = earlier_s = 0.0
     for step in steps:

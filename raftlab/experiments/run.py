@@ -1,7 +1,7 @@
-"""Runs one experiment on a platform, and checks its evidence.
+"""Run one experiment on a platform, and check its evidence.
 
-A run has four phases: warm-up, the steps, settling, and final reads. Each ends on a condition or with a timeout, and
-reach.py reports those that timed out.
+A run has four phases: warm-up, steps, settling, and final reads. Each phase ends when its condition is met or it times
+out, and reach.py reports the timeouts.
 """
 
 import random
@@ -17,19 +17,19 @@ from raftlab.experiments.steps import POLL_S, play
 from raftlab.experiments.targets import Fault
 from raftlab.simulator.checker import ViolationError
 
-HEALTHY_S = 60.0  # limit before and after the steps
-WARM_UP_S = 1.0  # clients work at least that long before the first step …
+HEALTHY_S = 60.0  # timeout before and after the steps
+WARM_UP_S = 1.0  # clients run at least this long before the first step …
 COOL_DOWN_S = 2.0  # … and after the last one
 
 Say = Callable[[str], None]
 
 
 def run(experiment: Experiment, platform: Platform, seed: int, folder: Path, say: Say) -> list[Result]:
-    """Run it in the platform's context; returns one result for each expectation, Raft's rules first."""
+    """Run the experiment inside the platform's context. Returns one result per expectation, Raft's rules first."""
     platform.prepare(experiment, seed, folder)
     try:
         return _run(experiment, platform, random.Random(seed), say)
-    except InvariantError as error:  # a platform that checks Raft's rules all the time stops at once
+    except InvariantError as error:  # a platform that checks Raft's rules continuously stops immediately
         results = _inconclusive(experiment, "the run stopped at the first violation")
         violation = error.violation if isinstance(error, ViolationError) else None
         return [Result(RULES, "failed", str(error), violation), *results[1:]]
@@ -67,7 +67,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
 
 
 def _warm_up(platform: Platform) -> float:
-    """Let the clients work until enough writes are acknowledged. Returns the time at which the steps begin."""
+    """Run the clients until enough writes are acknowledged. Returns the time at which the steps start."""
     began_s, limits = platform.now_s() + WARM_UP_S, platform.limits
     platform.wait_until(began_s)
     _wait(platform, lambda: sum(1 for _ in platform.seen().acknowledged()) >= limits.warm_up_writes, limits.warm_up_s)
@@ -75,7 +75,7 @@ def _warm_up(platform: Platform) -> float:
 
 
 def _has_reached_the_rest(experiment: Experiment, platform: Platform) -> bool:
-    """Whether the situations have arisen that can still arise after the last step."""
+    """Whether all situations that can still occur after the last step have occurred."""
     names = [one for one in experiment.situations if one == "write_after_fault" or not SITUATIONS[one].needs_fault]
     return all(proof(name, platform.seen(), platform.faults) for name in names)
 

@@ -1,4 +1,4 @@
-"""The folder of one run, in the format that `raftlab verify` and `raftlab report` read (raftlab/checker/facts.py)."""
+"""A run's directory, in the format that `raftlab verify` and `raftlab report` read (raftlab/checker/facts.py)."""
 
 import datetime
 import math
@@ -22,9 +22,9 @@ EXPERIMENT_FILE = "experiment.json"
 
 
 def create(name: str, repeat: str) -> Path:
-    """Create the folder for a run of that experiment which begins now; `repeat` is the command that runs it again.
+    """Create the directory for a new run of the experiment. `repeat` is the command that reruns it.
 
-    Raises SettingsError if the current folder is not writable.
+    Raises SettingsError if the current directory is not writable.
     """
     run_id = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
     folder = RUNS / f"{run_id}-{name}"
@@ -43,7 +43,7 @@ def create(name: str, repeat: str) -> Path:
 
 
 def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> None:
-    """Write faults.jsonl. `utc_offset_s` converts the times of the faults to Unix time."""
+    """Write faults.jsonl. `utc_offset_s` converts fault times to Unix time."""
     lines = [
         RecordedFault(
             ts=utc(fault.at_s + utc_offset_s),
@@ -68,7 +68,7 @@ def _acted(fault: Fault, utc_offset_s: float) -> tuple[str, str] | None:
 
 
 def write_experiment(folder: Path, experiment: Experiment, began_s: float | None, reached: Collection[str]) -> None:
-    """Write what the report says about the experiment. `began_s` is the Unix time of its first step."""
+    """Write the experiment's description for the report. `began_s` is the Unix time of its first step."""
     described = {
         "name": experiment.name,
         "lesson": experiment.lesson,
@@ -79,6 +79,6 @@ def write_experiment(folder: Path, experiment: Experiment, began_s: float | None
 
 
 def write_expectations(folder: Path, results: Iterable[Result]) -> None:
-    """Write expectations.jsonl, without what the checker finds in the other files."""
+    """Write expectations.jsonl, omitting results that the checker derives from the other files."""
     own = [one for one in results if one.expectation.partition(":")[0] not in (RULES, "lost_writes", "linearizable")]
     write_lines(folder / EXPECTATIONS_FILE, own)

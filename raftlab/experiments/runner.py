@@ -1,4 +1,4 @@
-"""Runs experiments, writes a folder for each, and prints what they found."""
+"""Run experiments, create a directory for each, and print the results."""
 
 import time
 from collections import deque
@@ -32,23 +32,23 @@ from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote.pod_states import PodsError
 from raftlab.report.page import write_report
 
-RESERVE = 2.0  # an experiment can take that much longer than others, besides its steps
-OVERHEAD_S_MAX = 30.0  # an experiment that has waited for a timeout says little about the next one
-FAILED_STARTS_MAX = 3  # if the first experiments cannot run, no other one can; each may wait for minutes
+RESERVE = 2.0  # safety factor for an experiment's overhead
+OVERHEAD_S_MAX = 30.0  # an experiment that hit a timeout is a poor predictor for the next one
+FAILED_STARTS_MAX = 3  # if the first experiments cannot start, the rest cannot either, and each may wait for minutes
 
 
 class Runner:
-    """Runs experiments on one platform, until the limit of time."""
+    """Runs experiments on one platform until the time limit is reached."""
 
     def __init__(self, platform: Platform, seed: int, limit_s: float, rows: list[Row]) -> None:
         self._platform, self._seed, self.rows = platform, seed, rows
         self._console = new_console(soft_wrap=True)
         self._until_s = time.monotonic() + limit_s
-        self._overhead_s = 0.0  # what the last experiment took besides its steps
-        self._is_broken = False  # the server has failed before the first experiment
+        self._overhead_s = 0.0  # time that the last experiment took beyond its steps
+        self._is_broken = False  # the server failed before the first experiment
 
     def run_all(self, experiments: Mapping[str, Experiment], jobs: int = 1) -> None:
-        """Run the experiments, `jobs` at a time. The keys are the commands that repeat them.
+        """Run the experiments, `jobs` at a time. They are keyed by the commands that rerun them.
 
         The first one runs alone, because it shows whether the nodes work at all.
         """
@@ -60,7 +60,7 @@ class Runner:
             if self.rows[-1].status != NOT_RUN:
                 self._overhead_s = min(OVERHEAD_S_MAX, time.monotonic() - began_s - length_s(one.steps))
         if waiting:
-            self._platform.running.close()  # its cluster
+            self._platform.running.close()  # shuts down its cluster
             click.echo(f"Running {jobs} experiments at a time.\n")
             self._run_side_by_side(waiting, jobs)
 
@@ -79,16 +79,16 @@ class Runner:
             pool.shutdown(cancel_futures=True)
 
     def _left_out(self, one: Experiment) -> Row | None:
-        """The row of an experiment that must not begin any more."""
+        """The result row if the experiment must be skipped."""
         if self._is_broken:
             return Row(one.name, NOT_RUN, "The server fails without any fault.")
         if self.rows and time.monotonic() + length_s(one.steps) + RESERVE * self._overhead_s > self._until_s:
             return Row(one.name, NOT_RUN, "Out of time. Increase --time-limit.")
-        why = next(filter(None, map(self._platform.forbids, one.steps)), "")  # known only since another experiment
+        why = next(filter(None, map(self._platform.forbids, one.steps)), "")  # may result from an earlier experiment
         return Row(one.name, NOT_RUN, why) if why else None
 
     def _try(self, one: Experiment, repeat: str) -> Row:
-        """An experiment that cannot run is inconclusive. Raises the error if the nodes do not work at all."""
+        """An experiment that cannot run is inconclusive. The error is re-raised if the nodes do not work at all."""
         try:
             return self._run(one, repeat)
         except ServerFailedError as error:
@@ -124,7 +124,7 @@ class Runner:
         status = verdict(results)
         decisive = (result for result in results if result.status == status != "passed")
         why = next((f"{result.expectation}: {result.detail}" for result in decisive), "")
-        # If the lab is the reason, the output of the nodes would wrongly point to the server.
+        # If the lab is at fault, showing the node output would wrongly implicate the server.
         is_of_server = status == "failed" or (status != "passed" and results[0].expectation != LAB)
         if is_of_server:
             why = explain(files, found, console) or why
@@ -132,7 +132,7 @@ class Runner:
                 console.print(Text(remark))
         console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
         console.print(f"Report: {folder}/report.html")
-        if status == "failed" and files.outputs and platform.starts_nodes:  # of a server under test
+        if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
             console.print(f"For a bug report: raftlab experiment bug-report {folder}")
         console.print()
         text = evidence(files, found.violations) if is_of_server else ""
@@ -145,7 +145,7 @@ class Runner:
 
 
 def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
-    """Check the saved run in this folder, and write the verdict and the report."""
+    """Check the run saved in this directory, and write its verdict and report."""
     files = gather(folder)
     files.histories = platform.histories or files.histories
     found = check_run(files)

@@ -1,4 +1,4 @@
-"""A server that already runs on Kubernetes, such as a database with an operator."""
+"""A server that is already running on Kubernetes, such as a database managed by an operator."""
 
 import os
 from collections.abc import Iterator, Sequence
@@ -28,9 +28,9 @@ from raftlab.remote.release import Release
 
 
 class RunningDatabase(Deployment):
-    """The pods with the labels in the file. Nothing of the lab stays in their namespace."""
+    """The pods that match the file's label selector. The lab leaves nothing behind in their namespace."""
 
-    # Some databases replace a primary only after half a minute, and some have slow disks.
+    # Some databases take half a minute to fail over, and some have slow disks.
     pace = Pace(time_factor=20.0, all_s=900.0, write_interval_s=3.0, restart_s=60.0, rejoin_s=60.0)
     starts_nodes = False
 
@@ -38,7 +38,7 @@ class RunningDatabase(Deployment):
         self._file = read_running(file)
         self._database = database_of(self._file)
         self._release, self._is_agreed = release, is_agreed
-        self._damage = ""  # that an experiment has left
+        self._damage = ""  # left by an earlier experiment
         self._pods = find_pods(self._release, self._file.pods)
         if waiting := [name for name, pod in self._pods.items() if not pod["status"].get("podIP")]:
             raise RaftLabError(
@@ -48,7 +48,7 @@ class RunningDatabase(Deployment):
         if self._file.service:
             self._release.kubectl("get", "service", self._file.service.partition(":")[0])
         self.nodes = len(self._pods)
-        # Otherwise, one pod decides alone, and its replicas only follow.
+        # Without Raft, a single primary decides and its replicas follow.
         self.behavior = self._file
         self.is_raft = self._database is None and not self._file.asynchronous
         self.primary = None if self.is_raft else Primary(self._file.asynchronous)
@@ -67,7 +67,7 @@ class RunningDatabase(Deployment):
         return f"{action} is not supported on a running database. Supported actions: {', '.join(sorted(self.actions))}."
 
     def forbids(self, step: Step) -> str:
-        """What cannot be done to pods from outside, or proves nothing about such a server."""
+        """Reject steps that cannot be applied to pods from outside, or that prove nothing about such a server."""
         if self._damage:
             return self._damage
         if step.action == "partition" and (step.target in SHAPES or step.direction != "both"):
@@ -89,7 +89,7 @@ class RunningDatabase(Deployment):
         return not_tested(self.behavior)
 
     def agree(self, experiments: Sequence[Experiment]) -> None:
-        """Show what will be broken, and ask, unless the namespace is the lab's own."""
+        """List the planned faults and ask for confirmation, unless the lab owns the namespace."""
         say = partial(print_wrapped, new_console())
         actions = frozenset(step.action for one in experiments for step in one.steps)
         say(f"Namespace {self._release.namespace}: {', '.join(self._pods)}")
@@ -114,7 +114,7 @@ class RunningDatabase(Deployment):
             raise SettingsError("Nothing was changed. To skip the confirmation, add --yes.") from None
 
     def _limits(self, actions: frozenset[str]) -> Iterator[str]:
-        """What the user's rights and these pods do not allow."""
+        """Describe the restrictions that follow from the user's permissions and from the pods."""
         for why in dict.fromkeys(self._impossible.values()):
             names = sorted(action for action, reason in self._impossible.items() if reason == why)
             yield f"Unavailable ({', '.join(names)}): {why}"
@@ -136,7 +136,7 @@ class RunningDatabase(Deployment):
                 "get", "namespace", self._release.namespace, f"--output=jsonpath={{.metadata.labels.{label}}}"
             )
         except RaftLabError:
-            return False  # not everybody may read it
+            return False  # the user may lack permission to read it
         return found == str(value)
 
     def open(self, cleanup: ExitStack) -> None:

@@ -1,4 +1,4 @@
-"""Runs experiments at the same time, each in a process and with a cluster of its own."""
+"""Run experiments in parallel, each with its own process and cluster."""
 
 import os
 import shlex
@@ -13,13 +13,13 @@ JOBS_MAX = 4  # the clusters share one disk
 
 
 def possible_jobs(cores: int) -> int:
-    """How many experiments fit on the idle cores, if each needs this many. A starved server would miss timeouts."""
+    """How many experiments fit on the idle cores if each needs `cores`. A starved server would miss deadlines."""
     available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
     return max(1, min(JOBS_MAX, round(available - os.getloadavg()[0]) // cores)) if cores else 1
 
 
 def run_apart(name: str, command: str) -> tuple[Row, str]:
-    """Run the `raftlab` command of one experiment. Returns its result and its output."""
+    """Run one experiment in a `raftlab` subprocess. Returns its result and output."""
     words = [sys.executable, "-P", "-m", "raftlab.cli", *shlex.split(command)[1:], "--json"]
     done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
     try:

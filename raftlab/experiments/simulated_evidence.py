@@ -1,4 +1,4 @@
-"""What a simulated run left, as evidence for the expectations of an experiment."""
+"""Convert a simulated run into evidence for an experiment's expectations."""
 
 from raftlab.checker.facts import Histories
 from raftlab.experiments.expectations import Evidence
@@ -7,7 +7,7 @@ from raftlab.simulator.world import World
 
 
 def evidence_of(world: World) -> Evidence:
-    """Read it from the world, whose rules have been checked all the time."""
+    """Extract the evidence. The simulator has already checked Raft's rules after every step."""
     leader = world.leader()
     records = [each for client in world.clients for each in client.history]
     return Evidence(

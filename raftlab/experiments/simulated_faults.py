@@ -1,4 +1,4 @@
-"""What the steps of an experiment do to a simulated cluster."""
+"""Apply an experiment's steps to a simulated cluster."""
 
 from collections.abc import Collection, Iterator
 from typing import ClassVar
@@ -17,15 +17,15 @@ from raftlab.simulator.clients import Client
 from raftlab.simulator.server import Server
 from raftlab.simulator.world import World
 
-TRANSFER_S = 0.2  # a clean stop gives the leader that long to transfer its leadership
+TRANSFER_S = 0.2  # time that a graceful shutdown allows for a leadership transfer
 SNAPSHOT_S = 0.02
-RENEW_S = 0.05  # between two extensions of a pause that is held
-LOST = ("lost_write", "torn_write")  # what can become of an unsynced write when a server ends
-COUNTS = {"partition": "message_cut", "drop": "message_lost", "duplicate": "message_duplicated"}  # of the world
+RENEW_S = 0.05  # interval at which a held pause is extended
+LOST = ("lost_write", "torn_write")  # what can happen to an unsynced write in a crash
+COUNTS = {"partition": "message_cut", "drop": "message_lost", "duplicate": "message_duplicated"}  # keys of World.counts
 
 
 class SimulatedFaults:
-    """The faults that act on a world now. `cuts` are links that somebody has cut besides them."""
+    """The active faults in a simulated world. `cuts` holds links that were cut by other means."""
 
     actions: ClassVar[frozenset[str]] = frozenset(ACTIONS)
 
@@ -33,7 +33,7 @@ class SimulatedFaults:
         self.cuts: set[Link] = set()
         self._world = world
         self._active: list[Fault] = []
-        self._before: dict[int, int] = {}  # the messages that had met faults of this kind, by fault
+        self._before: dict[int, int] = {}  # affected message count at the start of each fault
 
     def now_s(self) -> float:
         return self._world.now_s
@@ -66,14 +66,14 @@ class SimulatedFaults:
         return self.cuts.union(*(fault.links for fault in self._active))
 
     def heal(self, links: Collection[Link]) -> None:
-        """Repair these links, whatever has cut them."""
+        """Heal these links, regardless of what cut them."""
         self.cuts.difference_update(links)
         for fault in self._active:
             fault.links -= frozenset(links)
         self.set_network()
 
     def begin(self, fault: Fault) -> str:
-        """Do it to each node. Returns why that was not possible, or ""."""
+        """Apply the fault to each node. Returns an error message, or ""."""
         self._active.append(fault)
         action, world = fault.step.action, self._world
         self._before[id(fault)] = world.counts[COUNTS.get(action, "")]
@@ -118,7 +118,7 @@ class SimulatedFaults:
         return Effect()
 
     def set_network(self) -> None:
-        """Apply all faults of the network that act now."""
+        """Apply all active network faults."""
         network = self._world.network
         network.cut(self.links())
         settings: dict[str, dict[str, float]] = {}
@@ -169,7 +169,7 @@ class SimulatedFaults:
         current = leader.core.status().membership
         voters, learners = list(current.voters), list(current.learners)
         if fault.step.action == "add_member":
-            server = self._world.add_server()  # it has the name that `targets.next_name` returned
+            server = self._world.add_server()  # named as `targets.next_name` predicted
             learners.append(Member(server.node_id, incarnation=server.disk.incarnation))
         else:
             voters = [member for member in voters if member.node_id not in fault.nodes]
@@ -179,12 +179,12 @@ class SimulatedFaults:
 
 
 def _name_of(change: Fault) -> str:
-    """As what the world counts a change of the members, if the leader accepts it."""
+    """The key under which the world counts this membership change if the leader accepts it."""
     return f"{change.step.action} {change.nodes} {change.at_s}"
 
 
 def _conditions(step: Step) -> dict[str, float]:
-    """How the network treats what the target of the step sends."""
+    """The network conditions for messages that the step's target sends."""
     match step.action:
         case "delay":
             return {"delay_s_min": seconds(step.latency), "delay_s_max": seconds(step.latency)}

@@ -1,4 +1,4 @@
-"""The platform `simulator`: a cluster in simulated time, with Raft's rules checked after every step of every node."""
+"""The `simulator` platform: a cluster in simulated time, with Raft's rules checked after every node step."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -24,15 +24,15 @@ from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import BEGIN_S
 from raftlab.simulator.world import World
 
-# Entries travel one by one, so that a crash can separate them: Figure 8 of the paper needs that.
+# Entries are sent one at a time so that a crash can separate them, as Figure 8 of the paper requires.
 ENTRY_BY_ENTRY: dict[str, Any] = {"append_bytes_max": 50, "inflight_messages_max": 1}
-SNAPSHOT_ENTRIES = 20  # between two snapshots, if the experiment needs them
+SNAPSHOT_ENTRIES = 20  # between snapshots, if the experiment needs them
 
 BUG_NAMES = {bug.name.replace("_", "-"): bug for bug in BUGS if bug.scenario is None}
 
 
 class Simulator(Platform):
-    """A simulated world for each experiment."""
+    """Creates a new simulated world for each experiment."""
 
     actions = SimulatedFaults.actions
     utc_offset_s = BEGIN_S
@@ -102,7 +102,7 @@ class Simulator(Platform):
         return evidence_of(self._world)
 
     def save(self, results: Sequence[Result]) -> None:
-        """Write the run to its folder, with the smallest set of faults that explains a failure."""
+        """Save the run, along with the smallest set of faults that explains a failure."""
         super().save(results)
         world, faults = self._world, self.faults
         violation = next((one.violation for one in results if one.violation), None)

@@ -1,7 +1,7 @@
-"""The situations that experiments exist for, such as a failover. A run that has not reached them cannot pass.
+"""The situations that experiments are meant to test, such as a failover. A run that misses them cannot pass.
 
-Each one is a function of recorded evidence. The same function ends a step during the run and decides the verdict
-afterwards. It returns a sentence with its proof, or "" if the evidence does not show the situation.
+Each situation is a function of the recorded evidence. The same function ends a held step during the run and decides the
+verdict afterwards. It returns a sentence that states the proof, or "" if the situation was not reached.
 """
 
 import math
@@ -16,8 +16,8 @@ from raftlab.checker.words import counted, listed
 from raftlab.experiments.targets import Fault
 from raftlab.history import SERVICE, Operation
 
-PROBE = "probe-"  # begins the name of a client that reads from one node only, whose name follows
-PENDING_S = 1.0  # no client gives up on a request sooner
+PROBE = "probe-"  # name prefix of a client that reads from a single node; the node's name follows
+PENDING_S = 1.0  # minimum time before a client gives up on a request
 SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time
 BACKLOG_WRITES_PER_S_MIN = 25.0
 
@@ -31,7 +31,7 @@ class Election(NamedTuple):
 
 
 class Install(NamedTuple):
-    """A node installed a snapshot. `line` is its output that shows this, if it logs no events."""
+    """A node installed a snapshot. For nodes that log no events, `line` is the output line that shows it."""
 
     at_s: float
     node_id: str
@@ -39,12 +39,12 @@ class Install(NamedTuple):
 
 
 class Limits(msgspec.Struct, frozen=True, kw_only=True):
-    """What the phases of a run wait for on a platform, and for how long."""
+    """The thresholds and timeouts for the phases of a run on a platform."""
 
     warm_up_writes: int = 1
     warm_up_s: float = 30.0
-    hold_s: float = 10.0  # beyond the duration of a step
-    backlog_writes: int = 60  # after which the nodes have compacted their logs
+    hold_s: float = 10.0  # beyond the step's duration
+    backlog_writes: int = 60  # enough to trigger log compaction
 
     def timeout_s(self, situation: str) -> float:
         """How long a step waits for the situation."""
@@ -52,7 +52,7 @@ class Limits(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Seen(NamedTuple):
-    """The evidence of a run, or its latest part. `elections` is None if the nodes do not log them."""
+    """The evidence from a run, or its most recent part. `elections` is None if the nodes do not log them."""
 
     operations: Sequence[Operation]
     elections: Sequence[Election] | None
@@ -60,17 +60,17 @@ class Seen(NamedTuple):
     limits: Limits = Limits()
 
     def acknowledged(self, begin_s: float = -math.inf, end_s: float = math.inf) -> Iterator[Operation]:
-        """The successful writes that began and ended in this time."""
+        """The successful writes that started and finished within this interval."""
         writes = (one for one in self.operations if one.result == "ok" and not one.changed_nothing)
         return (one for one in writes if begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s)
 
 
 def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str] | None:
-    """The first write that proves a failover, and the node that was elected or has acknowledged it."""
+    """The first write that proves a failover, and the node that was elected or acknowledged it."""
     begin_s, end_s = fault.window_s
     if not fault.can_cause_failover:
         return None
-    # A leader whose process ends has lost its role, even if the lab cannot keep it down.
+    # A leader whose process exits has lost its role, even if the lab cannot keep it down.
     has_ended = fault.step.action in ENDS_PROCESS
     if seen.elections is not None:
         won = next((one for one in seen.elections if one.at_s > fault.at_s), None)
@@ -85,7 +85,7 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
 
 
 def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:
-    """The first time in which the nodes of the fault executed nothing. A pod goes on for a while after its deletion."""
+    """The first interval in which the fault's nodes executed nothing. A deleted pod keeps running for a while."""
     asked = [one for one in seen.operations if one.node in fault.nodes and one.call / 1e9 >= fault.window_s[0]]
     if down := min((one.call for one in asked if one.result != "ok"), default=0):
         executed = (one.call for one in asked if one.result == "ok" and one.call > down + PENDING_S * 1e9)
@@ -100,7 +100,7 @@ def _failover(seen: Seen, fault: Fault) -> str:
 
 
 def _old_leader_read(seen: Seen, fault: Fault) -> str:
-    """The read must be pending when the fault ends, because the old leader then soon learns of its successor."""
+    """The read must be pending when the fault ends, because the old leader learns of its successor soon after."""
     if not (found := _first_write_of_successor(seen, fault)):
         return ""
     end_s = fault.window_s[1]
@@ -126,7 +126,7 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 
 
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
-    """A write that began just before the fault counts if the fault has blocked it."""
+    """A write that started just before the fault counts if the fault blocked it."""
     begin_s, end_s = fault.window_s
     isolates_leader = fault.step.action == "partition" and fault.can_cause_failover
     if not isolates_leader and not (fault.stops_majority and fault.step.action in (*STOPS, "partition")):
@@ -140,7 +140,7 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
 
 
 def _rollback(_: Seen, fault: Fault) -> str:
-    """Without unsynced data, recent syncs must show that the lab has watched the files which the nodes use."""
+    """If nothing was unsynced, recent syncs must show that the lab was watching the files that the nodes use."""
     if fault.step.action != "power_failure" or fault.effect.state != "installed":
         return ""
     if fault.unsynced:
@@ -155,7 +155,7 @@ def _backlog(seen: Seen, fault: Fault) -> str:
 
 
 def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
-    """Only reads of the node's own state can show what the snapshot contained."""
+    """Only reads served from the node's own state can show what the snapshot contained."""
     for install in seen.installs:
         if install.node_id not in fault.nodes or install.at_s < fault.window_s[1]:
             continue
@@ -183,7 +183,7 @@ def _read_after_write(seen: Seen, _: Fault | None) -> str:
 
 
 class Situation(NamedTuple):
-    """`meaning` is a sentence about what happens, and `setting` what to change in server.yaml if it does not."""
+    """`meaning` describes the situation, and `setting` says what to change in server.yaml if it is not reached."""
 
     proof: Callable[..., str]
     meaning: str
@@ -227,7 +227,7 @@ SITUATIONS = {
 
 
 def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
-    """How the run has reached the situation, with any of these faults; "" if it has not."""
+    """Describe how the run reached the situation under any of these faults; "" if it did not."""
     situation = SITUATIONS[name]
     if not situation.needs_fault:
         return situation.proof(seen, None)
@@ -236,7 +236,7 @@ def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
 
 
 def primaries(seen: Seen, since_s: float) -> list[str]:
-    """The nodes that acknowledged the last write that they got, if they got it since then."""
+    """The nodes that acknowledged their most recent write, among writes sent since `since_s`."""
     writes = (one for one in seen.operations if one.is_write and one.call / 1e9 >= since_s)
     last = {one.node: one for one in sorted(writes, key=lambda one: one.call) if not one.node.startswith(SERVICE)}
     return sorted(node for node, one in last.items() if one.result == "ok")

@@ -24,7 +24,7 @@ TARGETS = {
 
 
 def smallest(experiment: Experiment, platform: Platform) -> list[str]:
-    """Describe the steps without which the same expectation no longer fails. The platform runs the experiment again."""
+    """Describe a minimal set of steps that fails the same expectation. This reruns the experiment on the platform."""
     failed = _first_failed(experiment, platform, experiment.steps)
 
     def fails(steps: Sequence[Step]) -> bool:
@@ -34,9 +34,9 @@ def smallest(experiment: Experiment, platform: Platform) -> list[str]:
 
 
 def fewest_steps(steps: Sequence[Step], fails: Callable[[Sequence[Step]], bool]) -> Sequence[Step]:
-    """Try none, and then more and more of the last steps. Of those that are enough, remove what is not needed.
+    """Try increasingly long suffixes of the steps, starting with none, then minimize the first one that fails.
 
-    So a long run of random faults gets short at once, and no set of steps is tried twice.
+    This shrinks a long random run quickly, and no set of steps is tried twice.
     """
     tried = cache(fails)
     count = 0
@@ -46,19 +46,19 @@ def fewest_steps(steps: Sequence[Step], fails: Callable[[Sequence[Step]], bool])
 
 
 def in_words(steps: Sequence[Step]) -> list[str]:
-    """The steps without their nodes, which can differ from run to run."""
+    """Describe the steps without naming nodes, which can differ between runs."""
     counts = Counter(map(_in_words, steps))
     return [text if count == 1 else f"{text} ({count} times)" for text, count in counts.items()]
 
 
 def _in_words(step: Step) -> str:
-    """The step without its nodes, which can differ in a shorter run: "kill of the leader"."""
+    """Describe the step without naming nodes, as in "kill of the leader"."""
     action = step.action.replace("_", " ")
     return f"{action} of {TARGETS.get(step.target, step.target)}" if step.target else action
 
 
 def _first_failed(experiment: Experiment, platform: Platform, steps: Sequence[Step]) -> str:
-    """The first expectation that fails, with the broken rule."""
+    """The first failed expectation, and the violated rule."""
     reduced = msgspec.structs.replace(experiment, steps=tuple(steps), reach=())
     results = run(reduced, platform, platform.seed, platform.folder, lambda _: None)
     failed = next((one for one in results if one.status == "failed"), None)

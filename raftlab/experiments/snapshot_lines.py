@@ -1,4 +1,4 @@
-"""Finds the lines in which a node under test reports that it installed a snapshot. Clients cannot see it."""
+"""Find output lines in which a node under test reports installing a snapshot. Clients cannot observe this."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -20,9 +20,9 @@ FAILED = re.compile(r"fail|error|reject|ignor|\bnot?\b", re.IGNORECASE)
 
 
 def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fault]) -> Iterator[Install]:
-    """The lines that contain the message, or else one of the usual phrases.
+    """Find the lines that contain `message`, or one of the usual phrases if it is empty.
 
-    A node that is restarted with its data loads its own snapshot and prints the same, so its later lines do not count.
+    A node that restarts with its data prints the same when it loads its own snapshot, so later lines are ignored.
     """
     restarts = [one for one in faults if one.step.action in ENDS_PROCESS and one.step.action != "lose_disk"]
     for node, path in outputs.items():

@@ -1,4 +1,4 @@
-"""Plays the steps of an experiment: on a platform, and in the playground of the site while its time passes."""
+"""Execute an experiment's steps, either on a platform or in the web playground as simulated time advances."""
 
 import math
 import random
@@ -11,36 +11,36 @@ from raftlab.experiments.experiment import Step, schedule, seconds
 from raftlab.experiments.situations import Seen, proof
 from raftlab.experiments.targets import Fault
 
-TARGET_S = 10.0  # how long a step waits for the leader that it acts on
+TARGET_S = 10.0  # how long a step waits for a leader to target
 POLL_S = 0.1
-LINGER_S = 1.0  # a fault that was held goes on for this time, so that more than one operation meets the situation
-PROBE_S = 0.3  # for a read to arrive at a stopped node
+LINGER_S = 1.0  # a held fault continues this long, so that more than one operation encounters the situation
+PROBE_S = 0.3  # time for a read to reach a stopped node
 
 Act = Callable[[Fault], None]
 
 
 class Cluster(Protocol):
-    """The nodes, as a step sees them."""
+    """A step's view of the cluster."""
 
     @abstractmethod
     def now_s(self) -> float:
-        """The time as the clients see it."""
+        """The current time on the clients' clock."""
 
     @abstractmethod
     def node_ids(self) -> list[str]:
-        """All nodes. The first one is n1 in an experiment file, and so on."""
+        """All nodes. An experiment file calls the first one n1, and so on."""
 
     @abstractmethod
     def leader(self) -> str:
-        """The leader; "" without one."""
+        """The leader; "" if there is none."""
 
     @abstractmethod
     def seen(self) -> Seen:
-        """The evidence so far, at least since the oldest fault that still acts."""
+        """The evidence so far, going back at least to the oldest active fault."""
 
     @abstractmethod
     def can_hold(self, fault: Fault) -> bool:
-        """Whether the fault lasts until the lab ends it."""
+        """Whether the fault lasts until the lab clears it."""
 
     @abstractmethod
     def probe(self, node_id: str) -> None:
@@ -50,13 +50,13 @@ class Cluster(Protocol):
 def play(
     steps: Sequence[Step], cluster: Cluster, began_s: float, rng: random.Random, begin: Act, end: Act
 ) -> Iterator[float]:
-    """Begin and end each step in time. Yields the seconds for which it waits.
+    """Start and end each step on schedule. Yields the number of seconds to wait.
 
-    A step whose target does not exist gets a fault without nodes, which is never begun.
+    A step whose target does not exist gets a fault with no nodes, which is never applied.
     """
     active: dict[int, Fault] = {}
     begun: list[Fault] = []
-    futile: set[str] = set()  # situations for which a step has waited in vain
+    futile: set[str] = set()  # situations that a step has already timed out on
     for at_s, begins, number in schedule(steps):
         step = steps[number]
         if not begins:
@@ -77,12 +77,12 @@ def play(
 
 
 def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.Random) -> Fault:
-    leader = "" if step.target in targets.EVERY_NODE else cluster.leader()  # it can take long to find
+    leader = "" if step.target in targets.EVERY_NODE else cluster.leader()  # finding the leader can be slow
     return targets.choose(step, cluster.node_ids(), leader, spared, cluster.now_s(), rng)
 
 
 def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Iterator[float]:
-    """Wait until the step is due to end and its situation has arisen."""
+    """Wait until the step is due to end and its situation has occurred."""
     until = fault.step.until
     probes = until == "old_leader_read"
     yield max(0.0, due_s - PROBE_S * probes - cluster.now_s())
@@ -103,7 +103,7 @@ def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Ite
 
 
 def _await(situation: str, fault: Fault, cluster: Cluster) -> Generator[float, None, bool]:
-    """Wait for the situation. Returns whether it has arisen before the timeout."""
+    """Wait for the situation. Returns whether it occurred before the timeout."""
     until_s = cluster.now_s() + cluster.seen().limits.timeout_s(situation)
     while cluster.now_s() < until_s:
         yield POLL_S

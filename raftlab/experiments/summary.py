@@ -1,4 +1,4 @@
-"""The result of each experiment in one row, and what all of them did and did not cover."""
+"""The results table, with one row per experiment, and the coverage summary."""
 
 import textwrap
 from collections.abc import Mapping, Sequence
@@ -13,9 +13,9 @@ NOT_RUN = "not run"
 
 
 class Row(NamedTuple):
-    """The result of one experiment, its folder, and the evidence of a failure as Markdown.
+    """An experiment's result, its directory, and the evidence for a failure as Markdown.
 
-    `findings` are those of raftlab/checker/findings.py. `reached` and `missed` are situations, or phases.
+    `findings` are defined in raftlab/checker/findings.py. `reached` and `missed` list situations or phases.
     """
 
     name: str
@@ -29,14 +29,14 @@ class Row(NamedTuple):
 
 
 class Coverage(NamedTuple):
-    """The situations that were reached, and a sentence for each thing that was not tested."""
+    """The situations that were reached, and a sentence for each gap in coverage."""
 
     covered: list[str]
     not_covered: list[str]
 
 
 def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Sequence[str]) -> Coverage:
-    """`impossible` has the reason for each experiment that was left out. An inconclusive run covers nothing."""
+    """`impossible` maps each skipped experiment to the reason. An inconclusive run covers nothing."""
     covered = {name for row in rows if row.status in ("passed", "failed") for name in row.reached}
     by_reason: dict[str, list[str]] = {}
     for row in rows:
@@ -51,7 +51,7 @@ def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Seque
 
 
 def wrapped(head: str, text: str, indent: int) -> str:
-    """The text after its head if both fit one line, and otherwise below it."""
+    """Put the text after its heading if both fit on one line, and below it otherwise."""
     if len(head + text) <= new_console().width:
         return (head + text).rstrip()
     return f"{head.rstrip()}\n{_fill(text, ' ' * indent)}"
@@ -83,7 +83,7 @@ def show_coverage(found: Coverage) -> None:
 
 
 def overall(rows: Sequence[Row]) -> str:
-    """The result of all experiments. They pass if at least half of them ran, and all of these passed."""
+    """The overall result: a pass if at least half of the experiments ran and all of those passed."""
     found = {row.status for row in rows}
     if "failed" in found:
         return "failed"

@@ -1,4 +1,4 @@
-"""A step and the nodes that it acts on, which are chosen in the words of Jepsen."""
+"""Resolve a step's target to specific nodes. The target names follow Jepsen."""
 
 import random
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -18,7 +18,7 @@ Link = tuple[str, str]  # messages from the first node to the second
 
 
 class Effect(msgspec.Struct, frozen=True):
-    """Whether a fault was installed, and what it did: "held back 312 messages of n1"."""
+    """Whether a fault was installed, and what it did: "held back 312 messages involving n1"."""
 
     state: Literal["installed", "unknown", "skipped"] = "installed"
     what: str = ""
@@ -27,51 +27,51 @@ class Effect(msgspec.Struct, frozen=True):
         return {"skipped": NO_EFFECT, "unknown": "unknown effect: "}.get(self.state, "") + self.what
 
     def __add__(self, more: "Effect") -> "Effect":
-        """Both effects of a fault. It is installed only if both are."""
+        """Combine two effects. The fault counts as installed only if both do."""
         state = next(one for one in ("skipped", "unknown", "installed") if one in (self.state, more.state))
         return Effect(state, "; ".join(filter(None, (self.what, "" if more.what in self.what else more.what))))
 
 
 def power_lost(nodes: Iterable[str], lost: Mapping[str, str]) -> Effect:
-    """The effect of a power failure: what some of the nodes lost, in words."""
+    """The effect of a power failure. `lost` describes what each affected node lost."""
     safe = [name for name in nodes if name not in lost]
     parts = [f"{name} lost {what}" for name, what in lost.items()]
     return Effect("installed", "; ".join([*parts, *([f"{listed(safe)} lost nothing"] if safe else [])]))
 
 
 class Fault(msgspec.Struct, eq=False):
-    """A step whose target has been chosen; `links` are those that a partition cuts."""
+    """A step with its target resolved. `links` are the links that a partition cuts."""
 
     step: Step
     nodes: tuple[str, ...] = ()
     links: frozenset[Link] = frozenset()
-    unseats: bool = False  # whether another node must lead after it …
-    stops_majority: bool = False  # … which is possible only when it has ended
+    unseats: bool = False  # whether another node must take over …
+    stops_majority: bool = False  # … which is possible only after the fault ends
     at_s: float = 0.0
     end_s: float = 0.0  # planned, then actual
-    acted_s: tuple[float, float] = (0.0, 0.0)  # when it certainly acted
+    acted_s: tuple[float, float] = (0.0, 0.0)  # when it was definitely active
     effect: Effect = Effect()
-    unsynced: dict[str, float] = {}  # the nodes that lost data with their power, and the times of their last syncs
-    synced_s: dict[str, float] = {}  # the time of each node's last sync before it lost power; 0 without one
-    held_s: float = 0.0  # how long the step waited for its situation beyond its duration
+    unsynced: dict[str, float] = {}  # nodes that lost data in a power failure, and their last sync times
+    synced_s: dict[str, float] = {}  # each node's last sync before the power failure; 0 if none
+    held_s: float = 0.0  # how long the step was held past its duration
 
     @property
     def can_cause_failover(self) -> bool:
-        """Whether it certainly hit the leader, and left a majority."""
+        """Whether the fault definitely affected the leader and left a majority intact."""
         return self.unseats and not self.stops_majority and self.effect.state == "installed"
 
     @property
     def window_s(self) -> tuple[float, float]:
-        """When it acted, as exactly as this is known."""
+        """When the fault was active, as precisely as known."""
         return self.acted_s if self.acted_s[1] else (self.at_s, self.end_s)
 
 
 def choose(
     step: Step, node_ids: Sequence[str], leader: str, spared: Iterable[Fault], now_s: float, rng: random.Random
 ) -> Fault:
-    """Choose the nodes of a step. The fault has none if there is no such node now.
+    """Choose the nodes for a step. The fault has no nodes if none currently matches the target.
 
-    No follower is chosen among the nodes of the faults in `spared`.
+    Nodes affected by the faults in `spared` are never chosen as the follower.
     """
     busy = {node_id for fault in spared for node_id in fault.nodes}
     if step.action == "add_member":
@@ -84,9 +84,9 @@ def choose(
 
 
 def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[str], rng: random.Random) -> list[str]:
-    """The nodes of a target; empty when there is none.
+    """The nodes that match a target, if any.
 
-    The minority includes the leader, and the majority is all others.
+    The minority includes the leader, and the majority consists of all other nodes.
     """
     followers = [node_id for node_id in node_ids if node_id != leader]
     rng.shuffle(followers)
