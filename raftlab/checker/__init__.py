@@ -1,6 +1,6 @@
-"""The checker: reads the logs and histories of a run and checks the properties of Raft.
+"""The checker reads a run's logs and histories, and verifies Raft's properties.
 
-`gather.py` reads a folder into facts (`facts.py`): the log lines of the nodes (`lines.py`, `node_events.py`), the log
-of the client, and the histories. `checks/` has one function for each property, and `check.py` lists them. `verdict.py`
-defines the result, and `table.py` prints it.
+`gather.py` reads a run's directory into facts (`facts.py`): the node logs (`lines.py`, `node_events.py`), the client
+log, and the histories. `checks/` contains one function per property, and `check.py` lists them. `verdict.py` defines
+the result, and `table.py` prints it.
 """

@@ -1,7 +1,7 @@
-"""Check counters and sets. Their additions commute, so a read has bounds, and no search for an order is needed.
+"""Check counters and sets. Additions commute, so each read only needs to be within bounds, and no search is needed.
 
-A read must include every addition that was acknowledged before it began, and may include those that were invoked before
-it ended. The last read of a key decides whether a missing addition is lost.
+A read must include every addition that was acknowledged before it started, and may include any that was invoked before
+it finished. The last read of a key determines whether a missing addition is lost.
 """
 
 from bisect import bisect_left, bisect_right
@@ -18,7 +18,7 @@ from raftlab.history import Operation
 
 
 def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Finding]:
-    """For each key, the lost additions and the first wrong read."""
+    """For each key, find the lost additions and the first incorrect read."""
     found: list[Finding] = []
     initial = None if histories.initial_value == ANY_VALUE else histories.initial_value
     for operations in histories.by_key.values():
@@ -48,7 +48,7 @@ class Sum:
             yield findings.CounterOutOfRange(read, low, high)
 
     def lost(self, last: Operation) -> Iterator[Finding]:
-        """Yield a finding if the counter only grows, and the last read is too low. The increment is unknown."""
+        """Yield a finding if the counter only grows and the last read is too low. The lost increment is unknown."""
         required = self._required(last)
         if required and not self._sent_down[-1] and int(str(last.output)) < self._bounds(last, required)[0]:
             yield findings.LostWrite(last, ())
@@ -64,14 +64,14 @@ class Sum:
 
 
 def _running_sums(increments: Sequence[Operation]) -> tuple[list[int], list[int]]:
-    """The sums of the positive and of the negative amounts among the first 0, 1, 2… increments."""
+    """Prefix sums of the positive amounts and of the negative amounts."""
     amounts = [int(increment.value or 0) for increment in increments]
     up, down = (max(amount, 0) for amount in amounts), (min(amount, 0) for amount in amounts)
     return [0, *accumulate(up)], [0, *accumulate(down)]
 
 
 class Set:
-    """The additions to a set. An element is in JSON, and the output of a read is an array of them."""
+    """The additions to a set. Elements are JSON values, and a read's output is an array of them."""
 
     def __init__(self, additions: Sequence[Operation], initial: str | None) -> None:
         self._initial = _elements(initial or "[]")
@@ -81,7 +81,7 @@ class Set:
         self._acknowledged = sorted((one for one in additions if one.result == "ok"), key=lambda one: one.end)
 
     def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[Finding]:
-        """Yield findings about the elements that the read should not have, and then about those that it lacks."""
+        """Yield findings for unexpected elements in the read, and then for missing ones."""
         for element, count in (_elements(str(read.output)) - self._initial).items():
             sent = [addition for addition in self._additions.get(element, ()) if addition.call <= read.end]
             possible = [addition for addition in sent if addition.result != "fail"]

@@ -1,4 +1,4 @@
-"""Derive findings from the history of the clients. Each key that is not linearizable gets the most specific one."""
+"""Derive findings from the client history. Each non-linearizable key gets the most specific finding that applies."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
@@ -22,12 +22,12 @@ class Anomalies:
         self._histories, self._allows_stale_reads = histories, allows_stale_reads
 
     def lost_writes(self) -> list[findings.LostWrite]:
-        """The acknowledged writes that the cluster no longer has; of a register, only the last one."""
+        """The acknowledged writes that the cluster has lost; for a register, only the last one."""
         additions = [finding for finding in self._of_aggregates if isinstance(finding, findings.LostWrite)]
         return [*additions, *(findings.LostWrite(loss.read, loss.writes) for loss in self._lost.values())]
 
     def unconfirmed_losses(self) -> list[Loss]:
-        """Reads that miss a write, if the history does not show whether the write is lost."""
+        """Reads that miss a write, where the history does not show whether the write is lost."""
         broken = (found for found in self._histories.explanations if found.key not in self._lost)
         return [
             found.loss
@@ -36,7 +36,7 @@ class Anomalies:
         ]
 
     def of_keys(self) -> list[Finding]:
-        """Why each broken key is not linearizable, or not even as consistent as the server promises."""
+        """Explain why each failing key is not linearizable, or violates the server's weaker guarantee."""
         if self._histories.model != "register":
             return [finding for finding in self._of_aggregates if not isinstance(finding, findings.LostWrite)]
         explanations = self._histories.explanations
@@ -50,7 +50,7 @@ class Anomalies:
         return [] if is_register else check_aggregates(self._histories, self._allows_stale_reads)
 
     def _besides_staleness(self, key: str) -> Finding | None:
-        """A value that no order of the writes gives, or responses to the writes themselves that fit no order."""
+        """Find a value that no order of the writes produces, or write responses that are consistent with no order."""
         first_reads = {read.output: read for read in reversed([*self._reads(key)])}
         for read in first_reads.values():
             if wrong := self._wrong_value(read):
@@ -60,7 +60,7 @@ class Anomalies:
 
     @cached_property
     def misrouted(self) -> findings.MisroutedResponse | None:
-        """The first response that belongs to another request. After one, an empty response proves nothing."""
+        """The first response that belongs to another request. If there is one, empty responses prove nothing."""
         reads = (read for found in self._histories.explanations for read in self._reads(found.key))
         return next(filter(None, map(self._misrouted, reads)), None)
 
@@ -82,7 +82,7 @@ class Anomalies:
         return specific or findings.NotLinearizable(found.stuck, found.involved, found.value)
 
     def _older_than_a_read(self, read: Operation) -> findings.StaleRead | None:
-        """The read misses no acknowledged write, but an earlier read has returned a newer value."""
+        """Detect a read that misses no acknowledged write, but returns an older value than an earlier read."""
         writes = self._writes(read.key)
         if read.op != "get" or any(write.op not in STORES_VALUE for write in writes):
             return None
@@ -95,7 +95,7 @@ class Anomalies:
         return None
 
     def _wrong_value(self, read: Operation) -> WrongValue | None:
-        """The read returned what no order of the writes gives, however stale the node is."""
+        """Detect a read whose value no order of the writes can produce, no matter how stale the node is."""
         if read.op != "get" or not isinstance(read.output, str):
             return None
         writes = self._writes(read.key)
@@ -115,7 +115,7 @@ class Anomalies:
         writers = self._writers.get(str(read.output), [])
         if read.output is None or any(write.op in ("append", "incr") for write in self._writes(read.key)):
             return None
-        if len(writers) == 1 and writers[0].key != read.key:  # a value that is not unique may be a coincidence
+        if len(writers) == 1 and writers[0].key != read.key:  # a non-unique value may be a coincidence
             return findings.MisroutedResponse(read, writers[0])
         write = None if writers else self._by_response.get(str(read.output))
         return findings.MisroutedResponse(read, write) if write else None
@@ -141,7 +141,7 @@ class Anomalies:
 
     @cached_property
     def _by_response(self) -> dict[str, Operation]:
-        """Acknowledged writes, by the body of the server's response: "stored" of "status 200: stored"."""
+        """Acknowledged writes, keyed by response body: "stored" for "status 200: stored"."""
         writes = (write for write in self._histories.operations if write.is_write and write.result == "ok")
         return {body: write for write in writes if (body := write.answer.partition(": ")[2])}
 

@@ -14,10 +14,10 @@ from raftlab.checker.promises import as_promised
 from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, of, to_check
 from raftlab.rules import Rule
 
-# Each function returns None if the run has no client scenario, no simulator or no expectations.
+# A check returns None if it does not apply: the run has no client scenario, simulator or expectations.
 Check = Callable[[Run], Checked | None]
 
-CHECKS_OF_EVENTS: dict[Rule, Check] = {  # which the nodes log
+CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
     rules.NODE_LOGS: inputs.node_logs,
     rules.ELECTION_SAFETY: elections.election_safety,
     rules.ONE_VOTE_PER_TERM: elections.one_vote,
@@ -39,7 +39,7 @@ CHECKS: dict[Rule, Check] = {
 
 
 def check_run(run: Run) -> Verdict:
-    """Run all checks. The run passes if all checks pass, and is inconclusive if one lacks evidence."""
+    """Run all checks. The run passes if every check passes, and is inconclusive if any check lacks evidence."""
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
     done = {rule: check(run) for rule, check in CHECKS.items() if rule not in not_checked}
     results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
@@ -51,7 +51,7 @@ def check_run(run: Run) -> Verdict:
         checked.violations = checked.violations or [broken]
     results = {name: (as_promised(rule, run), one) for name, (rule, one) in results.items()}
     if run.primary:
-        not_checked = ()  # rules of Raft
+        not_checked = ()  # Raft's rules do not apply
     checks = tuple(to_check(*found) for found in results.values())
     violations = [one for found in results.values() for one in _violations(run, *found)]
     statuses = {check.status for check in checks}
@@ -68,12 +68,12 @@ def check_run(run: Run) -> Verdict:
 
 
 def _order(one: Violation, has_primary: bool) -> tuple[bool, str]:
-    """By time, because the first one often causes the others. Of a database, losses come before old reads."""
+    """Sort by time, because the first violation often causes the rest. For a database, lost writes come first."""
     return has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id, one.ts or "later"  # digits come first
 
 
 def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
-    """The first violations of the rule, with its texts, the command that repeats the run, and the faults before it.
+    """The rule's first violations, with its descriptions, the command that reruns the run, and the preceding faults.
 
     The faults come last, because they are rarely the cause: Raft tolerates them.
     """

@@ -1,4 +1,4 @@
-"""Describe the operations of clients in sentences."""
+"""Describe client operations in sentences."""
 
 from collections.abc import Callable
 
@@ -8,13 +8,13 @@ from raftlab.checker.words import shortened
 from raftlab.history import Operation
 from raftlab.texts import Text
 
-VALUE_LENGTH_MAX = 60  # characters shown of a value
-OF_PROGRAM = '{"ok"'  # begins the responses of client programs
+VALUE_LENGTH_MAX = 60  # characters of a value to show
+OF_PROGRAM = '{"ok"'  # prefix of a client program's responses
 
-Utc = Callable[[int], str]  # converts a time of the history
+Utc = Callable[[int], str]  # converts a history timestamp to UTC
 
 
-# What a client asked for, and what it did after a response.
+# How to describe each operation as a request, and once it has succeeded.
 DONE = {
     "get": ("read the key", "read {output}"),
     "put": ("write {value}", "wrote {value}"),
@@ -24,7 +24,7 @@ DONE = {
     "delete": ("delete the key", "deleted the key"),
 }
 GAVE = {"appended {value}": "{0}, which gave {1} bytes", "added {value}": "{0}, which gave {1}"}
-FOUND_NOTHING = {  # after the response null or false
+FOUND_NOTHING = {  # for a response of null or false
     "get": "read that the key does not exist",
     "cas": "did not find {expected}, so it did not write {value}",
     "delete": "deleted a key that did not exist",
@@ -57,12 +57,12 @@ def describe(operation: Operation) -> str:
 
 
 def short(value: object) -> str:
-    """The value in quotes; only the end of a long one, as appends change the end."""
+    """Quote the value. Long values are truncated at the start, because appends change the end."""
     text = str(value)
     return repr(text) if len(text) <= VALUE_LENGTH_MAX else f"…{text[-VALUE_LENGTH_MAX:]!r}"
 
 
 def answered(operation: Operation) -> str:
-    """The raw response, if the client recorded it. That of a client program would add nothing."""
+    """The raw response, if recorded. A client program's response would add nothing."""
     text = "" if operation.answer.startswith(OF_PROGRAM) else operation.answer
     return f", response `{shortened(text)}`" if text else ""

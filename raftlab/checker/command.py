@@ -1,4 +1,4 @@
-"""The command `raftlab verify DIR`."""
+"""The `raftlab verify` command."""
 
 from pathlib import Path
 
@@ -39,7 +39,7 @@ def verify(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> 
     verdict = check_run(gather(folder, initial_value, allow_stale_reads))
     try:
         write_verdict(folder if folder.is_dir() else folder.parent, verdict)
-    except OSError as error:  # the folder of a test often belongs to the root user of a container
+    except OSError as error:  # test output is often owned by a container's root user
         click.echo(f"Warning: cannot write {error.filename}: {error.strerror}.", err=True)
     table.show(verdict)
     raise SystemExit(0 if verdict.ok else 1)

@@ -1,7 +1,7 @@
-"""What the evidence of a run covers: the time, and the elections.
+"""What a run's evidence covers: the time span and the elections.
 
-A new leader may lack acknowledged writes. Only a read after its election can show that. So the checker reports an
-election without a later read as missing evidence. Only the end of a run needs no read.
+A new leader may lack acknowledged writes, and only a read after its election can reveal that. The checker therefore
+reports an election that no read follows as missing evidence, unless it happened while the run was ending.
 """
 
 from raft_zmq.events import BecameLeader, CoreEvent, Event, NodeStopped, SteppedDown
@@ -13,7 +13,7 @@ from raftlab.checker.words import clock
 
 
 def elections(run: Run) -> list[Line[BecameLeader]]:
-    """All elections in the order of time."""
+    """All elections in chronological order."""
     return sorted(run.of(BecameLeader), key=lambda line: line.ts)
 
 
@@ -32,7 +32,7 @@ def cover(run: Run) -> Coverage:
 
 
 def unread_leaders(run: Run) -> list[str]:
-    """Describe the elections after the last read, if one could have lost a write that nobody has read since."""
+    """Describe any elections after the last read, since they could have lost a write unnoticed."""
     reads = [one.call for one in run.histories.operations if one.op == "get" and one.result == "ok"]
     last_read, end = to_utc(run)(max(reads)) if reads else "", _end(run)
     last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients read nothing"
@@ -45,9 +45,9 @@ def unread_leaders(run: Run) -> list[str]:
 
 
 def _end(run: Run) -> str:
-    """The time at which the clients ended, if one command did all of the run and no fault began later.
+    """The time at which the clients finished, if a single command drove the whole run and no fault started later.
 
-    Otherwise the time at which the whole cluster began to stop; "" if a node still ran or was killed.
+    Otherwise, the time at which the cluster started shutting down; "" if a node was still running or was killed.
     """
     clients_end = cover(run).clients_end
     if run.repeat and all(fault.ts < clients_end for fault in run.faults):
@@ -57,7 +57,7 @@ def _end(run: Run) -> str:
 
 
 def _clean_end(log: NodeLog) -> str:
-    """The time at which the node began to stop; a leader transfers its leadership first."""
+    """The time at which the node started shutting down. A leader transfers leadership first."""
     if not log.events or not isinstance(log.events[-1].event, NodeStopped):
         return ""
     last = [(line.ts, line.event) for line in log.events if isinstance(line.event, CoreEvent)][-2:]

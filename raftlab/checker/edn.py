@@ -19,11 +19,11 @@ _INTEGER = re.compile(r"[+-]?\d+N?")
 _NAMES: dict[str, Any] = {"nil": None, "true": True, "false": False}
 _ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 _ESCAPED = {"t": "\t", "r": "\r", "n": "\n"}
-_SKIP = object()  # the next value does not count
+_SKIP = object()  # marks the next value as discarded
 
 
 def read_edn(text: str) -> Iterator[Any]:
-    """Yield the values: a map as dict, other collections as lists, and a keyword as text without its colon.
+    """Yield the top-level values. Maps become dicts, other collections lists, and keywords strings without the colon.
 
     Raises ValueError.
     """

@@ -22,11 +22,11 @@ E = TypeVar("E", bound=Event)
 Model = Literal["register", "counter", "set"]
 
 ANY_VALUE = "any"  # as the initial value
-NO_EFFECT = "no effect: "  # begins the effect of a fault that did not act as planned
+NO_EFFECT = "no effect: "  # prefix of the effect of a fault that did not work as planned
 
 
 class NodeLog(msgspec.Struct):
-    """The log file of one node. `other_lines` are not events, `invalid_events` have wrong fields."""
+    """A node's log file. `other_lines` are not events, and `invalid_events` have invalid fields."""
 
     node: str
     lines: int = 0
@@ -36,10 +36,11 @@ class NodeLog(msgspec.Struct):
 
 
 class Histories(msgspec.Struct, dict=True):
-    """All operations that the clients recorded; `error` says why they cannot be checked, if so.
+    """All operations that the clients recorded. If they cannot be checked, `error` says why.
 
-    `model` is what a key is, and `initial_value` what it holds at first; None: it does not exist. `limit` says what the
-    check of single keys does not cover. `has_primary`: only one node at a time executes reads, and it has all data.
+    `model` is the data type of each key, and `initial_value` its initial value (None: the key does not exist). `limit`
+    describes what checking keys individually does not cover. `has_primary` means that only one node serves reads at a
+    time, and that it has all data.
     """
 
     operations: list[Operation] = []
@@ -52,7 +53,7 @@ class Histories(msgspec.Struct, dict=True):
 
     @cached_property
     def weighed(self) -> Weighed:
-        """Whether each key is linearizable, and which responses of the server are ambiguous."""
+        """Whether each key is linearizable, and which server responses are ambiguous."""
         if self.model != "register":
             return Weighed([], self.operations)
         if self.initial_value is None:
@@ -70,14 +71,14 @@ class Histories(msgspec.Struct, dict=True):
         return [verdict.explanation for verdict in self.verdicts if verdict.explanation]
 
     def durability(self, loss: Loss) -> Durability:
-        """Whether the key has lost a write for good, or one node was only behind."""
-        if not loss.read.node and not self.by_jepsen:  # the client of this project reads what a quorum has
+        """Whether the key permanently lost a write, or a node was merely lagging."""
+        if not loss.read.node and not self.by_jepsen:  # this project's client performs quorum reads
             return Durability(None if loss.shown_by else loss)
         return durability(loss, self.by_key[loss.read.key], self._nodes, self._last_write)
 
     @cached_property
     def by_key(self) -> dict[str, list[Operation]]:
-        """The operations on each key, in the order of their calls."""
+        """The operations on each key, in call order."""
         keys: dict[str, list[Operation]] = defaultdict(list)
         for one in self.weighed.operations:
             keys[one.key].append(one)
@@ -86,7 +87,7 @@ class Histories(msgspec.Struct, dict=True):
     @cached_property
     def _nodes(self) -> float:
         if self.by_jepsen:
-            return math.inf  # unknown, so no reads are those of a majority
+            return math.inf  # unknown, so no set of reads counts as a majority
         return 1 if self.has_primary else len({one.node for one in self.operations})
 
     @cached_property
@@ -102,12 +103,12 @@ class Histories(msgspec.Struct, dict=True):
 
 
 class Fault(msgspec.Struct, frozen=True):
-    """A line of faults.jsonl: an experiment did this to `nodes` from `ts` to `end_ts`, "" if it did not end.
+    """A line of faults.jsonl: a fault applied to `nodes` from `ts` to `end_ts` ("" if it never ended).
 
     `peers` are the nodes that a network fault separates from the node, if its log shows the fault. `effect` is what the
-    fault did, if the experiment knows it: "held back 312 messages of n1". `unsynced` are the nodes that lost data with
-    their power, and the times of their last syncs, "" without any. `acted` is the part of its time in which the fault
-    certainly acted, if this is known: to install it and to undo it takes time.
+    fault did, if known: "held back 312 messages involving n1". `unsynced` maps the nodes that lost data in a power
+    failure to their last sync times ("" if none). `acted` is the interval in which the fault was definitely active, if
+    known, since installing and clearing it take time.
     """
 
     ts: str
@@ -123,7 +124,7 @@ class Fault(msgspec.Struct, frozen=True):
 
 
 class RaftLog(msgspec.Struct, frozen=True):
-    """The newest entries of a simulated node, from `first_index` on: index, term and command."""
+    """A simulated node's most recent entries, starting at `first_index`, as (index, term, command)."""
 
     node: str
     role: str  # or "down"
@@ -134,9 +135,9 @@ class RaftLog(msgspec.Struct, frozen=True):
 
 
 class Simulated(msgspec.Struct, frozen=True):
-    """What the simulator found: it checks the rules after every step of a node, and stops at the first violation.
+    """The simulator's result. It checks the rules after every node step, and stops at the first violation.
 
-    `smallest_faults` are the steps that are enough to break an experiment; None if it has not failed.
+    `smallest_faults` is a minimal set of steps that makes the experiment fail; None if it did not fail.
     """
 
     steps: int
@@ -155,24 +156,24 @@ class Expectation(msgspec.Struct, frozen=True):
 
 
 class Primary(msgspec.Struct, frozen=True):
-    """The only line of primary.json: the server has a primary, and its replicas do not vote about writes.
+    """The contents of primary.json: the server has a primary, and its replicas do not vote on writes.
 
-    `asynchronous` is whether the last acknowledged writes may be lost with it.
+    `asynchronous` means that a failover may lose the most recently acknowledged writes.
     """
 
     asynchronous: bool = False
 
 
 class Promises(msgspec.Struct, frozen=True):
-    """The only line of promises.json: the server documents that its reads can be stale."""
+    """The contents of promises.json: the server documents that its reads can be stale."""
 
     stale_reads: bool = False
 
 
 class Run(msgspec.Struct):
-    """All files of one run. `client` has the log lines of the client, `repeat` is the command that runs it again.
+    """All files of a run. `client` holds the client's log lines, and `repeat` is the command that reruns it.
 
-    `outputs` has the files with what the nodes of a server under test printed, by node. Such nodes log no events.
+    `outputs` maps each node of a server under test to its output file. Such nodes log no events.
     """
 
     logs: list[NodeLog] = []
@@ -180,7 +181,7 @@ class Run(msgspec.Struct):
     faults: list[Fault] = []
     expectations: list[Expectation] = []
     repeat: str = ""
-    zero_ts: str = ""  # when the first step of its experiment began
+    zero_ts: str = ""  # when the experiment's first step started
     client: list[str] | None = None
     simulated: Simulated | None = None
     primary: Primary | None = None
@@ -189,9 +190,9 @@ class Run(msgspec.Struct):
 
     @property
     def has_only_history(self) -> bool:
-        """Whether another program recorded the run, and nothing but the operations of its clients."""
+        """Whether the run was recorded by another program and consists only of a client history."""
         return bool(self.histories.operations) and not self.logs and self.client is None and self.simulated is None
 
     def of(self, kind: type[E]) -> Iterator[Line[E]]:
-        """Return the lines of all nodes with events of this kind."""
+        """Return all nodes' lines that contain this kind of event."""
         return (line for log in self.logs for line in log.events if has(line, kind))

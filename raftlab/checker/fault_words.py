@@ -1,4 +1,4 @@
-"""The faults of a run, and sentences about those that acted before a violation."""
+"""A run's faults, and descriptions of those that preceded a violation."""
 
 from collections.abc import Iterator
 from itertools import zip_longest
@@ -10,9 +10,9 @@ from raftlab.actions import ACTIONS, ENDS_PROCESS
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.words import clock, listed
 
-FAULTS_MAX = 3  # shown for one violation: the latest ones
+FAULTS_MAX = 3  # the most recent faults shown for a violation
 
-SHAPES = {  # of partitions
+SHAPES = {  # partition topologies
     "ring": "Each node could reach only its two neighbors",
     "bridge": "Only one node could reach both halves",
     "all": "No node could reach any other",
@@ -35,7 +35,7 @@ def _injected(run: Run) -> Iterator[Fault]:
 
 
 def _killed(run: Run) -> Iterator[Fault]:
-    """Find processes that ended without their last line. The first node that lost the connection shows when."""
+    """Find processes that exited without a final log line. The first peer to lose its connection shows when."""
     for log in run.logs:
         for last, following in zip_longest(log.events, log.events[1:]):
             if following and following.process == last.process:
@@ -44,7 +44,7 @@ def _killed(run: Run) -> Iterator[Fault]:
             if isinstance(end, NodeStopped) or (isinstance(end, FaultInjected) and end.kind in ENDS_PROCESS):
                 continue
             end_ts = following.ts if following else ""
-            # Nodes that lost the connection for a moment are connected again.
+            # Nodes that lost the connection only briefly have since reconnected.
             connections = {
                 line.node: line
                 for line in run.of(PeerEvent)
@@ -56,7 +56,7 @@ def _killed(run: Run) -> Iterator[Fault]:
 
 
 def faults_before(run: Run, ts: str) -> list[str]:
-    """Describe the faults that acted at this time, or else the latest ones before it, in the order of time."""
+    """Describe the faults active at this time, or else the most recent earlier ones, in chronological order."""
     # A run can stop before the planned end of a fault.
     begun = [replace(one, end_ts="") if one.end_ts > ts else one for one in faults_of(run) if one.ts <= ts]
     acting = [one for one in begun if not one.end_ts]
@@ -72,7 +72,8 @@ def describe(fault: Fault) -> str:
         return f"{_partition(fault)} {time}."
     if fault.action in ("kill", "lose_disk"):
         time = f"at {clock(fault.ts)}" + (f" and restarted at {clock(fault.end_ts)}" if fault.end_ts else "")
-    done = ACTIONS[fault.action].done if fault.action in ACTIONS else fault.action  # of a newer version
+    # Unknown actions come from a newer version
+    done = ACTIONS[fault.action].done if fault.action in ACTIONS else fault.action
     were = "was" if len(fault.nodes) == 1 else "were"
     return f"{listed(fault.nodes)} {were} {done} {time}."
 

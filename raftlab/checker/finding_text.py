@@ -1,4 +1,4 @@
-"""Render findings as text. A sentence states what the evidence proves; what may be behind it is a fixed list."""
+"""Render findings as text. The headline states what the evidence proves; possible causes come from a fixed list."""
 
 import signal
 from collections.abc import Iterable, Sequence
@@ -16,7 +16,7 @@ from raftlab.texts import Text
 
 
 class Kind(NamedTuple):
-    """What is the same for all findings with one ID."""
+    """The text shared by all findings with the same ID."""
 
     title: str
     usual_causes: tuple[str, ...]
@@ -25,7 +25,7 @@ class Kind(NamedTuple):
 MIXED_UP = "Responses to concurrent requests are mixed up."
 RETRIED = "A retried request is applied twice."
 
-# The most serious first. A crash or a misrouted response also causes the symptoms below it.
+# Most serious first. A crash or a misrouted response also causes the symptoms listed below it.
 KINDS: dict[type[f.Finding], Kind] = {
     f.MisroutedResponse: Kind(
         "A client gets the response to another request",
@@ -103,7 +103,7 @@ KINDS: dict[type[f.Finding], Kind] = {
 
 
 def render(finding: f.Finding, to_utc: Utc) -> Violation:
-    """The finding with its sentences. `to_utc` converts the times of the history."""
+    """Render the finding as a violation. `to_utc` converts history timestamps."""
     (title, causes), at_ns = KINDS[type(finding)], _moment_ns(finding)
     return Violation(
         finding=finding,
@@ -122,7 +122,7 @@ def not_linearizable(found: Explanation, to_utc: Utc) -> Violation:
 
 
 def by_severity(violations: Sequence[Violation]) -> list[int]:
-    """The positions of the violations, the most serious finding first. Equal ones keep their order."""
+    """The indexes of the violations, most serious first. The sort is stable."""
     ranks: dict[type, int] = {kind: rank for rank, kind in enumerate(KINDS)}
     return sorted(range(len(violations)), key=lambda at: ranks.get(type(violations[at].finding), len(ranks)))
 

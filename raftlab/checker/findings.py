@@ -1,7 +1,7 @@
 """Findings: what a run proves about a server, as data with a stable ID and its evidence.
 
-`anomalies.py` derives them from a history, and experiments add those that need the faults or the processes. They are
-rendered only in `finding_text.py`. In JSON, the field `id` names the class. Times are on the clock of the history.
+`anomalies.py` derives findings from a history, and experiments add those that depend on faults or processes. Only
+`finding_text.py` renders them. In JSON, the `id` field identifies the class. Times use the history's clock.
 """
 
 import msgspec
@@ -17,9 +17,9 @@ class _Finding(msgspec.Struct, frozen=True, tag_field="id"):
 
 
 class LostWrite(_Finding, frozen=True, tag="lost-write"):
-    """From `read` on, the key lacks an acknowledged write: the only one of `writes`, or one of several.
+    """From `read` onward, the key lacks an acknowledged write, which is one of `writes`.
 
-    Of a counter, `writes` is empty: its value does not show which increment is missing.
+    For a counter, `writes` is empty, because the value does not show which increment is missing.
     """
 
     read: Operation
@@ -27,7 +27,7 @@ class LostWrite(_Finding, frozen=True, tag="lost-write"):
 
 
 class StaleRead(_Finding, frozen=True, tag="stale-read"):
-    """`read` misses one of `writes`, which had been acknowledged, or returned by `earlier_read`, before it began."""
+    """`read` misses one of `writes`, which was acknowledged or returned by `earlier_read` before `read` started."""
 
     read: Operation
     writes: tuple[Operation, ...]
@@ -62,7 +62,7 @@ class DuplicateWrite(_Finding, frozen=True, tag="duplicate-write"):
 
 
 class CounterOutOfRange(_Finding, frozen=True, tag="counter-out-of-range"):
-    """The increments that may precede `read` add up to between `low` and `high`, and it returned something else."""
+    """`read` returned a value outside `low` to `high`, the possible sums of the increments that may precede it."""
 
     read: Operation
     low: int
@@ -72,7 +72,7 @@ class CounterOutOfRange(_Finding, frozen=True, tag="counter-out-of-range"):
 class NotLinearizable(_Finding, frozen=True, tag="not-linearizable"):
     """The response to `operation` is the first that fits no order of the operations on its key.
 
-    The earlier ones fit an order that ends with `value` (None: no key; UNSET: unknown), as `involved` show.
+    The earlier responses fit an order that ends with `value` (None: no key; UNSET: unknown), as `involved` shows.
     """
 
     operation: Operation
@@ -81,7 +81,7 @@ class NotLinearizable(_Finding, frozen=True, tag="not-linearizable"):
 
 
 class WriteWithoutQuorum(_Finding, frozen=True, tag="write-without-quorum"):
-    """`nodes` acknowledged `count` writes that began and ended while a fault separated them from every quorum."""
+    """`nodes` acknowledged `count` writes that started and finished while they could not reach a quorum."""
 
     nodes: tuple[str, ...]
     count: int
@@ -96,7 +96,7 @@ class SplitBrain(_Finding, frozen=True, tag="split-brain"):
 
 
 class NodeCrashed(_Finding, frozen=True, tag="node-crashed"):
-    """The node exited although the lab had not stopped it. A negative code is a signal. `output` is what it printed."""
+    """The node exited without being stopped by the lab. A negative exit code is a signal number."""
 
     node: str
     exit_code: int

@@ -1,4 +1,4 @@
-"""Read the files of a run into facts. The checks come later."""
+"""Read a run's files into facts, without checking them."""
 
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -19,26 +19,26 @@ Kind = TypeVar("Kind", bound=msgspec.Struct)
 
 CLIENT_LOG = "client.log"
 JEPSEN_LOG = "jepsen.log"
-OUTPUT = ".out"  # suffix of the files with the output of a server under test
+OUTPUT = ".out"  # suffix of the output files of a server under test
 FAULTS_FILE = "faults.jsonl"  # written by `raftlab experiment run`, like the next two
-PRIMARY_FILE = "primary.json"  # only of a server with a primary
-PROMISES_FILE = "promises.json"  # only of a server that promises less than linearizability
+PRIMARY_FILE = "primary.json"  # only for a server with a primary
+PROMISES_FILE = "promises.json"  # only for a server that guarantees less than linearizability
 EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
-REPEAT_FILE = "repeat.txt"  # the command that did all of the run, so it can repeat it
+REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
 MESSAGES_FILE = "messages.jsonl"
 REPORT_FILE = "report.html"
 
 
 def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bool = False) -> Run:
-    """Read the folder, or a history alone. Raises SettingsError if a file cannot be read."""
+    """Read a run's directory or a single history file. Raises SettingsError if a file cannot be read."""
     try:
         histories = read_histories([folder] if folder.is_file() else find_histories(folder), initial_value)
         if folder.is_file() and not histories.operations:
             raise SettingsError(histories.error)
         run = Run(histories=histories, allows_stale_reads=allow_stale_reads)
-        if folder.is_dir() and not histories.by_jepsen:  # the other files of Jepsen are in its own formats
+        if folder.is_dir() and not histories.by_jepsen:  # Jepsen's other files use its own formats
             _read_folder(folder, run)
     except OSError as error:
         raise SettingsError(f"Cannot read {error.filename}: {error.strerror}. Check the file's permissions.") from None
@@ -47,7 +47,7 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
 
 def _read_folder(folder: Path, run: Run) -> None:
     run.logs = [read_node_log(path.stem, read_lines(path)) for path in node_files(folder)]
-    if not any(log.events for log in run.logs):  # otherwise, such a file is unrelated: nohup.out
+    if not any(log.events for log in run.logs):  # otherwise such files are unrelated, like nohup.out
         run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
         if not run.outputs and not find_histories(folder):
             reject_misplaced(folder)
@@ -66,7 +66,7 @@ def _read_folder(folder: Path, run: Run) -> None:
 
 
 def read_output(path: Path) -> Iterator[dict[str, Any]]:
-    """Each line of a server under test, as the event `message`. JSON becomes a message with fields."""
+    """Yield each output line of a server under test as a `message` event. JSON lines keep their fields."""
     with path.open(encoding="utf-8", errors="replace", newline="\n") as file:
         for line in file:
             ts, _, text = line.rstrip().partition(" ")
@@ -76,7 +76,7 @@ def read_output(path: Path) -> Iterator[dict[str, Any]]:
 
 
 def node_files(folder: Path) -> list[Path]:
-    """The logs of the nodes, without those of other containers in the same pod: raft-0.init.log beside raft-0.log."""
+    """The node logs, excluding those of other containers in the same pod, such as raft-0.init.log."""
     paths = matching(folder, "*.log")
     names = {path.stem for path in paths}
     return [
@@ -105,19 +105,19 @@ def read_node_log(node: str, lines: Iterable[TextLine]) -> NodeLog:
             process += 1
         if isinstance(line.event, NodeStarted):
             incarnation = line.event.incarnation
-        repaired = isinstance(line.event, StorageRepaired)  # a process logs this before its start
+        repaired = isinstance(line.event, StorageRepaired)  # a process logs this before node_started
         line.place, line.process, line.incarnation = place, process, incarnation
         log.events.append(line)
     return log
 
 
 def read_faults(folder: Path) -> list[Fault]:
-    """Read the faults of an experiment in the order of time."""
+    """Read an experiment's faults in chronological order."""
     return sorted(_decode_lines(folder / FAULTS_FILE, Fault), key=lambda fault: fault.ts)
 
 
 def _decode_lines(path: Path, kind: type[Kind]) -> list[Kind]:
-    """Decode each line; none without the file. Raises SettingsError."""
+    """Decode each line; empty if the file does not exist. Raises SettingsError."""
     found = []
     for place, text in read_lines(path) if path.exists() else []:
         try:

@@ -1,4 +1,4 @@
-"""Find the histories in a folder, and read them in the format that they have."""
+"""Find the histories in a directory, and read each in its own format."""
 
 from collections.abc import Sequence
 from itertools import chain
@@ -11,14 +11,14 @@ from raftlab.checker.jepsen_file import is_jepsen
 from raftlab.checker.linearizability import HistoryError, read_history
 from raftlab.checker.lines import matching, read_lines, read_objects
 
-HISTORY = "history.jsonl"  # what the clients have seen
-HISTORIES = ("history*.jsonl", "history*.edn", "history*.json")  # the last two are of Jepsen or Maelstrom
-TEXT_HISTORY = "history.txt"  # Jepsen writes it beside history.edn, without the times
+HISTORY = "history.jsonl"  # the operations that the clients observed
+HISTORIES = ("history*.jsonl", "history*.edn", "history*.json")  # the last two come from Jepsen or Maelstrom
+TEXT_HISTORY = "history.txt"  # Jepsen writes this next to history.edn, without timestamps
 DEPTH_MAX = 2  # of a history in Jepsen's store: store/NAME/TIME/history.edn
 
 
 def find_histories(folder: Path) -> list[Path]:
-    """The files with the operations of one run."""
+    """The history files of a run."""
     return [path for pattern in HISTORIES for path in matching(folder, pattern)] or matching(folder, TEXT_HISTORY)
 
 

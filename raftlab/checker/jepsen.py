@@ -1,4 +1,4 @@
-"""Translate the operations of Jepsen and Maelstrom into those of this project, whose values are strings."""
+"""Translate Jepsen and Maelstrom operations into this project's format, in which values are strings."""
 
 from collections.abc import Iterable, Sequence
 from pathlib import Path
@@ -16,7 +16,7 @@ from raftlab.checker.words import shortened
 from raftlab.history import Operation, Output, begin
 
 RESULTS: dict[str, Result] = {"ok": "ok", "fail": "fail", "info": "unknown"}
-READS, WRITES = ("read", "r", "get"), ("write", "w", "put")  # the last names are those of Porcupine and MIT's labs
+READS, WRITES = ("read", "r", "get"), ("write", "w", "put")  # the last names are used by Porcupine and MIT's labs
 ELLE = "elle-cli (https://github.com/ligurio/elle-cli)"
 TRANSACTIONS = f"Transactions were checked key by key only. To check their atomicity and isolation, use {ELLE}."
 
@@ -30,7 +30,7 @@ class Part(NamedTuple):
 
 
 class Exchange(NamedTuple):
-    """A part as it was invoked, and as it was completed if its result is ok."""
+    """A part's invocation, and its completion if the result is ok."""
 
     call: Call
     id: str | int
@@ -53,7 +53,7 @@ def read_jepsen(path: Path, initial_value: str | None = None) -> Histories:
 
 
 class Translator:
-    """Chooses strings for the values of one history, so that different values stay different: 4 is not "4"."""
+    """Maps a history's values to strings so that distinct values stay distinct: 4 is not "4"."""
 
     def __init__(self, exchanges: Sequence[Exchange]) -> None:
         requests = [exchange.request for exchange in exchanges]
@@ -78,7 +78,7 @@ class Translator:
             raise ValueError(f"the initial value `{edn}` is not valid for a {self.model}") from None
 
     def operation(self, exchange: Exchange) -> Operation:
-        """Each part of a transaction may take effect at any moment of it. Raises ValueError."""
+        """Each part of a transaction may take effect at any point during the transaction. Raises ValueError."""
         call, name, request, response = exchange
         try:
             begun = begin(call.begin.process, name, self._invocation(request), call.begin.time)
@@ -119,7 +119,7 @@ class Translator:
         return self._read(None if is_missing else response.value)
 
     def _read(self, value: Any) -> str | None:
-        """The value of a key. A set is a JSON array, and a list consists of what was appended."""
+        """Convert a key's value. A set becomes a JSON array, and a list the concatenation of its elements."""
         if self.model == "set":
             if not isinstance(value, list | None):
                 raise ValueError
@@ -137,20 +137,20 @@ def _are_strings(values: Iterable[Any]) -> bool:
 
 
 def _scalar(value: Any, is_text: bool = False) -> str:
-    """A single value. Strings get quotes, unless the history has only strings. Raises ValueError."""
+    """Convert a single value. Strings are quoted unless the history contains only strings. Raises ValueError."""
     if not isinstance(value, str | int | float):
         raise ValueError
     return str(value) if is_text else _element(value)
 
 
 def _element(value: Any) -> str:
-    """The value in JSON. Programs that convert a history can write 3 as 3.0, and not everywhere."""
+    """Encode the value as JSON. History converters sometimes write 3 as 3.0, and not consistently."""
     is_whole = isinstance(value, float) and value.is_integer()
     return msgspec.json.encode(int(value) if is_whole else value).decode()
 
 
 def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
-    # An element of a set can be a pair itself, so only its reads show whether there are keys.
+    # A set element can itself be a pair, so only the reads reveal whether the history has keys.
     has_adds = any(call.begin.f == "add" for call in calls)
     reads = [call for call in calls if has_adds and call.begin.f in READS]
     has_keys = any(_has_key(call.begin) for call in reads or calls)
@@ -180,7 +180,7 @@ def _is_name(value: Any) -> bool:
 
 
 def _has_key(entry: Entry) -> bool:
-    """Whether the value has the key in front, as in `jepsen.independent`. The two values of a swap are a pair too."""
+    """Whether the value is prefixed with a key, as in `jepsen.independent`. A cas's arguments are also a pair."""
     if _is_transaction(entry) or not _is_pair(entry.value):
         return False
     return entry.f != "cas" or _is_pair(entry.value[1])

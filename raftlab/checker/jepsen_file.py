@@ -1,6 +1,6 @@
-"""Read the entries of a history of Jepsen or Maelstrom (https://github.com/jepsen-io/history): EDN, JSON or text.
+"""Read a Jepsen or Maelstrom history (https://github.com/jepsen-io/history) in EDN, JSON or text format.
 
-An operation has two entries there: its invocation and its completion.
+Each operation has two entries: its invocation and its completion.
 """
 
 import re
@@ -15,13 +15,13 @@ from raftlab.checker.edn import read_edn
 from raftlab.checker.lines import json_object, read_lines, read_objects
 from raftlab.history import Int64
 
-ENTRY_NS = 1_000_000  # from one entry to the next, if they have no times
-# A line of history.txt. After the value, it can have an error, which is not EDN and can have more lines.
+ENTRY_NS = 1_000_000  # spacing between entries that have no timestamps
+# A line of history.txt. The value may be followed by an error, which is not EDN and may span several lines.
 TEXT_ENTRY = re.compile(r"\s*(?P<process>\d+|:\S+)\s+:(?P<type>invoke|ok|fail|info)\s+:?(?P<f>\S+)\s+(?P<value>.+)")
 
 
 class Entry(msgspec.Struct):
-    """An entry of a history. The `process` of a client is a number, that of a fault a name."""
+    """A history entry. `process` is a number for a client, and a name for the nemesis."""
 
     type: Literal["invoke", "ok", "fail", "info"]
     process: Any
@@ -32,7 +32,7 @@ class Entry(msgspec.Struct):
 
 
 class Call(msgspec.Struct):
-    """The invocation of an operation, with its position, and its completion, if the history has it."""
+    """An operation's invocation, its position, and its completion if the history contains one."""
 
     number: int
     begin: Entry
@@ -40,7 +40,7 @@ class Call(msgspec.Struct):
 
 
 def is_jepsen(path: Path) -> bool:
-    """Whether the file is such a history, and not one of this project."""
+    """Whether the file is a Jepsen history rather than one in this project's format."""
     if path.suffix.lower() == ".edn" or _is_text(path):
         return True
     _, text = next(read_objects(path), ("", ""))
@@ -48,8 +48,8 @@ def is_jepsen(path: Path) -> bool:
 
 
 def read_calls(path: Path) -> list[Call]:
-    """The operations of the clients. Raises ValueError, RecursionError and msgspec.DecodeError."""
-    entries = msgspec.convert(_values(path), list[Entry], strict=False)  # 5.0 is a time, too
+    """The client operations. Raises ValueError, RecursionError or msgspec.DecodeError."""
+    entries = msgspec.convert(_values(path), list[Entry], strict=False)  # accepts times such as 5.0
     _separate_times(entries)
     calls: list[Call] = []
     latest: dict[int, Call] = {}  # a client has only one operation at a time
@@ -71,7 +71,7 @@ def read_calls(path: Path) -> list[Call]:
 
 
 def _separate_times(entries: Sequence[Entry]) -> None:
-    """Give each entry a time of its own. Entries with equal times, or without any, happened in the file's order."""
+    """Give each entry a distinct time. Entries with equal or missing times are taken to be in file order."""
     if any(entry.time < 0 for entry in entries):
         for number, entry in enumerate(entries):
             entry.time = number * ENTRY_NS

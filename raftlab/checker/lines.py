@@ -14,11 +14,11 @@ from raft_zmq.text_file import HEAD_BYTES, check_unpacked, encoding_of, not_text
 # `kubectl logs --timestamps` adds this prefix to each line: RFC 3339, then a space.
 _STAMP = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d) ")
 
-TextLine = tuple[str, str]  # its place, for example "raft-0.log:12", and the text
+TextLine = tuple[str, str]  # the location, such as "raft-0.log:12", and the text
 
 
 def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
-    """Yield the lines without the timestamps of kubectl; `blank` includes empty lines.
+    """Yield the lines without kubectl's timestamps. With `blank`, empty lines are included.
 
     Bytes that are not UTF-8 become surrogates, which `text_problem` finds. Raises SettingsError for a compressed file.
     """
@@ -29,13 +29,13 @@ def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
     with path.open(encoding=encoding, errors="surrogateescape" if encoding == "utf-8-sig" else "replace") as file:
         name = path.name
         for number, line in enumerate(file, start=1):
-            text = (_STAMP.sub("", line) if line[0] in "12" else line).rstrip()  # of the year
+            text = (_STAMP.sub("", line) if line[0] in "12" else line).rstrip()  # the first digit of the year
             if text or blank:
                 yield f"{name}:{number}", text
 
 
 def read_objects(path: Path) -> Iterator[TextLine]:
-    """Yield the lines of a file, or the JSON objects of one with a list. Raises SettingsError."""
+    """Yield the lines of a file, or its elements if it is a JSON array. Raises SettingsError."""
     _, first = next(read_lines(path), ("", ""))
     if not first.startswith("["):
         yield from read_lines(path)

@@ -1,4 +1,4 @@
-"""Log lines of nodes with their events (raft_zmq/events.py)."""
+"""Parse node log lines into events (raft_zmq/events.py)."""
 
 from typing import Any, Generic, TypeGuard, TypeVar
 
@@ -12,7 +12,7 @@ E_co = TypeVar("E_co", bound=Event, covariant=True)
 
 
 class _Head(msgspec.Struct):
-    """The fields of all lines that the checker uses."""
+    """The fields common to all lines that the checker uses."""
 
     ts: str
     node: str
@@ -21,10 +21,10 @@ class _Head(msgspec.Struct):
 
 
 class Line(msgspec.Struct, Generic[E_co]):
-    """A line. `place` is its file name and line number, and `raw` has all its fields.
+    """A log line. `place` is its file name and line number, and `raw` contains all its fields.
 
-    `process` counts the processes of the node from 1; it is 0 if the log begins after the start of the process.
-    `incarnation` is the ID of its data directory, if the log contains it.
+    `process` numbers the node's processes from 1; it is 0 if the log starts after the process did. `incarnation` is the
+    ID of the node's data directory, if the log contains it.
     """
 
     ts: str
@@ -44,7 +44,7 @@ def has(line: Line[Event], kind: type[E]) -> TypeGuard[Line[E]]:
 def decode_line(text: str) -> Line[Event] | None:
     """Decode the line; None if it is not an event. Raises msgspec.ValidationError if a field is invalid.
 
-    An unknown event, maybe of a newer version, is only an `Event`.
+    An unknown event, perhaps from a newer version, is decoded as a plain `Event`.
     """
     fields = json_object(text)
     if fields is None or "event" not in fields:

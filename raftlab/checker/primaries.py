@@ -1,4 +1,4 @@
-"""A primary whose replicas only follow: what it loses is counted, and explained without votes and terms."""
+"""Summaries for primary-replica databases, which count lost writes and do not mention votes or terms."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
@@ -11,9 +11,9 @@ STALE_MIN_S = 0.05  # less staleness is within the network latency
 
 
 def summary(run: Run, lost: int, checked: int) -> str:
-    """What clients saw: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s stale".
+    """Summarize what clients observed: "315 of 2,751 acknowledged writes lost, reads up to 2.1 s stale".
 
-    The outage of the whole database is left to the experiment, which knows when its faults began.
+    The experiment reports the overall outage, because it knows when its faults started.
     """
     operations = run.histories.weighed.operations
     age_s = oldest_read_s(operations)
@@ -26,13 +26,13 @@ def summary(run: Run, lost: int, checked: int) -> str:
 
 
 def _gap_s(writes: Sequence[Operation], run: Sequence[Operation]) -> float:
-    """The longest time without one of these acknowledgments, while the run had some."""
+    """The longest gap between these acknowledgments, within the span of the run's acknowledgments."""
     ends = sorted(one.end for one in (*writes, *run[:1], *run[-1:]))
     return max((after - before for before, after in pairwise(ends)), default=0.0) / 1e9
 
 
 def oldest_read_s(operations: Iterable[Operation]) -> float:
-    """How long a newer value had been acknowledged when a read returned an old one. Lost values do not count."""
+    """The maximum staleness: how long before a read a newer value had been acknowledged. Lost values do not count."""
     keys: dict[str, list[Operation]] = defaultdict(list)
     for one in operations:
         if one.result == "ok":

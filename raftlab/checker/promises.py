@@ -1,4 +1,4 @@
-"""What the checks of a history promise depends on the run: a pass must not claim more than was checked."""
+"""The guarantee that a history check verifies depends on the run. A pass must not claim more than was checked."""
 
 from msgspec.structs import replace
 
@@ -29,7 +29,7 @@ OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read retur
 
 
 def as_promised(rule: Rule, run: Run) -> Rule:
-    """The rule as it was checked in this run. A database with a primary gets no sections of the Raft paper."""
+    """The rule as checked in this run. References to the Raft paper are dropped for a database with a primary."""
     if rule is LINEARIZABILITY:
         rule = WITH_STALE_READS if run.allows_stale_reads else OF_PRIMARY if run.primary else rule
         rule = OF_MODEL.get(run.histories.model, rule)

@@ -1,4 +1,4 @@
-"""Print the verdict: a table of all checks, an explanation of each broken rule, and what the evidence covers."""
+"""Print the verdict: a table of all checks, an explanation of each violated rule, and what the evidence covers."""
 
 import datetime
 import os
@@ -18,20 +18,20 @@ from raftlab.checker.words import capitalized, clock, counted
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
 RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
 PLAIN_WIDTH = 80  # columns, if the output is not a terminal
-TEXT_WIDTH_MIN = 20  # beside a label, in a very narrow terminal
-UNIT = re.compile(r"(?<=\d) s\b")  # stays on the line of its number
+TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
+UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number
 GLUE = "\N{NO-BREAK SPACE}"
 CONTINUED = " \\"
 
 
 def new_console(*, soft_wrap: bool = False) -> Console:
-    """A console for the output of commands, as wide as the terminal or as COLUMNS says."""
+    """A console for command output. Its width comes from the terminal or from COLUMNS."""
     has_width = sys.stdout.isatty() or "COLUMNS" in os.environ
     return Console(highlight=False, width=None if has_width else PLAIN_WIDTH, soft_wrap=soft_wrap)
 
 
 def print_wrapped(console: Console, text: str, label: Text | str = "", style: str = "") -> None:
-    """Print the text beside the label. Lines break only between words, so a path or a URL stays whole."""
+    """Print the text next to the label. Lines break only between words, so paths and URLs stay intact."""
     _print_lines(console, _wrap(text, console.width - len(label)), label, style)
 
 
@@ -81,7 +81,7 @@ def _source(section: str) -> str:
 
 
 def explain(verdict: Verdict, console: Console) -> None:
-    """Print the first violation of each broken rule, in the order of time: the first one often causes the others."""
+    """Print the first violation of each rule, chronologically, because the first often causes the rest."""
     shown = {violation.rule: violation for violation in reversed(verdict.violations)}
     for violation in sorted(shown.values(), key=verdict.violations.index):
         show_violation(violation, verdict.coverage.begin, console, verdict.coverage.zero)
@@ -96,7 +96,7 @@ def explain(verdict: Verdict, console: Console) -> None:
 def show_violation(violation: Violation, begin: str, console: Console, zero: str = "") -> None:
     """Print one violation; `begin` is the start of the report's time axis, "" without a report.
 
-    With `zero`, times are seconds since then, as for the steps of an experiment and in the report.
+    With `zero`, times are shown as seconds since then, matching the experiment's steps and the report.
     """
     source = f" [{violation.finding.id}]" if violation.finding else _source(violation.section)
     head = f"{capitalized(violation.failure or violation.rule)}{source}"
@@ -112,7 +112,7 @@ def show_violation(violation: Violation, begin: str, console: Console, zero: str
 
 
 def _wrap_command(command: str, width: int) -> list[str]:
-    """Lines that a shell reads as one command. A break inside quotes would change it."""
+    """Wrap a command with shell line continuations. Commands with quotes stay on one line, to keep their meaning."""
     if len(command) <= width or any(quote in command for quote in "'\"\\"):
         return [command]
     *first, last = _wrap(command, width - len(CONTINUED))
@@ -143,13 +143,13 @@ def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, st
 
 
 def _seconds(begin: str, end: str) -> float:
-    """The time on the axis of the report, which begins at a whole millisecond."""
+    """The position on the report's time axis, which starts at a whole millisecond."""
     first, last = map(datetime.datetime.fromisoformat, (begin, end))
     return (last - first).total_seconds() + first.microsecond % 1000 / 1e6
 
 
 def covered(coverage: Coverage) -> Iterator[str]:
-    """Say which time the evidence covers."""
+    """Describe the time span that the evidence covers."""
     if not coverage.begin:
         return
     yield f"The logs cover {clock(coverage.begin)} to {clock(coverage.end)} UTC."

@@ -1,4 +1,4 @@
-"""The time axis of a run, for the logs of the nodes and for the operations of clients.
+"""A run's time axis, shared by the node logs and the client operations.
 
 `python -m client` records Unix times. Other programs may use any monotonic clock.
 """
@@ -21,11 +21,11 @@ _CLOCK = re.compile(r"\b\d\d:\d\d:\d\d\.\d{3}\b")
 
 
 def utc_offset_s(run: Run) -> tuple[float, bool]:
-    """Return what to add to the seconds of `call` and `return` to get Unix time, and whether it is exact.
+    """Return the offset from `call` and `return` (in seconds) to Unix time, and whether it is exact.
 
-    Without a clock that fits, the operations are placed as early as the logs allow. The first one began at the first
-    entry that a node applied after the cluster was created. If the log of a new leader is too short for some of the
-    acknowledged writes, these ended after its election.
+    If the clocks do not match, the operations are placed as early as the logs allow. The first operation is taken to
+    start at the first entry that a node applied after the cluster was created. If a new leader's log is too short to
+    contain some acknowledged writes, those writes must have finished after its election.
     """
     operations = run.histories.operations
     logged = [at for line in run.of(Event) if (at := unix_s(line))]
@@ -45,7 +45,7 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
 
 
 def to_utc(run: Run) -> Callable[[int], str]:
-    """Return a function that converts a time of the history to one as in the logs."""
+    """Return a function that converts a history time to a log timestamp."""
     offset_s, _ = utc_offset_s(run)
     return lambda moment_ns: utc(moment_ns / 1e9 + offset_s)
 
@@ -55,7 +55,7 @@ def unix_s(line: Line[Event]) -> float:
 
 
 def to_unix_s(ts: str) -> float:
-    """Convert a time as in the logs to Unix time; 0 if it is invalid."""
+    """Convert a log timestamp to Unix time; 0 if it is invalid."""
     try:
         return datetime.datetime.fromisoformat(ts).timestamp()
     except ValueError:
@@ -63,17 +63,17 @@ def to_unix_s(ts: str) -> float:
 
 
 def with_run_times(text: str, ts: str, at: float | None) -> str:
-    """Replace times of day by times of the run; `ts` and `at` are the same moment in both."""
+    """Replace times of day with run-relative times. `ts` and `at` are the same moment on both scales."""
     if at is None:
         return text
 
     def run_time(found: re.Match[str]) -> str:
         apart = to_unix_s(f"1970-01-01T{found[0]}Z") - to_unix_s(ts)
-        return seconds(at + (apart + DAY_S / 2) % DAY_S - DAY_S / 2)  # maybe over midnight
+        return seconds(at + (apart + DAY_S / 2) % DAY_S - DAY_S / 2)  # may span midnight
 
     return _CLOCK.sub(run_time, text)
 
 
 def seconds(at: float) -> str:
-    """A time of the run, rounded to milliseconds like the times of day; view.js writes it in the same way."""
+    """Format a run-relative time, rounded to milliseconds like times of day. view.js uses the same format."""
     return f"{math.floor(at * 1000 + 0.5 + ROUNDING_MS) / 1000:.3f} s"

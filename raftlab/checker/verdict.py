@@ -12,8 +12,8 @@
                  "detail": "…", "missing": [], "violations": 1}],
      "smallest_faults": ["kill of the leader"]}
 
-A violation that clients saw also has `finding`, such as {"id": "lost-write", "read": {…}, "writes": [{…}]}
-(findings.py). Violations are in the order of time. An unknown text is "", and an unknown number is 0.
+A violation that clients observed also has a `finding`, such as {"id": "lost-write", "read": {…}, "writes": [{…}]}
+(findings.py). Violations are in chronological order. Unknown strings are "", and unknown numbers are 0.
 """
 
 from typing import Literal
@@ -26,16 +26,16 @@ from raftlab.rules import Rule
 Status = Literal["pass", "fail", "inconclusive"]
 Result = Literal["passed", "failed", "inconclusive"]
 
-MISSING_MAX = 20  # shown for one check
-VIOLATIONS_MAX = 20  # kept for one check
+MISSING_MAX = 20  # shown per check
+VIOLATIONS_MAX = 20  # kept per check
 
 
 class Violation(msgspec.Struct, frozen=True, kw_only=True):
-    """A broken rule: one sentence about what happened, and sentences that explain it from the logs.
+    """A violated rule: one sentence about what happened, and an explanation based on the logs.
 
-    `rule_id` names the rule in raftlab/rules.py, which has the texts `rule`, `section`, `claim` and `failure`. `ts` is
-    the moment in UTC. `evidence` names the log lines. `repeat` is the command that runs the experiment again. If
-    clients saw it, the sentences are rendered from `finding`; `cause` is its `usual_causes` as one string.
+    `rule_id` identifies the rule in raftlab/rules.py, which supplies `rule`, `section`, `claim` and `failure`. `ts` is
+    the time in UTC, `evidence` lists log lines, and `repeat` is the command that reruns the experiment. If clients
+    observed the violation, the sentences are rendered from `finding`, and `cause` is `usual_causes` as one string.
     """
 
     rule_id: str = ""
@@ -57,7 +57,7 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def of(rule: Rule, violation: Violation) -> Violation:
-    """The violation with the texts of its rule."""
+    """Fill in the violation's descriptions from its rule."""
     texts = {"rule": rule.title, "section": rule.section, "claim": rule.claim}
     return msgspec.structs.replace(violation, rule_id=rule.id, failure=violation.failure or rule.failure, **texts)
 
@@ -82,11 +82,11 @@ class Check(msgspec.Struct, frozen=True, kw_only=True):
     checked: int
     detail: str
     missing: tuple[str, ...] = ()
-    violations: int = 0  # all of them, although the verdict has only the first ones
+    violations: int = 0  # the total, although the verdict lists only the first ones
 
 
 class Coverage(msgspec.Struct, frozen=True, kw_only=True):
-    """The time that the logs and the operations of clients cover, in UTC. `zero` is shown as 0 s, if it is known."""
+    """The UTC time spans that the logs and client operations cover. `zero`, if known, is displayed as 0 s."""
 
     begin: str = ""
     end: str = ""
@@ -103,8 +103,8 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     violations: tuple[Violation, ...]
     coverage: Coverage
     checks: tuple[Check, ...]
-    not_checked: tuple[str, ...] = ()  # rules that need the log events of nodes, if there are none
-    smallest_faults: tuple[str, ...] | None = None  # enough to break an experiment, if it failed in the simulator
+    not_checked: tuple[str, ...] = ()  # rules that need node log events, when there are none
+    smallest_faults: tuple[str, ...] | None = None  # a minimal failing set, if the experiment failed in the simulator
 
 
 def to_check(rule: Rule, checked: Checked) -> Check:

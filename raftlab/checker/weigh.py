@@ -1,7 +1,8 @@
-"""Sets aside responses whose meaning server.yaml may describe wrongly, so that they cause no false failure.
+"""Set aside responses that server.yaml may describe incorrectly, so that they cannot cause a false failure.
 
-A response is ambiguous if it is unlike those whose meaning the history proves: a write that a read returns succeeded,
-and a key that nobody has written is missing. If the history is correct without these responses, it is inconclusive.
+A response is ambiguous if it differs from those whose meaning the history proves: a write succeeded if a read returns
+it, and a key is missing if nobody has written it. If the history is valid only without the ambiguous responses, the
+result is inconclusive.
 """
 
 import re
@@ -17,9 +18,10 @@ from raftlab.checker.words import counted, listed, shortened
 from raftlab.history import Operation
 
 STATUS = re.compile(r"status \d+")
-VARIABLE = re.compile(r"[^\s\"'{}\[\]:,=]*\d[^\s\"'{}\[\]:,=]*")  # a number, an address, an ID: not the same each time
+# A number, address or ID that varies between responses
+VARIABLE = re.compile(r"[^\s\"'{}\[\]:,=]*\d[^\s\"'{}\[\]:,=]*")
 PROVEN_MIN = 5  # responses that establish the usual form
-FORMS_SHARE_MAX = 0.25  # if responses with the same meaning differ more, a new form is no sign
+FORMS_SHARE_MAX = 0.25  # if equivalent responses vary more than this, a new form means nothing
 
 ASK = {
     "done": "counts as success, but no read returns the write",
@@ -29,9 +31,9 @@ ASK = {
 
 
 class Weighed(NamedTuple):
-    """The result for each key, the operations without the effect of ambiguous responses, and what to ask the user.
+    """The verdict for each key, the operations with ambiguous responses neutralized, and questions for the user.
 
-    `questions` decide the result, and `other_questions` only what else the responses seem to show.
+    `questions` affect the result; `other_questions` affect only secondary conclusions.
     """
 
     verdicts: list[KeyVerdict]
@@ -41,7 +43,7 @@ class Weighed(NamedTuple):
 
 
 def weigh(operations: Sequence[Operation]) -> Weighed:
-    """Check a history, and check broken keys again without ambiguous responses."""
+    """Check a history, then recheck the failing keys without the ambiguous responses."""
     verdicts = check_history(operations)
     if not any(one.answer for one in operations):
         return Weighed(verdicts, operations)
@@ -71,14 +73,14 @@ class AmbiguousResponses:
 
     @cached_property
     def credible(self) -> list[Operation]:
-        """All operations; those with an ambiguous response count as if they had none."""
+        """All operations, with ambiguous responses treated as unknown outcomes."""
         return [
             msgspec.structs.replace(one, result="unknown", return_=None, output=None) if self._meaning(one) else one
             for one in self._operations
         ]
 
     def _meaning(self, one: Operation) -> str:
-        """What the response counts as, if this is ambiguous."""
+        """How an ambiguous response is currently interpreted; "" if the response is not ambiguous."""
         if one.op == "put" and one.result == "fail":
             return "not done" if self._is_shown(one) else ""
         if one.result != "ok" or not one.answer:
@@ -96,7 +98,7 @@ class AmbiguousResponses:
 
     @cached_property
     def _of_done(self) -> Counter[str]:
-        """The forms of responses to writes that were done."""
+        """The forms of responses to writes that are known to have succeeded."""
         return Counter(
             _form(one) for one in self._operations if one.op == "put" and one.result == "ok" and self._is_shown(one)
         )
@@ -113,7 +115,7 @@ class AmbiguousResponses:
         return _form(one) not in forms
 
     def questions(self, keys: Iterable[str]) -> list[str]:
-        """What to ask about the ambiguous responses on these keys, one question for each form."""
+        """Questions about the ambiguous responses on these keys, one per form."""
         chosen = {*keys}
         groups: dict[tuple[str, str], list[Operation]] = defaultdict(list)
         for one in self._operations:
@@ -139,7 +141,7 @@ class AmbiguousResponses:
 
 
 def _form(one: Operation) -> str:
-    """The response without its variable parts, such as keys and values, which contain a digit. The status stays."""
+    """The response with its variable parts (words that contain a digit) masked. The status code is kept."""
     status = STATUS.match(one.answer)
     end = status.end() if status else 0
     return one.answer[:end] + VARIABLE.sub("#", one.answer[end:])

@@ -12,7 +12,7 @@ LENGTH_MAX = 120
 
 
 def violation(line: Line[Event], what: str, *why: str, index: int = 0, evidence: Iterable[str] = ()) -> Violation:
-    """A violation that this line of a node shows; `evidence` are other lines that it needs."""
+    """Build a violation from this log line. `evidence` lists other supporting lines."""
     return Violation(
         ts=line.ts,
         node=line.node,
@@ -30,7 +30,7 @@ def _file_and_line(place: str) -> tuple[str, int, str]:
 
 
 def listed(things: Iterable[object]) -> str:
-    """Join the things: "n1", "n1 and n2", "n1, n2 and n3"."""
+    """Join items in prose: "n1", "n1 and n2", "n1, n2 and n3"."""
     *most, last = map(str, things)
     return Text("{0} and {1}", ", ".join(most), last) if most else last
 
@@ -57,7 +57,7 @@ def capitalized(text: str) -> str:
 
 
 def clock(ts: str) -> str:
-    """The time of day, rounded to milliseconds, from a time as in the logs: "12:03:41.207"."""
+    """Format a log timestamp as a time of day, rounded to milliseconds: "12:03:41.207"."""
     try:
         rounded = datetime.datetime.fromisoformat(ts) + datetime.timedelta(microseconds=500)
     except ValueError:  # "", or a line that another program wrote
@@ -66,10 +66,10 @@ def clock(ts: str) -> str:
 
 
 def utc(unix_s: float) -> str:
-    """A Unix time as in the logs."""
+    """Format a Unix time as a log timestamp."""
     return datetime.datetime.fromtimestamp(unix_s, datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 def entry(index: int, term: int) -> str:
-    """An entry with its term, which is 0 if it is unknown."""
+    """Describe an entry and its term. A term of 0 means unknown."""
     return f"entry {index} (term {term})" if term else f"entry {index}"

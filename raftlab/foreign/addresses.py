@@ -5,11 +5,11 @@ import msgspec
 from raft_zmq.local.ports import HOST
 from raftlab.remote.processes import Program
 
-OUTSIDE = "outside"  # the sender of messages that no fault of the network concerns, such as those of clients
+OUTSIDE = "outside"  # sender of messages that network faults do not affect, such as client requests
 
 
 class Link(msgspec.Struct, frozen=True):
-    """An address of the proxy that leads to a node; `sender` is the only node that has it, "" if all have it."""
+    """A proxy address that leads to a node. `sender` is the only node that uses it, or "" if all nodes do."""
 
     port: int
     to: str

@@ -1,4 +1,4 @@
-"""Proposes the lines of server.yaml that say what an answer means."""
+"""Suggest the server.yaml lines that describe a response."""
 
 import json
 import re
@@ -11,33 +11,33 @@ from raftlab.foreign.meaning import Answer, as_text, has
 
 ABOUT_LEADER = re.compile(r"[a-z' _-]*(?:leader|master|primary|follower|replica)[a-z' _-]*", re.IGNORECASE)
 IN_QUOTES = re.compile(r'"([^"\\]+)"')
-PLAIN = re.compile(r"[A-Za-z][\w. =-]*")  # a text that needs no quotes in YAML
-SHORT = 40  # characters of a text that can be copied to the file
+PLAIN = re.compile(r"[A-Za-z][\w. =-]*")  # a string that needs no quotes in YAML
+SHORT = 40  # maximum length of a string to suggest
 
 
 def not_done(answer: Answer, done: Sequence[Answer] = ()) -> str:
-    """What to change if the answer means that nothing was done; `done` are answers with another meaning."""
+    """The fix if this response means that nothing was executed. `done` holds successful responses for contrast."""
     if not answer.status:
         return 'make the client program print {"ok":false} for it'
     return f"add to `client`: not_done: [{_quoted(_mark(answer, done))}]"
 
 
 def missing(answer: Answer, found: Sequence[Answer]) -> str:
-    """What to change if the answer means that the key does not exist."""
+    """The fix if this response means that the key does not exist."""
     if not answer.status:
         return 'make the client program print {"ok":true,"value":null} for it'
     return f"add to `get`: missing: [{_quoted(_mark(answer, found))}]"
 
 
 def done(answers: Sequence[Answer], others: Sequence[Answer], request: str) -> str:
-    """What to change so that only `answers` mean that the request was done, and not the others."""
+    """The fix that makes `answers` count as success, but not `others`."""
     if not answers[0].status:
         return 'make the client program print {"ok":true} only for successful operations'
     return f"add to `{request}`: done: {place(answers, others) or answers[0].status}"
 
 
 def place(answers: Sequence[Answer], others: Sequence[Answer]) -> str:
-    """What all `answers` have in their JSON or text, but none of the others; "" if nothing distinguishes them."""
+    """A JSON path or string that all `answers` contain and no `others` do; "" if there is none."""
 
     def separates(one: str) -> bool:
         return all(has(one, answer.text) for answer in answers) and not any(has(one, other.text) for other in others)
@@ -46,7 +46,7 @@ def place(answers: Sequence[Answer], others: Sequence[Answer]) -> str:
 
 
 def _places(answer: Answer) -> Iterator[str]:
-    """What can distinguish the answer from others: places in its JSON, values there, or its short text."""
+    """Candidates for distinguishing the response: JSON paths, path=value pairs, or the whole body if it is short."""
     try:
         found: Any = msgspec.json.decode(answer.text)
     except msgspec.DecodeError:
@@ -59,7 +59,7 @@ def _places(answer: Answer) -> Iterator[str]:
 
 
 def _mark(answer: Answer, others: Sequence[Answer]) -> str:
-    """A text that other answers do not have; the status code, if it says enough, or if there is no such text."""
+    """A string that the other responses do not contain, or the status code if it suffices or there is no such string."""
     if answer.status // 100 in (3, 4):
         return str(answer.status)
     texts = [found[0].strip() for found in ABOUT_LEADER.finditer(answer.text)]

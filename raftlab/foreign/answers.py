@@ -1,4 +1,4 @@
-"""The two ways to ask a node: a program of the user, or HTTP."""
+"""The two ways to send an operation to a node: the user's client program, or HTTP."""
 
 import contextlib
 import http.client
@@ -22,26 +22,26 @@ from raftlab.remote.children import environment
 from raftlab.remote.process_group import run, send_signal
 
 REFUSED = "connection refused"
-ERRORS = "client.err"  # the file with what the programs print as errors
-START_S_MIN, START_S_MAX = 1.0, 15.0  # for the start of a client program
-LATE_MAX = 3  # processes of one client that wait for silent nodes
+ERRORS = "client.err"  # receives the client programs' stderr
+START_S_MIN, START_S_MAX = 1.0, 15.0  # startup allowance for a client program
+LATE_MAX = 3  # processes per client that may be waiting for unresponsive nodes
 CHECK_S = 5.0  # timeout of `ready` and `leader`
-STARTING = threading.Lock()  # held while all programs end, so that no thread starts another one
-FIELD = re.compile(r"\w+=")  # the begin of a body that a form in HTML sends
+STARTING = threading.Lock()  # held during shutdown, so that no thread starts another program
+FIELD = re.compile(r"\w+=")  # the start of a form-encoded body
 
 
 class Asker(Protocol):
-    """Asks one node at a time. It never repeats an operation."""
+    """Sends an operation to one node at a time, and never retries."""
 
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
-        """Let the node at this address execute an operation. `expected` is the old value of a cas."""
+        """Send an operation to the node at this address. `expected` is the old value for a cas."""
 
     def close(self) -> None:
-        """Release what it uses."""
+        """Release all resources."""
 
 
 class _Reply(msgspec.Struct):
-    """A line that the user's program prints. `refused`: the node did not accept the client, so nothing was sent."""
+    """A line that the client program prints. `refused` means that the connection was refused, so nothing was sent."""
 
     ok: bool
     value: str | int | None = None
@@ -50,7 +50,7 @@ class _Reply(msgspec.Struct):
 
 
 class Running:
-    """A process of the user's program."""
+    """A running instance of the user's client program."""
 
     def __init__(self, command: Sequence[str], folder: Path) -> None:
         with STARTING, (folder / ERRORS).open("ab") as errors:
@@ -69,13 +69,13 @@ class Running:
         self._line = b""
 
     def write(self, request: Mapping[str, object]) -> None:
-        """Write one line; a program that has ended gives no answer to it."""
+        """Write one line. If the program has exited, there will be no response."""
         with contextlib.suppress(OSError):
             self._input.write(msgspec.json.encode(request) + b"\n")
             self._input.flush()
 
     def read(self, timeout_s: float) -> bytes | None:
-        """Read up to the end of the line, or of the output; None if neither comes in time."""
+        """Read until the end of the line or EOF; None on timeout."""
         until_s = time.monotonic() + timeout_s
         while not self._line.endswith(b"\n"):
             if not select.select([self._output], [], [], max(0.0, until_s - time.monotonic()))[0]:
@@ -87,20 +87,20 @@ class Running:
         return line
 
     def kill(self) -> None:
-        """End the program and what it has started."""
+        """Kill the program and its descendants."""
         send_signal(self._process)
         with contextlib.suppress(BrokenPipeError):
             self._process.communicate()
 
 
 class Program:
-    """Asks with the user's program. While one process waits for a node that is silent, another one asks other nodes."""
+    """Uses the user's client program. While one process waits for an unresponsive node, another serves other nodes."""
 
     def __init__(self, command: Sequence[str], folder: Path) -> None:
         self._command, self._folder = command, folder
         self._idle: list[Running] = []
-        self._late: list[Running] = []  # have not answered in time
-        self._start_s = START_S_MAX  # how long the first answer may take in addition
+        self._late: list[Running] = []  # processes that timed out
+        self._start_s = START_S_MAX  # extra time allowed for the first response
 
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
         """Write one line, and read one."""
@@ -127,7 +127,7 @@ class Program:
         return _answer_in(line, op)
 
     def _welcome_late(self) -> None:
-        """Use processes again that have answered in the meantime. Their answers come too late to count."""
+        """Reuse timed-out processes that have since responded. Their late responses are discarded."""
         for running in [*self._late]:
             if (line := running.read(0.0)) is not None:
                 self._late.remove(running)
@@ -137,7 +137,7 @@ class Program:
                     running.kill()
 
     def close(self) -> None:
-        """End all processes."""
+        """Kill all processes."""
         for running in (*self._idle, *self._late):
             running.kill()
 
@@ -183,11 +183,11 @@ class _Connections:
     """One HTTP connection to each node."""
 
     def __init__(self, headers: Mapping[str, str]) -> None:
-        self._headers = {name.title(): value for name, value in headers.items()}  # so that they replace the default
+        self._headers = {name.title(): value for name, value in headers.items()}  # so that they override the defaults
         self._connections: dict[str, http.client.HTTPConnection] = {}
 
     def send(self, request: Request, texts: dict[str, str], timeout_s: float) -> Response | Answer:
-        """Fill in the placeholders and send it. Returns an Answer if there is no response."""
+        """Fill in the placeholders and send the request. Returns an Answer if there is no response."""
         url = urlsplit(fill(request.url, texts))
         body = fill(request.body, texts)
         method = request.method or ("POST" if body else "GET")
@@ -206,7 +206,7 @@ class _Connections:
         return Response(url.port, response.status, text, response.getheader("Location", ""))
 
     def _connect(self, address: str, timeout_s: float, with_tls: bool) -> http.client.HTTPConnection | None:
-        """The connection, or a new one if the node has closed it; None if nothing can be sent."""
+        """Reuse the connection, or reconnect if the node closed it; None if connecting fails."""
         connection = self._connections.get(address)
         if connection is None or connection.sock is None or select.select([connection.sock], [], [], 0)[0]:
             connection = (
@@ -229,7 +229,7 @@ class _Connections:
 
 
 def _kind(form: str, body: str) -> str:
-    """The type of a body that was filled into this form."""
+    """The content type of a body that was rendered from this template."""
     if body[:1] in ("{", "[", '"'):
         return "application/json"
     return "application/x-www-form-urlencoded" if FIELD.match(form) else "text/plain"

@@ -1,22 +1,22 @@
-"""TLS of the clients, with a certificate that Kubernetes mounts into their pod."""
+"""Client TLS, using a certificate that Kubernetes mounts into the client pod."""
 
 import ssl
 from functools import cache
 from pathlib import Path
 
 FOLDER = Path("/raftlab-tls")
-CERTIFICATE, KEY, AUTHORITY = "tls.crt", "tls.key", "ca.crt"  # the keys of such a Secret
+CERTIFICATE, KEY, AUTHORITY = "tls.crt", "tls.key", "ca.crt"  # the keys in a TLS Secret
 
 
 def find(name: str) -> str | None:
-    """The path of a file, if the Secret has it."""
+    """The path of a file, if the Secret contains it."""
     path = FOLDER / name
     return str(path) if path.exists() else None
 
 
 @cache
 def context() -> ssl.SSLContext:
-    """What a connection needs. Clients ask addresses, so they cannot compare names, but check who has signed."""
+    """The TLS context. Clients connect by IP address, so they verify the issuer but not the hostname."""
     authority, certificate = find(AUTHORITY), find(CERTIFICATE)
     found = ssl.create_default_context(cafile=authority)
     found.check_hostname = False

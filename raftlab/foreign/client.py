@@ -1,4 +1,4 @@
-"""One client of a server under test, and the history in which all clients record their operations."""
+"""A single client of a server under test, and the history in which all clients record their operations."""
 
 import threading
 import time
@@ -14,18 +14,18 @@ from raftlab.foreign.contract import Behavior, HttpClient, Request
 from raftlab.foreign.meaning import Answer
 from raftlab.history import Operation, Output, begin, to_line
 
-HOME_S = 5.0  # timeout at the home node: longer than those of most servers, so that their responses are seen
+HOME_S = 5.0  # timeout at the home node; longer than most servers' own timeouts, so their responses are seen
 AWAY_S = 1.0  # timeout at another node, which may be an isolated leader
 RETRY_S = 0.05  # after all nodes have rejected an operation
-ANSWER_MAX = 200  # characters recorded of a response
-WRITES_MAX = 1000  # the latest ones, which show who leads
+ANSWER_MAX = 200  # characters of a response to record
+WRITES_MAX = 1000  # recent writes kept for identifying the leader
 
 
 class Setup(msgspec.Struct):
-    """The nodes with their addresses, and how to ask them: the words of a command, or HTTP requests.
+    """The nodes' addresses, and how to send them operations: a command's arguments, or HTTP requests.
 
-    At the addresses of `services`, an unknown node responds. `tidy` is a command that deletes everything that the
-    clients have written, through one of the addresses after it. The other fields are those of server.yaml.
+    Any node may respond at the addresses in `services`. `tidy` is a command that deletes everything the clients wrote,
+    using one of the addresses appended to it. The other fields come from server.yaml.
     """
 
     nodes: dict[str, str]
@@ -37,24 +37,24 @@ class Setup(msgspec.Struct):
     checks: dict[str, list[str] | Request] = {}
 
     def asker(self, folder: Path) -> Asker:
-        """A new connection to the nodes. A client program runs in the folder."""
+        """Create a new driver. A client program runs in `folder`."""
         return Http(self.client) if isinstance(self.client, HttpClient) else Program(self.client, folder)
 
 
 class History:
-    """Writes each operation to the file at its end, and remembers which nodes respond."""
+    """Writes each operation to the file when it finishes, and tracks which nodes respond."""
 
     def __init__(self, path: Path, written: set[str]) -> None:
         self.path, self.folder = path, path.parent
         self._written = written  # the keys of all histories
         self._file = path.open("ab", buffering=0)
         self._lock = threading.Lock()
-        self._offset_ns = time.time_ns() - time.monotonic_ns()  # Unix time that never goes back
+        self._offset_ns = time.time_ns() - time.monotonic_ns()  # for a monotonic Unix time
         self.answered_s: dict[str, float] = {}  # when each node last responded
         self.acknowledged_s: dict[str, float] = {}  # when it last acknowledged a write
         self.writes: deque[tuple[str, float, float]] = deque(maxlen=WRITES_MAX)  # the node, the start and the duration
         self.values: dict[str, str] = {}  # the argument of the last acknowledged write, by key
-        self.last_key = ""  # of an acknowledged write
+        self.last_key = ""  # of the last acknowledged write
 
     def now_ns(self) -> int:
         """Unix time."""
@@ -64,12 +64,12 @@ class History:
         self._file.close()
 
     def note(self, node: str, answer: Answer) -> None:
-        """Remember that the node has responded now, unless the response is an error."""
+        """Record that the node has just responded, unless the response is an error."""
         if answer.result != "unknown" and answer.text != REFUSED:
             self.answered_s[node] = self.now_ns() / 1e9
 
     def add(self, begun: Operation, node: str, answer: Answer) -> None:
-        """Record an operation that ends now."""
+        """Record an operation that has just finished."""
         ended = finish(begun, node, answer, self.now_ns())
         with self._lock:
             self._file.write(to_line(ended))
@@ -83,7 +83,7 @@ class History:
 
 
 def finish(begun: Operation, node: str, answer: Answer, end_ns: int) -> Operation:
-    """The operation with this response of the node."""
+    """Complete the operation with the node's response."""
     return msgspec.structs.replace(
         begun,
         return_=None if answer.result == "unknown" else end_ns,
@@ -95,7 +95,7 @@ def finish(begun: Operation, node: str, answer: Answer, end_ns: int) -> Operatio
 
 
 def _output(op: OperationName, answer: Answer) -> Output:
-    """UNSET if the server need not return what this project's store returns."""
+    """The operation's output; UNSET if other servers need not return what this project's store does."""
     match op:
         case "get":
             return answer.value
@@ -109,9 +109,9 @@ def _output(op: OperationName, answer: Answer) -> Output:
 
 
 class Client:
-    """One client: it sends its next operation after the response to the last one.
+    """A closed-loop client: it sends the next operation after receiving the previous response.
 
-    Like an application, a client of a service knows no other address. No client asks the nodes in `without`.
+    Like an application, a client of a Service knows no other address. The nodes in `without` are never contacted.
     """
 
     def __init__(self, name: str, home: str, setup: Setup, history: History, without: Sequence[str] = ()) -> None:
@@ -120,10 +120,10 @@ class Client:
         self._asker = setup.asker(history.folder)
         self._number = 0
         self._accepting = home  # the node that executed the last operation
-        self._avoided: str | None = None  # a node that did not respond gets no operation for one turn
+        self._avoided: str | None = None  # a node that did not respond is skipped for one turn
 
     def execute(self, op: OperationName, key: str) -> Answer:
-        """Ask the home node, and then the others until one accepts it. Each attempt is an operation of its own."""
+        """Try the home node, then the others until one accepts. Each attempt is recorded as a separate operation."""
         answer = Answer("fail")
         nodes = (self._home, self._accepting, *self._addresses)
         order = [node for node in dict.fromkeys(nodes) if node not in self._without]

@@ -1,12 +1,12 @@
-"""The clients of a server under test. They record what they see in a history that `raftlab verify` can check.
+"""The clients of a server under test. They record a history that `raftlab verify` can check.
 
     python -m raftlab.foreign.clients
 
-The first line of the input is a Setup, the others are calls. The process ends with its input.
+The first input line is a Setup, and the rest are calls. The process exits when its input closes.
 
-Each client has a home node and returns to it: otherwise all would stay with the node that responds, and nobody would
-notice a split brain. Every third client only reads: otherwise a blocked write would hide how a node responds to reads.
-Each client first reads a key that does not exist, which shows the response for a missing key.
+Each client keeps returning to its home node; otherwise all clients would stay with a responsive node, and a split brain
+would go unnoticed. Every third client only reads, because a blocked write would hide how a node responds to reads. Each
+client starts by reading a missing key, to record what that response looks like.
 """
 
 import asyncio
@@ -37,13 +37,13 @@ __all__ = ["Clients", "Setup", "setup_for"]
 
 TIDY_S = 25.0  # for deleting all keys at the end
 WRITE_SHARE = 0.6
-SERVICE_CLIENTS = 3  # of each service, besides those of the nodes
+SERVICE_CLIENTS = 3  # per Service, in addition to the nodes' clients
 BULK_WRITERS = 6
-PROBES_PER_NODE = 2  # one may still wait for the response to its last read
+PROBES_PER_NODE = 2  # one may still be waiting for its previous read
 
 
 def setup_for(server: Behavior, nodes: dict[str, str], locate: Callable[[Sequence[str]], list[str]]) -> Setup:
-    """The setup of the clients. `locate` adds the paths of the files to the words of a command."""
+    """Build the client setup. `locate` resolves the file paths in a command's arguments."""
     return Setup(
         nodes,
         locate(shlex.split(server.client)) if isinstance(server.client, str) else server.client,
@@ -54,7 +54,7 @@ def setup_for(server: Behavior, nodes: dict[str, str], locate: Callable[[Sequenc
 
 
 class Clients:
-    """The calls of the lab."""
+    """The methods that the lab calls remotely."""
 
     def __init__(self, setup: Setup) -> None:
         self._setup = setup
@@ -64,14 +64,14 @@ class Clients:
         self._stop_bulk = threading.Event()
         self._threads: list[threading.Thread] = []
         self._probes: dict[str, list[Client]] = {}  # the idle ones, by node
-        self._open = contextlib.ExitStack()  # what belongs to one history
+        self._open = contextlib.ExitStack()  # resources tied to the current history
 
     def begin(self, history: str, tag: str) -> str:
-        """Begin a history. The tag is part of all keys, so that no other run has them."""
-        self._end_work()  # after an error, earlier clients would write the new keys, and record it in their old history
+        """Start a new history. The tag prefixes all keys, so that they do not collide with other runs."""
+        self._end_work()  # after an error, leftover clients would write the new keys but record them in the old history
         self._open.close()
         self._history = History(Path(history), self._written)
-        self._asker = self._setup.asker(self._history.folder)  # for operations without a record
+        self._asker = self._setup.asker(self._history.folder)  # for unrecorded operations
         self._open.callback(self._history.close)
         self._open.callback(self._asker.close)
         self._tag = tag
@@ -92,12 +92,12 @@ class Clients:
         self._threads[-1].start()
 
     def move(self, node: str, address: str) -> str:
-        """A node has a new address."""
+        """Update a node's address."""
         self._setup.nodes[node] = address
         return ""
 
     def late_s(self) -> float:
-        """The longest time since the last call that this process was late: the server's machine can be busy too."""
+        """This process's longest stall since the last call. The server's machine can be busy too."""
         return self._lateness.take()
 
     def now_s(self) -> float:
@@ -105,14 +105,14 @@ class Clients:
         return self._history.now_ns() / 1e9
 
     def read(self, path: str) -> str:
-        """The content of a file that the clients have written, for a lab on another machine; "" without the file."""
+        """Read a file that the clients wrote, for a lab on another machine; "" if it does not exist."""
         return Path(path).read_text(encoding="utf-8", errors="replace") if Path(path).exists() else ""
 
     def history_since(self, offset_bytes: int) -> str:
         return lines_since(self._history.path, offset_bytes)
 
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> dict[str, Any]:
-        """Ask one node, without a record."""
+        """Send an operation to one node without recording it."""
         self._written.add(key)
         return msgspec.structs.asdict(self._asker.ask(self._setup.nodes[node], op, key, value, timeout_s, expected))
 
@@ -147,7 +147,7 @@ class Clients:
         client.close()
 
     def start_bulk(self, count: int, down: Sequence[str]) -> str:
-        """Write this many new keys as fast as the nodes that are not down accept them, or until `stop_bulk`."""
+        """Write `count` new keys as fast as the remaining nodes accept them, or until `stop_bulk`."""
         self._stop_bulk = stop = threading.Event()
         goal = len(self._keys.new) + count
         acknowledged_s = {node: at_s for node, at_s in self.acknowledged().items() if node not in down}
@@ -176,7 +176,7 @@ class Clients:
         return ""
 
     def read_newest(self, node: str) -> str:
-        """Let the idle clients of the node read the key that was written last, in the background."""
+        """Have the node's idle clients read the most recently written key, in the background."""
 
         def read(client: Client) -> None:
             client.ask(node, "get", self._history.last_key or self._keys.unused())
@@ -187,18 +187,19 @@ class Clients:
         return ""
 
     def answered(self) -> dict[str, float]:
-        """When each node answered last."""
+        """When each node last responded."""
         return self._of_nodes(self._history.answered_s)
 
     def acknowledged(self) -> dict[str, float]:
-        """When each node acknowledged a write last."""
+        """When each node last acknowledged a write."""
         return self._of_nodes(self._history.acknowledged_s)
 
     def _of_nodes(self, times_s: dict[str, float]) -> dict[str, float]:
-        return {name: at_s for name, at_s in times_s.copy().items() if name in self._setup.nodes}  # clients add to it
+        # Clients modify it concurrently
+        return {name: at_s for name, at_s in times_s.copy().items() if name in self._setup.nodes}
 
     def writes(self, since_s: float) -> dict[str, list[float]]:
-        """The durations of the writes that began since then, by the node that acknowledged them."""
+        """The latencies of the writes that started after `since_s`, keyed by the node that acknowledged them."""
         found: dict[str, list[float]] = {}
         for node, begin_s, duration_s in [*self._history.writes]:
             if begin_s >= since_s and node in self._setup.nodes:
@@ -206,7 +207,7 @@ class Clients:
         return found
 
     def stop(self, silent: Sequence[str]) -> str:
-        """Stop the clients, and read every key once more from each node that is not silent."""
+        """Stop the clients, and read every key one last time from each responsive node."""
         self._end_work()
         values = self._history.values
         read_everything(
@@ -218,18 +219,18 @@ class Clients:
         return ""
 
     def probe(self, nodes: Sequence[str]) -> str:
-        """Find out whether these nodes still answer, with a read of a key that nobody writes."""
+        """Check whether these nodes still respond, by reading a key that is never written."""
         for node in nodes:
             self._history.note(node, self._asker.ask(self._setup.nodes[node], "get", f"{self._tag}none", "", HOME_S))
         return ""
 
     def delete_all(self) -> None:
-        """Delete what the clients have written, if there is a way."""
+        """Delete the clients' data, if the server supports that."""
         nodes, until_s = self._setup.nodes, time.monotonic() + TIDY_S
         if self._setup.tidy:
             subprocess.run([*self._setup.tidy, *nodes.values()], check=False)
         elif self._written and isinstance(self._setup.client, HttpClient) and self._setup.client.delete:
-            self._stop.set()  # without the lab, they still write
+            self._stop.set()  # if the lab has exited, the clients are still writing
             self._stop_bulk.set()
             for thread in self._threads:
                 thread.join(HOME_S)
@@ -243,7 +244,7 @@ class Clients:
 
 
 async def main() -> None:
-    """Run clients until the input ends."""
+    """Run the clients until the input closes."""
     adopt_orphans()
     text, calls = await open_input()
     setup = msgspec.json.decode(text, type=Setup)
@@ -252,7 +253,7 @@ async def main() -> None:
     STARTING.acquire()
     kill_children()
     clients.delete_all()
-    os._exit(0)  # threads may still wait for answers
+    os._exit(0)  # threads may still be waiting for responses
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The running nodes of a server under test, and the processes that break and use it. All of them end with this one."""
+"""The nodes of a server under test, and the helpers that run clients and faults. All exit with this process."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -19,10 +19,10 @@ from raftlab.remote.sockets import Connection
 
 
 class Cluster:
-    """Several experiments can use it, one after the other. Its processes have started already, but not the server."""
+    """A cluster that consecutive experiments can share. Its helpers are already running, but the server is not."""
 
     behavior = Behavior()
-    address_fix = "Check the placeholders in `node`."  # if a node does not accept clients
+    address_fix = "Check the placeholders in `node`."  # advice if a node refuses clients
 
     def __init__(self, nodes: Sequence[Node], control: Calls, proxy: Calls | None, clients: Calls) -> None:
         self.nodes = nodes
@@ -31,10 +31,10 @@ class Cluster:
         self.proxy: Proxy | None = proxy  # between the nodes, if the lab starts them
         self.clients: Clients = clients
         self._connections = [calls for calls in (proxy, control, clients) if calls is not None]
-        self._folder = Path()  # for the evidence of the present experiment
+        self._folder = Path()  # receives the current experiment's evidence
         self._processes: dict[str, int] = {}
-        self.has_watched_disks = False  # whether the disks of its nodes can have faults
-        self.start_s = 0.0  # how long the server takes until it works
+        self.has_watched_disks = False  # whether disk faults can be injected
+        self.start_s = 0.0  # the server's startup time
 
     def __enter__(self) -> "Cluster":
         return self
@@ -44,10 +44,10 @@ class Cluster:
             connection.close()
 
     def save(self) -> None:
-        """Write to the folder what it does not have yet. Local processes write there directly."""
+        """Copy any remaining files to the run's directory. Local processes write there directly."""
 
     def start(self, folder: Path, tag: str) -> None:
-        """Start the nodes if they do not run, and write their output and the history to this folder from now on."""
+        """Start the nodes if necessary, and redirect their output and the history to this directory."""
         self._write_to(folder, tag)
         if not self._processes:
             self._processes = self.control.start(msgspec.to_builtins(self.nodes), self.has_watched_disks)
@@ -59,7 +59,7 @@ class Cluster:
         self.control.begin(str(folder), self.names)
 
     def restart(self, names: Sequence[str]) -> None:
-        """Start nodes that have ended."""
+        """Restart nodes that have exited."""
         self._processes |= self.control.restart(names)
         self._tell_proxy()
 
@@ -68,17 +68,17 @@ class Cluster:
             self.proxy.know(self._processes)
 
     def traffic(self) -> dict[str, int]:
-        """The number of messages from one node to another in the last moments, by "n1>n2"."""
+        """The number of recent messages between each pair of nodes, keyed by "n1>n2"."""
         return self.proxy.traffic() if self.proxy else {}
 
     def shortcuts(self) -> list[Shortcut]:
-        """The connections between nodes that no fault of the network reaches."""
+        """The connections between nodes that bypass the proxy."""
         connections = msgspec.convert(self.control.connections(), dict[str, list[Connection]])
         return find_shortcuts(self.nodes, connections)
 
 
 def local_cluster(server: Server, home: Path, count: int, folder: Path) -> Cluster:
-    """Start a cluster on this machine. `home` is the folder of server.yaml, `folder` that of all data."""
+    """Start a local cluster. `home` is the directory that contains server.yaml, and `folder` holds all data."""
     folder = folder.resolve()
     planned, links = layout.plan(server, home, folder / processes.DATA, count)
     addresses = {node.name: node.serves for node in planned}

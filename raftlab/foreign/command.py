@@ -1,4 +1,4 @@
-"""The command `raftlab server`."""
+"""The `raftlab server` command."""
 
 import shlex
 import tempfile
@@ -17,10 +17,10 @@ from raftlab.foreign.workflow import ADDRESS, workflow_for
 
 TEMPLATES = Path(__file__).with_name("templates")
 FILE = "server.yaml"
-OWN = "own"  # the folder of the general template; each other one is for a kind of server
+OWN = "own"  # directory of the generic template; the others are for specific servers
 KINDS = sorted(folder.name for folder in TEMPLATES.iterdir() if folder.name != OWN)
 NODES = 3
-RESTART_S = 10.0  # after all nodes were killed, besides the time of the first start
+RESTART_S = 10.0  # allowed after killing all nodes, in addition to the initial startup time
 
 
 @click.group()
@@ -71,7 +71,7 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
 
 
 def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path]:
-    """The user's code, if this kind needs it, and the file to write."""
+    """The path of the user's code, if the template needs it, and the file to write."""
     if like in SOURCES and not paths:
         raise click.UsageError(f"--like {like} needs the path of your code: raftlab server new --like {like} PATH")
     source, files = (paths[0], paths[1:]) if like in SOURCES else (None, paths)

@@ -1,4 +1,4 @@
-"""The format of server.yaml. The descriptions of the fields are also the texts of error messages."""
+"""The server.yaml format. The field descriptions also appear in error messages."""
 
 import re
 from typing import Annotated, Literal
@@ -24,17 +24,17 @@ DEFAULT_PEER = "{peer}"
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
 NUMBERED = re.compile(
     r"(listen|port|advertise|advertise_port|peer|peer_port)([2-9])"
-)  # of a further port for other nodes
+)  # placeholders for additional peer ports
 
 
 class _Fields(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A mapping in the file."""
+    """Base class for the mappings in server.yaml."""
 
 
 class Request(_Fields, frozen=True, kw_only=True):
-    """A request over HTTP. `{node}`, `{key}` and `{value}` stand for the address and the texts of an operation.
+    """An HTTP request. `{node}`, `{key}` and `{value}` expand to the node's address and the operation's arguments.
 
-    `done` is what only the answer to a request that was done has (default: a status code from 200 on, but not 202).
+    `done` identifies a successful response (default: any 2xx status except 202).
     """
 
     url: Url
@@ -46,7 +46,7 @@ class Request(_Fields, frozen=True, kw_only=True):
 class Read(Request, frozen=True, kw_only=True):
     """`read` is the JSON path of the value (default: the whole response). It can contain `{key}`.
 
-    `missing` are the answers for a key that does not exist.
+    `missing` lists the responses for a key that does not exist.
     """
 
     read: Annotated[str, Meta(description="the JSON path of the value, such as kvs.0.value")] = ""
@@ -54,7 +54,7 @@ class Read(Request, frozen=True, kw_only=True):
 
 
 class Write(Request, frozen=True, kw_only=True):
-    """Version 0.2.0 accepted both fields also here, where they have no effect."""
+    """Version 0.2.0 also accepted these two fields here, although they have no effect."""
 
     read: str = ""
     missing: Answers = ()
@@ -63,7 +63,7 @@ class Write(Request, frozen=True, kw_only=True):
 class Compare(Request, frozen=True, kw_only=True):
     """A compare-and-swap, which writes `{value}` if the key has the value `{expected}`.
 
-    `mismatch` are the responses if it has another value. `swapped` is what only the response to a swap contains.
+    `mismatch` lists the responses to a failed comparison. `swapped` identifies a successful swap.
     """
 
     mismatch: Answers = (412,)
@@ -77,9 +77,9 @@ class Increment(Request, frozen=True, kw_only=True):
 
 
 class HttpClient(_Fields, frozen=True, kw_only=True):
-    """How to write and read over HTTP. Answers in `not_done` mean: certainly not done, ask another node.
+    """How to write and read over HTTP. Responses in `not_done` mean: definitely not executed, try another node.
 
-    With `delete`, the clients delete their keys at the end. Every request has the `headers`.
+    With `delete`, the clients delete their keys at the end. `headers` are sent with every request.
     """
 
     put: Write
@@ -96,7 +96,7 @@ Check = Annotated[str | Request | None, Meta(description="a command, or a mappin
 
 
 class Behavior(_Fields, frozen=True, kw_only=True):
-    """What a server can do, what it promises, and how long it may take. docs/test-your-server.md has each field."""
+    """A server's capabilities, guarantees and timeouts. docs/test-your-server.md describes each field."""
 
     client: str | HttpClient = ""
     operations: Annotated[tuple[MoreOperation, ...], Meta(description="a list of cas, append and incr")] = ()
@@ -104,7 +104,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     ready: Check = None
     leader: Check = None
     start_timeout_s: Seconds = 60.0
-    failover_timeout_s: Seconds = 45.0  # a paused primary of MongoDB is replaced after more than 20 s
+    failover_timeout_s: Seconds = 45.0  # MongoDB takes more than 20 s to replace a paused primary
     stale_reads: Flag = False
     asynchronous: Flag = False
     lacks: Annotated[
@@ -115,24 +115,24 @@ class Behavior(_Fields, frozen=True, kw_only=True):
 
     @property
     def more_operations(self) -> tuple[MoreOperation, ...]:
-        """Those that the clients use besides put and get."""
+        """The operations that the clients use in addition to put and get."""
         if isinstance(self.client, str):
             return self.operations
         return tuple(op for op in MORE_OPERATIONS if getattr(self.client, op))
 
     @property
     def checks(self) -> dict[str, str | Request]:
-        """The commands or requests that tell whether a node is ready, and whether it leads."""
+        """The commands or requests that check whether a node is ready, and whether it is the leader."""
         return {name: check for name, check in (("ready", self.ready), ("leader", self.leader)) if check is not None}
 
 
 class Server(Behavior, frozen=True, kw_only=True):
-    """The file. `peer` is the form of one entry in a list of nodes, and `between` separates the entries.
+    """The contents of server.yaml. `peer` is the format of each entry in a node list, and `between` the separator.
 
-    `in_memory` is whether the nodes keep nothing on disk, so that an ended node has forgotten everything.
-    A placeholder for an address can end with a number, if nodes talk to each other over several ports: `{listen2}`.
-    `mit` is a solution of the MIT lab, from which the node's program is built.
-    Only Kubernetes uses the last two: the image (default: built from the folder), and a manifest with settings of pods.
+    `in_memory` means that the nodes keep nothing on disk, so a node that exits loses all its state. Address
+    placeholders can end with a number if the nodes use several peer ports: `{listen2}`. `mit` is an MIT lab solution
+    from which the node's program is built. The last two fields apply only to Kubernetes: the image (default: built from
+    the directory), and a manifest with pod settings.
     """
 
     node: Command
@@ -147,12 +147,12 @@ class Server(Behavior, frozen=True, kw_only=True):
 
     @property
     def placeholders(self) -> set[str]:
-        """The placeholders in the command of a node, without numbers."""
+        """The placeholders in the node command, without their numeric suffixes."""
         return {NUMBERED.sub(r"\1", name) for name in PLACEHOLDER.findall(self.node)}
 
     @property
     def peer_ports(self) -> int:
-        """The number of ports of a node for other nodes."""
+        """The number of peer ports per node."""
         names = PLACEHOLDER.findall(self.node + self.peer)
         return max((int(found[2]) for found in map(NUMBERED.fullmatch, names) if found), default=1)
 
@@ -166,11 +166,11 @@ Selector = Annotated[str, Meta(pattern="=| in ", description="a pod label select
 
 
 class RunningServer(Behavior, frozen=True, kw_only=True):
-    """A server that already runs on Kubernetes, in the pods with these labels.
+    """A server that is already running on Kubernetes, in the pods that match `pods`.
 
-    `client` can also be the name of a database (databases/). Its user and password come from a Secret: the keys
-    `username`, if there is one, and `password`, or another one after a slash: NAME/KEY. The clients run in `image`
-    (default: that of the pods), and some of them connect to `service`, as applications do. `tls` is a Secret with their
+    `client` can also be the name of a database (databases/). The credentials come from a Secret, under the keys
+    `username` (optional) and `password`; NAME/KEY selects another password key. The clients run in `image` (default:
+    the pods' image), and some of them connect through `service`, as applications do. `tls` is a Secret with the client
     certificate.
     """
 
@@ -181,4 +181,4 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     tls: str = ""
     service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""
     image: str = ""
-    failover_timeout_s: Seconds = 60.0  # some operators replace a primary only after half a minute
+    failover_timeout_s: Seconds = 60.0  # some operators take half a minute to replace a primary

@@ -1,4 +1,4 @@
-"""Reads server.yaml. A mistake in it is one line with the file, the line and what is expected."""
+"""Read server.yaml. Errors are single lines with the file name, the line number and what was expected."""
 
 import re
 import shlex
@@ -27,7 +27,7 @@ from raftlab.foreign.programs import fill_folder, program, split_variables
 from raftlab.foreign.sources import build_mit_node
 
 SHELL = re.compile(r"^(?:\||\|\||&|&&|;|<|>|>>|2>|2>&1)$")  # words that only a shell understands
-SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a program in the folder that another one runs
+SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a script that an interpreter runs
 HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [\t -~]*", re.ASCII)  # RFC 9110, sections 5.1 and 5.5
 STRUCTS: dict[str, type] = {  # by field
     **{"": Server, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
@@ -50,7 +50,7 @@ KNOWN_IN_PEER = ("i", "number", "name", "peer", "peer_port", "client", "client_p
 
 
 def read_server(path: Path, runs_here: bool = True) -> Server:
-    """Read and check the file. If its programs run on this machine, build and check them. Raises SettingsError."""
+    """Read and validate the file. If its programs run locally, also build and check them. Raises SettingsError."""
     server: Server = read_file(path, Server, STRUCTS, "raftlab server new FILE")
     if server.mit and runs_here:
         build_mit_node(path.parent / server.mit, path.parent)
@@ -61,7 +61,7 @@ def read_server(path: Path, runs_here: bool = True) -> Server:
 
 
 def describes_pods(path: Path) -> bool:
-    """Whether the server in this file already runs on Kubernetes. A file with mistakes is read later."""
+    """Whether the file describes a server that is already running on Kubernetes. Errors are reported later."""
     try:
         return re.search(r"^pods\s*:", read_text(path), re.MULTILINE) is not None
     except (OSError, SettingsError):
@@ -69,7 +69,7 @@ def describes_pods(path: Path) -> bool:
 
 
 def read_running(path: Path) -> RunningServer:
-    """Read and check the file of a server that runs already. Raises SettingsError."""
+    """Read and validate the description of an already running server. Raises SettingsError."""
     structs = {**STRUCTS, "": RunningServer}
     server: RunningServer = read_file(path, RunningServer, structs, "raftlab server new")
     if isinstance(server.client, HttpClient):
@@ -85,7 +85,7 @@ def read_running(path: Path) -> RunningServer:
 
 
 def _check(path: Path, mistakes: Iterable[tuple[str, str]]) -> None:
-    """Raise SettingsError for the first field with a mistake. The text is "" if there is none."""
+    """Raise SettingsError for the first field whose problem is not ""."""
     for field, problem in mistakes:
         if problem:
             raise SettingsError(f"{path}:{value_line(path, field)}: {field}: {problem}")
@@ -116,7 +116,7 @@ def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[
 
 
 def _problem(server: Server) -> str:
-    """What is wrong with the placeholders in the command of a node; "" if nothing is."""
+    """Describe what is wrong with the placeholders in the node command; "" if they are valid."""
     used = server.placeholders
     if unknown := _unknown(server.node, KNOWN):
         return unknown
@@ -128,7 +128,7 @@ def _problem(server: Server) -> str:
 
 
 def _unknown(text: str, known: Sequence[str]) -> str:
-    """Name the first placeholder that has no meaning in this text; "" if there is none."""
+    """Describe the first unknown placeholder in the string; "" if there is none."""
     unknown = [name for name in PLACEHOLDER.findall(text) if NUMBERED.sub(r"\1", name) not in known]
     return (
         f"unknown placeholder {{{unknown[0]}}}. Known: {', '.join(f'{{{name}}}' for name in known)}." if unknown else ""
@@ -136,7 +136,7 @@ def _unknown(text: str, known: Sequence[str]) -> str:
 
 
 def _request_problem(client: HttpClient) -> str:
-    """What keeps one of the requests from working; "" if nothing does."""
+    """Describe the first invalid request or header; "" if all are valid."""
     for name, known in IN_REQUEST.items():
         if (request := getattr(client, name)) and (problem := _placeholder_problem(request, known)):
             return f"{name}: {problem}"
@@ -147,7 +147,7 @@ def _request_problem(client: HttpClient) -> str:
 
 
 def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
-    """The placeholder that the request lacks, or that has no meaning in it; "" if there is none."""
+    """Describe a missing or unknown placeholder in the request; "" if there is none."""
     if "{node}" not in request.url:
         return "no {node} in url. Use it in place of the address, as in http://{node}/kv/{key}."
     for text in known[1:]:
@@ -159,14 +159,14 @@ def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
 
 
 def _command_problem(command: str, folder: Path | None) -> str:
-    """What keeps the command from starting, with the programs in this folder; "" if nothing does."""
+    """Describe why the command cannot start with the programs in this directory; "" if it can."""
     try:
         _, words = split_variables(shlex.split(command))
     except ValueError as error:
         return f"{error}. Close the quotes."
     if not words:
         return "no program. Specify the command to run."
-    if copied := next((word for word in words if "\xa0" in word), ""):  # from a page of the web
+    if copied := next((word for word in words if "\xa0" in word), ""):  # pasted from a web page
         return f"a no-break space (U+00A0) after {copied.partition(chr(0xA0))[0]}. Replace it with a space."
     if shell := next((word for word in words if SHELL.match(word)), ""):
         return f"{shell} needs a shell. Write: sh -c '…', with exec before the last command."

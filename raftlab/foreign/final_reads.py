@@ -6,20 +6,20 @@ from concurrent.futures import ThreadPoolExecutor
 
 from raftlab.foreign.client import Client
 
-STALLED_S = 15.0  # without a successful read, after which a reader gives up
-ERRORS_MAX = 3  # in a row, after which a node counts as one that serves no reads
-KEYS_PER_READER, READERS_MAX = 500, 4  # of one node
-SETTLED_S = 1.0  # a node that only lags has all writes after this time …
-AGREE_S = 10.0  # … and nodes with different values agree within this one
-MISSING_MAX = 20  # keys without their value for which one reader asks all nodes
+STALLED_S = 15.0  # a reader gives up after this long without a successful read
+ERRORS_MAX = 3  # consecutive errors after which a node is assumed not to serve reads
+KEYS_PER_READER, READERS_MAX = 500, 4  # per node
+SETTLED_S = 1.0  # a lagging node has caught up after this time …
+AGREE_S = 10.0  # … and nodes with different values converge within this time
+MISSING_MAX = 20  # maximum number of keys with missing values that a reader checks on all nodes
 
-NewClient = Callable[[str, str], Client]  # with this name and home node
+NewClient = Callable[[str, str], Client]  # takes a name and a home node
 
 
 def read_everything(
     new_client: NewClient, nodes: Sequence[str], keys: Sequence[str], expected: Mapping[str, str]
 ) -> None:
-    """Read the keys at each node. Ask again for those that no node served, or that lack their `expected` value."""
+    """Read the keys from each node. Retry those that no node served, or that lack their `expected` value."""
     count = min(READERS_MAX, 1 + len(keys) // KEYS_PER_READER)
     served: set[str] = set()
     wrong: set[str] = set()

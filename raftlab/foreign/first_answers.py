@@ -1,4 +1,4 @@
-"""Compares the first answers of all nodes: what does not fit, and the line of server.yaml that is missing."""
+"""Analyze the nodes' first responses to find inconsistencies and suggest missing server.yaml lines."""
 
 import math
 from collections.abc import Iterator, Mapping
@@ -11,17 +11,17 @@ from raftlab.foreign import advice
 from raftlab.foreign.answers import REFUSED
 from raftlab.foreign.meaning import REDIRECTS, Answer
 
-WRONG_S = 5.0  # until a wrong answer is no matter of a slow start
-COPY_S = 20.0  # until all nodes have the data; some servers begin to copy it only after seconds
-SAID_MAX = 200  # characters shown of an answer
+WRONG_S = 5.0  # after this time, a slow start no longer explains a wrong response
+COPY_S = 20.0  # time for all nodes to get the data; some servers take seconds to start replicating
+SAID_MAX = 200  # characters of a response to show
 
 Answers = Mapping[str, Answer]  # by node
 
 
 class Problem(msgspec.Struct, frozen=True):
-    """What does not work. `slow_start_s` is how long a slow start can be the reason (default: up to the limit).
+    """A problem found by the smoke test. A slow start can explain it for `slow_start_s` (default: until the timeout).
 
-    `is_refused` if nodes accept no connection.
+    `is_refused` means that nodes refuse connections.
     """
 
     text: str
@@ -30,16 +30,15 @@ class Problem(msgspec.Struct, frozen=True):
 
 
 class FirstAnswers(msgspec.Struct, dict=True):
-    """Each node got a write with a value of its own, and was asked for all values and for a key that does not exist.
+    """The responses after writing a distinct value to each node, and reading all values and a missing key from each.
 
-    The answer to its first read shows whether a node executes reads; if not, it was asked only once. `addresses` are
-    those for clients.
+    A node's first read shows whether it serves reads; if not, it is sent no more. `addresses` are the client addresses.
     """
 
     addresses: Mapping[str, str]
-    values: Mapping[str, str]  # by the node that got it
+    values: Mapping[str, str]  # keyed by the node that received the write
     writes: Answers
-    reads: Mapping[str, Answers]  # by the node that was asked, and by the node that got the value
+    reads: Mapping[str, Answers]  # keyed by the node that was read, then by the node that received the write
     absent: Answers
 
     def problem(self) -> Problem | None:
@@ -55,7 +54,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return next(filter(None, (check() for check in checks)), None)
 
     def is_behind(self) -> bool:
-        """Whether a node that executes reads does not return all acknowledged values yet."""
+        """Whether a node that serves reads does not yet return all acknowledged values."""
         return any(
             answer.value is None for node in self._readers for answer in map(self.reads[node].get, self._done) if answer
         )
@@ -76,7 +75,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         ]
 
     def notes(self) -> list[str]:
-        """Answers to writes without a meaning. The experiments count their outcome as unknown."""
+        """Warnings about unrecognized responses to writes. Experiments count them as unknown outcomes."""
         unknown = {node: answer for node, answer in self.writes.items() if answer.result == "unknown"}
         return [
             f"{listed(nodes)} responded to a write: {said}. This counts as an unknown outcome.{self._meaning(nodes[0])}"
@@ -97,16 +96,16 @@ class FirstAnswers(msgspec.Struct, dict=True):
 
     @cached_property
     def _readers(self) -> list[str]:
-        """The nodes that execute reads."""
+        """The nodes that serve reads."""
         return [node for node in self.reads if self._read(node).result == "ok"]
 
     def _read(self, node: str) -> Answer:
-        """The answer of the node to its first read."""
+        """The node's response to its first read."""
         return next(iter(self.reads[node].values()))
 
     @cached_property
     def _shown(self) -> dict[str, Answer]:
-        """The writes that took effect, with an answer that shows it."""
+        """The writes that took effect, each with a read response that proves it."""
         answers = ((writer, one) for own in self.reads.values() for writer, one in own.items())
         return {writer: one for writer, one in answers if one.value == self.values[writer]}
 
@@ -146,7 +145,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         )
 
     def _all_answer(self) -> Problem | None:
-        """Every node executes reads, or says that another one must do it."""
+        """Every node must serve reads or defer to another node."""
         for node in self.reads:
             answer = self._read(node)
             if answer.text == REFUSED or (answer.result == "unknown" and not answer.is_of_node):
@@ -164,7 +163,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _writes_fit(self) -> Problem | None:
-        """What was acknowledged is there, and what was certainly not done is not."""
+        """Acknowledged writes must be visible, and definitely failed writes must not be."""
         there = [self.writes[node] for node in self._done if node in self._shown]
         for node, answer in self.writes.items():
             said = f"{node} responded to a write with `{_said(answer)}`. According to server.yaml, this means"
@@ -183,7 +182,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _reads_fit(self) -> Problem | None:
-        """Each node that executes reads returns the values that others return."""
+        """Every node that serves reads must return the same values."""
         complete = [node for node in self._readers if all(self.reads[node][one].value for one in self._shown)]
         known = [*self._shown.values(), *(self.absent[node] for node in complete)]
         for node in self._readers:
@@ -201,7 +200,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return None
 
     def _no_key(self) -> Problem | None:
-        """A key that does not exist has no value: otherwise, no lost write can be found."""
+        """A missing key must be recognizable, or lost writes could not be detected."""
         for node in self._readers:
             answer = self.absent[node]
             if answer.result == "unknown" or answer.value:
@@ -228,7 +227,7 @@ def _capital(text: str) -> str:
 
 
 def _by_answer(answers: Answers) -> Iterator[tuple[str, list[str]]]:
-    """Each different answer, with the nodes that gave it."""
+    """Group the nodes by their response."""
     nodes: dict[str, list[str]] = {}
     for node, answer in answers.items():
         nodes.setdefault(_said(answer), []).append(node)

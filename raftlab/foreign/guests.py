@@ -1,10 +1,9 @@
-"""Pods of the lab beside a server that already runs on Kubernetes. Each is a Job, and ends with its input.
+"""The lab's pods next to an already running server. Each is a Job that exits when its input closes.
 
-The lab copies its own Python into them, so they can have any image for Linux with a shell and tar, such as that of the
-server, which the cluster has already. A process of this machine deletes them when the lab ends, even by SIGKILL.
+The lab copies its own Python into them, so they can use any Linux image with a shell and tar, such as the server's
+image, which the cluster already has. A local process deletes them when the lab exits, even on SIGKILL.
 
-The fault injection pods are privileged. If the server's namespace forbids such pods, they get a namespace of
-their own.
+The fault injection pods are privileged. If the server's namespace forbids that, they get their own namespace.
 """
 
 import json
@@ -26,12 +25,12 @@ from raftlab.remote.release import Release
 Object = dict[str, Any]
 
 LABELS = {"app.kubernetes.io/name": "raftlab-guest", "app.kubernetes.io/managed-by": "raftlab"}
-INSTANCE = "app.kubernetes.io/instance"  # the namespace of the server
+INSTANCE = "app.kubernetes.io/instance"  # label whose value is the server's namespace
 SELECTOR = "--selector=" + ",".join(f"{name}={value}" for name, value in LABELS.items())
 OWN_NAMESPACE = "{}-raftlab"
-LEVEL = "violates PodSecurity"  # in a rejection because of the level of a namespace
-QUOTA = "must specify"  # in a rejection of a pod without limits
-REQUESTS = {"requests": {"cpu": "100m"}}  # without any, a busy machine hardly runs the pod
+LEVEL = "violates PodSecurity"  # appears in rejections due to a namespace's Pod Security level
+QUOTA = "must specify"  # appears in rejections of pods without resource limits
+REQUESTS = {"requests": {"cpu": "100m"}}  # without a request, the pod starves on a busy machine
 LIMITS = {"requests": {"cpu": "100m", "memory": "256Mi"}, "limits": {"cpu": "1", "memory": "1Gi"}}
 CONTAINER = "raftlab"
 READY = f"{LAB}/ready"
@@ -39,13 +38,13 @@ START = f'trap exit TERM; until [ -e {READY} ]; do sleep 0.2; done; exec "$@"'
 COPY = f'tar -xzf - -C {LAB} && "$@" && touch {READY}'
 LEFT_OUT = ("__pycache__", "unittest", "xml", "xmlrpc", "multiprocessing", "sqlite3", "curses", "lib2to3")
 GUARD = 'cat > /dev/null; rm -r "$1"; shift; exec "$@" > /dev/null 2>&1'
-DAY_S = 86400  # the limit of a Job that nobody is left to delete
-TIDY_S = 30  # how long a pod may take to end
+DAY_S = 86400  # deadline for a Job that nothing is left to delete
+TIDY_S = 30  # termination grace period
 COPY_S = 300.0
 
 
 class Guests:
-    """The pods of one command. `like` is a pod of the server, `modules` are what they need besides the lab."""
+    """The helper pods for one command. `like` is one of the server's pods; `modules` are extra modules to copy."""
 
     def __init__(self, release: Release, like: Object, image: str, modules: Sequence[str]) -> None:
         self._release, self._like, self._modules = release, like, modules
@@ -62,7 +61,7 @@ class Guests:
     def __enter__(self) -> Self:
         if sys.platform != "linux":
             raise SettingsError("The lab copies its own Python into pods, so it must run on Linux.")
-        self._release.kubectl(*self._delete)  # those of an interrupted run
+        self._release.kubectl(*self._delete)  # left over from an interrupted run
         self._folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
         guard = ["sh", "-c", GUARD, "sh", str(self._folder), *self._release.command, *self._delete, "--wait=false"]
         self._guard: subprocess.Popen[bytes] = subprocess.Popen(guard, stdin=subprocess.PIPE, start_new_session=True)
@@ -72,14 +71,14 @@ class Guests:
         return self
 
     def __exit__(self, *_: object) -> None:
-        for calls in reversed(self._calls):  # the faults end before the clients delete what they have written
+        for calls in reversed(self._calls):  # clear the faults before the clients delete their data
             calls.close()
         self._release.kubectl(*self._delete)
         self._guard.communicate()
 
     @property
     def _delete(self) -> list[str]:
-        """The command of kubectl that deletes all that the lab has created beside this server."""
+        """The kubectl arguments that delete everything the lab created for this server."""
         kinds = "jobs" if self._faults is self._release else "jobs,namespaces"
         selector = f"{SELECTOR},{INSTANCE}={self._release.namespace}"
         return ["delete", kinds, selector, "--ignore-not-found", "--cascade=foreground"]
@@ -89,12 +88,12 @@ class Guests:
         return self._folder / "copy.tar.gz"
 
     def _pack(self) -> None:
-        """Write an archive with this Python."""
+        """Write an archive of this Python installation."""
         copy = self._folder / "copy"
         command = [sys.executable, "-P", "-m", portable.__name__, str(copy), *self._modules]
         if (done := subprocess.run(command, capture_output=True, text=True)).returncode:
             raise SettingsError(done.stderr.strip())
-        if strip := shutil.which("strip"):  # debug symbols can be half of a library
+        if strip := shutil.which("strip"):  # debug symbols can make up half of a library
             libraries = [str(path) for path in copy.rglob("*.so*") if not path.is_symlink()]
             subprocess.run([strip, "--strip-unneeded", *libraries], check=True)
         with (
@@ -102,17 +101,17 @@ class Guests:
             subprocess.Popen(["gzip", "-1"], stdin=subprocess.PIPE, stdout=file) as gzip,
         ):
             excluded = [f"--exclude={name}" for name in LEFT_OUT]
-            names = [path.name for path in copy.iterdir()]  # not ".": only root may change the folder of a volume
+            names = [path.name for path in copy.iterdir()]  # not ".": only root can modify a volume's top directory
             subprocess.run(["tar", "-C", str(copy), *excluded, "-c", *names], stdout=gzip.stdin, check=True)
         shutil.rmtree(copy)
 
     def find_place_for_faults(self, machine: str) -> str:
-        """Choose the namespace of the fault injection pods. Returns why no namespace accepts them, or ""."""
+        """Choose a namespace for the fault injection pods. Returns why none accepts them, or ""."""
         pod = _as_pod(self._privileged(machine))
         problem = _rejection(self._release, pod)
         if LEVEL not in problem or _rejection(self._release, self._own_namespace):
             return problem
-        # A new namespace only has another level. An existing one shows whether anything else forbids the pod.
+        # A new namespace would differ only in its level, so use an existing one to check for other restrictions.
         elsewhere = _rejection(Release(self._release.context, "default"), pod)
         if elsewhere and LEVEL not in elsewhere:
             return problem
@@ -131,9 +130,9 @@ class Guests:
         return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
 
     def start(self, name: str, module: Any, config: object, environment: Sequence[Object] = (), tls: str = "") -> Calls:
-        """Run a module of the lab in a new unprivileged pod, and return the connection to it.
+        """Run one of the lab's modules in a new unprivileged pod, and return the connection to it.
 
-        `tls` is a Secret that the pod gets as files.
+        `tls` is a Secret to mount into the pod.
         """
         described = self._plain(environment)
         if tls:
@@ -170,7 +169,7 @@ class Guests:
         return calls
 
     def _copy(self, place: Release, name: str, archive: IO[bytes]) -> None:
-        first = f"import {', '.join((clients.__name__, *self._modules))}"  # compiles them once for all processes
+        first = f"import {', '.join((clients.__name__, *self._modules))}"  # compiles the modules once for all processes
         start = ["sh", "-c", COPY, "sh", *PYTHON, "-c", first]
         command = [*place.command, "exec", "--stdin", f"job/{name}", "--", *start]
         done = subprocess.run(command, stdin=archive, capture_output=True, text=True, timeout=COPY_S)
@@ -211,12 +210,12 @@ class Guests:
                         "imagePullPolicy": "IfNotPresent",
                         "resources": self._resources,
                         "stdin": True,
-                        "stdinOnce": True,  # its input ends with the process of the lab
+                        "stdinOnce": True,  # its input closes when the lab exits
                         "volumeMounts": [{"name": CONTAINER, "mountPath": LAB}],
                         **container,
                     }
                 ],
-                # In memory: a slow disk of the machine would delay the clients.
+                # In memory, because a slow disk would delay the clients.
                 "volumes": [{"name": CONTAINER, "emptyDir": {"medium": "Memory"}}],
             },
         }
@@ -227,7 +226,7 @@ def _as_pod(template: Object) -> Object:
 
 
 def _rejection(place: Release, described: Object) -> str:
-    """Why Kubernetes does not accept an object; "" if it does. Nothing is created."""
+    """Why Kubernetes would reject an object; "" if it would accept it. This is a dry run."""
     try:
         place.kubectl("apply", "--dry-run=server", "--filename=-", text=json.dumps(described))
     except RaftLabError as error:

@@ -1,7 +1,7 @@
-"""The image of somebody else's server: built from its folder, and pushed to the registry of the lab.
+"""Build the image for a server under test from its directory, and push it to the lab's registry.
 
-A Dockerfile in the folder describes the image. Without one, the image has Python and the files of the folder, and the
-programs in Go are compiled for it.
+If the directory contains a Dockerfile, it is used. Otherwise the image consists of Python and the directory's files,
+with any Go programs cross-compiled for it.
 """
 
 import io
@@ -27,11 +27,11 @@ NAME = "raft-zmq-own-server"  # `make destroy` removes images with this prefix
 DOCKERFILE = b"FROM python:3.13-slim\nWORKDIR /server\nCOPY . .\n"
 LEFT_OUT = ("artifacts", "node_modules", "__pycache__")  # besides hidden files
 PLATFORM = "DOCKER_DEFAULT_PLATFORM"
-LINES = 20  # of the output of a build that failed
+LINES = 20  # of a failed build's output
 
 
 class Registry(NamedTuple):
-    """A registry, and its address in the cluster."""
+    """A registry's address from outside and from inside the cluster."""
 
     address: str
     inside: str
@@ -43,12 +43,12 @@ class Registry(NamedTuple):
 
     @property
     def platform(self) -> str:
-        """What the user has chosen for the machines. The lab runs in the container engine, and has its platform."""
+        """The platform that the user chose for the machines. A kind cluster uses the container engine's platform."""
         return os.environ.get(PLATFORM, "") if self.address == self.inside else ""
 
 
 def find_registry(context: str, address: str) -> Registry:
-    """The given registry, or that of the lab on kind. Raises SettingsError, also if the user names no other cluster."""
+    """The given registry, or the lab's registry on kind. Raises SettingsError if there is neither."""
     if context and address:
         return Registry(address, address)
     if not context or context != lab_context():
@@ -62,12 +62,12 @@ def find_registry(context: str, address: str) -> Registry:
 
 
 def provide(server: Server, home: Path, registry: Registry) -> str:
-    """The name of the server's image in the cluster. Builds and pushes it, unless server.yaml names one."""
+    """The server image's name inside the cluster. Builds and pushes the image unless server.yaml specifies one."""
     if server.image:
         return server.image
     click.echo("Building the server image …")
     environment = {PLATFORM: registry.platform}
-    if (home / "Dockerfile").exists() and not server.mit:  # that of a student's repository lacks the node
+    if (home / "Dockerfile").exists() and not server.mit:  # a student's Dockerfile would not include the node
         built = _run(["docker", "build", "--quiet", str(home)], environment=environment)
     else:
         with tempfile.TemporaryFile() as context:
@@ -81,7 +81,7 @@ def provide(server: Server, home: Path, registry: Registry) -> str:
 
 
 def _write_context(server: Server, home: Path, file: IO[bytes], platform: str = "") -> None:
-    """Write an archive with the files of the folder, its programs in Go, and a Dockerfile."""
+    """Write a build context with the directory's files, its compiled Go programs, and a Dockerfile."""
     with (
         tempfile.TemporaryDirectory() as folder,
         tarfile.open(fileobj=file, mode="w", format=tarfile.GNU_FORMAT) as archive,
@@ -90,7 +90,7 @@ def _write_context(server: Server, home: Path, file: IO[bytes], platform: str = 
             if not path.name.startswith(".") and path.name not in LEFT_OUT:
                 archive.add(path, path.name)
         for program in _compile(server, home, Path(folder), platform):
-            archive.add(program, program.relative_to(folder))  # replaces one for this machine
+            archive.add(program, program.relative_to(folder))  # replaces any binary built for the host
         dockerfile = tarfile.TarInfo("Dockerfile")
         dockerfile.size = len(DOCKERFILE)
         archive.addfile(dockerfile, io.BytesIO(DOCKERFILE))
@@ -98,7 +98,7 @@ def _write_context(server: Server, home: Path, file: IO[bytes], platform: str = 
 
 
 def _compile(server: Server, home: Path, folder: Path, platform: str) -> Iterator[Path]:
-    """Compile the programs of the server and its client that are written in Go."""
+    """Compile the server and client programs that are written in Go."""
     commands = [server.node, *([server.client] if isinstance(server.client, str) else [])]
     programs = {split_variables(shlex.split(command))[1][0].removeprefix("./") for command in commands}
     if server.mit:
@@ -111,14 +111,14 @@ def _compile(server: Server, home: Path, folder: Path, platform: str) -> Iterato
 
 
 def _go_target(platform: str) -> dict[str, str]:
-    """The variables that make Go compile for the image."""
+    """The environment variables that make Go cross-compile for the image."""
     architecture = platform.removeprefix("linux/").partition("/")[0]
     architecture = architecture or _run(["docker", "version", "--format={{.Server.Arch}}"]).strip()
     return {"CGO_ENABLED": "0", "GOOS": "linux", "GOARCH": architecture}
 
 
 def _go_source(name: str, home: Path) -> str:
-    """What `go build` needs for this program: the package or the file of this name; "" if there is none."""
+    """The `go build` target for this program: the package or file with the same name; "" if there is none."""
     if (home / "go.mod").exists():
         listed = _run(["go", "list", "-f", '{{if eq .Name "main"}}{{.ImportPath}}{{end}}', "./..."], home)
         packages = listed.split()
@@ -133,7 +133,7 @@ def _run(
     environment: dict[str, str] | None = None,
     stdin: IO[bytes] | None = None,
 ) -> str:
-    """The output of a command. Raises RaftLabError with the end of its messages."""
+    """Run a command and return its output. On failure, raises RaftLabError with its last lines."""
     done = programs.run(command, cwd=folder, env=os.environ | (environment or {}), stdin=stdin)
     if done.returncode:
         said = "\n".join((done.stderr or done.stdout).splitlines()[-LINES:])

@@ -1,4 +1,4 @@
-"""Chooses the operations and keys of the clients of a foreign server."""
+"""Choose the operations and keys for the clients of a server under test."""
 
 import contextlib
 import itertools
@@ -9,14 +9,14 @@ from collections.abc import Container, Sequence
 
 from raft_zmq.wire.invocations import OperationName
 
-NEW_KEY_SHARE = 0.5  # of the writes, because a later write to the same key would hide a loss
-RECENT = 5  # new keys are read at once, to find stale reads …
+NEW_KEY_SHARE = 0.5  # fraction of writes, because overwriting a key would hide a loss
+RECENT = 5  # new keys are read immediately, to find stale reads …
 AGAIN_S = 5.0  # … and after this time, to find lost writes
 UPDATES_PER_KEY = 20  # appends or increments: each one with an unknown outcome multiplies the checker's work
 
 
 class Keys:
-    """The keys of one run, which all clients share. `operations` are those besides put and get."""
+    """A run's keys, shared by all clients. `operations` are those in addition to put and get."""
 
     def __init__(self, tag: str, count: int, operations: Sequence[OperationName]) -> None:
         self.new: list[str] = []  # with one acknowledged write
@@ -24,7 +24,7 @@ class Keys:
         self._tag = tag
         self._operations: list[OperationName] = ["put", *operations]
         self._numbers = {op: itertools.count() for op in ("new", *operations)}
-        self._updated: dict[str, str] = {}  # the current key of append and of incr
+        self._updated: dict[str, str] = {}  # the current keys for append and incr
         self._read_again: deque[tuple[float, str]] = deque()  # when, and which key
 
     def unused(self) -> str:
@@ -40,7 +40,7 @@ class Keys:
         return "put" if op == "cas" and key not in written else op, key, False
 
     def created(self, key: str) -> None:
-        """The write of a new key was acknowledged."""
+        """Record that the write of a new key was acknowledged."""
         self.new.append(key)
         self._read_again.append((time.monotonic() + AGAIN_S, key))
 

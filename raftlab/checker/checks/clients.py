@@ -41,7 +41,7 @@ def scenario(run: Run) -> Checked | None:
 
 
 def acknowledged_writes(run: Run) -> Checked:
-    """Find writes that no node shows any more. A node that is only behind has not lost them."""
+    """Find writes that no node returns anymore. A node that is merely lagging has not lost them."""
     histories = run.histories
     if histories.error:
         return Checked(0, "no complete client history", missing=[histories.error])
@@ -67,7 +67,7 @@ def _unclear(loss: Loss) -> str:
 
 
 def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
-    """The violation, with the last election before the read ended: the new leader may lack the write."""
+    """Render the violation with the last election before the read finished, as the new leader may lack the write."""
     violation = render(lost, to_utc)
     acknowledged = to_utc(min((write.return_ or write.call for write in lost.writes), default=0))
     read_end = to_utc(lost.read.return_ or lost.read.call)
@@ -77,7 +77,7 @@ def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
 
 
 def linearizability(run: Run) -> Checked:
-    """Each operation takes effect at one moment between its call and its response (§8; Herlihy & Wing 1990)."""
+    """Each operation takes effect atomically between its invocation and its response (§8; Herlihy & Wing 1990)."""
     if run.histories.error:
         return Checked(0, "no complete client history", missing=[run.histories.error])
     operations = run.histories.operations

@@ -23,7 +23,7 @@ Votes = dict[str, Line[CoreEvent]]  # candidate -> the line with the vote
 
 
 def election_safety(run: Run) -> Checked:
-    """Compare the leaders that all events of a term name."""
+    """Check that all events in a term report the same leader."""
     leaders: dict[int, dict[str, Line[CoreEvent]]] = {}  # term -> leader -> the first line that names it
     for won in run.of(BecameLeader):
         leaders.setdefault(won.term, {}).setdefault(won.node, won)
@@ -98,7 +98,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
 
 
 def terms_never_decrease(run: Run) -> Checked:
-    """Compare the terms of each node, also over restarts.
+    """Check that each node's term never decreases, even across restarts.
 
     A node with a new data directory counts as a new server.
     """
@@ -125,9 +125,9 @@ def _decrease(before: Line[Event], line: Line[Event]) -> Violation:
 
 
 def _shows_term(line: Line[Event]) -> bool:
-    """Whether the line has the node's current term.
+    """Whether the line contains the node's current term.
 
-    `stepped_down` has the term in which the node was leader. Lines before the disk was read have no term.
+    `stepped_down` contains the term in which the node was leader. Lines logged before the disk is read have no term.
     """
     if isinstance(line.event, SteppedDown):
         return False

@@ -1,4 +1,4 @@
-"""Check that the files are complete: all other checks depend on them."""
+"""Check that the input files are complete, since all other checks depend on them."""
 
 from collections.abc import Iterator
 
@@ -28,12 +28,12 @@ def node_logs(run: Run) -> Checked:
 
 
 def simulator(run: Run) -> Checked | None:
-    """Count the steps that the simulator checked; its violation comes later."""
+    """Count the steps that the simulator checked. Any violation is added later."""
     return Checked(run.simulated.steps, f"{run.simulated.steps:,} node steps") if run.simulated else None
 
 
 def expectations(run: Run) -> Checked | None:
-    """Find what the experiment expected and did not get."""
+    """Find the experiment's unmet expectations."""
     if not run.expectations:
         return None
     detail = "; ".join(f"{one.expectation}: {one.detail}" for one in run.expectations)
@@ -48,7 +48,7 @@ def _missed(run: Run, failed: Expectation) -> list[Violation]:
 
 
 def members(run: Run) -> dict[str, str]:
-    """Return every server that was a member, with the first line that names it."""
+    """Return every server that was ever a member, with the first line that mentions it."""
     named: dict[str, str] = {}
     for started in run.of(NodeStarted):
         for node in started.event.members:

@@ -1,4 +1,4 @@
-"""Checks of the Raft logs and of what nodes applied: equal entries, no lost or changed entries."""
+"""Checks of the Raft logs and applied entries: they must match across nodes, and never be lost or changed."""
 
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby, pairwise
@@ -14,11 +14,11 @@ from raftlab.checker.words import clock, counted, entry, listed, violation
 from raftlab.rules import COMMIT_INDEX_NEVER_GOES_BACK
 
 T = TypeVar("T")
-Applying = Line[Checkpoint]  # it has the digest of all applied entries
+Applying = Line[Checkpoint]  # contains the digest of all applied entries
 
 
 def leader_append_only(run: Run) -> Checked:
-    """Find nodes whose log became shorter while they were the leader."""
+    """Find nodes whose log shrank while they were the leader."""
     leaderships = 0
     violations: list[Violation] = []
     led: dict[tuple[str, int, int], Line[BecameLeader]] = {}  # by node, process and term
@@ -52,7 +52,7 @@ def _shortened(begin: Line[BecameLeader], line: Line[Event], what: str, index: i
 
 
 def log_matching(run: Run) -> Checked:
-    """Compare the entries of nodes that have the same index and term, and the terms within each log.
+    """Compare entries with the same index and term across nodes, and the terms within each log.
 
     The digest at an index covers all entries up to it. The terms in a log never decrease.
     """
@@ -84,9 +84,9 @@ def state_machine_safety(run: Run) -> Checked:
 
 
 def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list[tuple[Applying, Applying]]]:
-    """Compare the digest and the term at each place with the first ones there.
+    """Compare the digest and term at each position with the first ones seen there.
 
-    Returns the places that several process runs have, and the pairs that differ.
+    Returns the positions that appear in several process runs, and the pairs that differ.
     """
     found: dict[T, list[Applying]] = {}
     for line in run.of(Checkpoint):
@@ -102,7 +102,7 @@ def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list
 
 
 def _differing(run: Run, first: Applying, line: Applying, what: str) -> Violation:
-    """The violation that two nodes have different entries up to the same index."""
+    """Build the violation for two nodes that have different entries up to the same index."""
     one, other = first.event, line.event
     digests: dict[str, dict[int, str]] = {first.node: {}, line.node: {}}
     for earlier in run.of(Checkpoint):
@@ -136,7 +136,7 @@ def _decreasing_terms(checkpoints: Sequence[Applying]) -> Iterator[Violation]:
 
 
 class Commit(msgspec.Struct, frozen=True):
-    """A node knew at this line that `index` is committed; `entry_term` is 0 if the line lacks it."""
+    """Evidence that a node knew `index` to be committed at this line. `entry_term` is 0 if the line omits it."""
 
     index: int
     entry_term: int
@@ -155,10 +155,10 @@ def _commit(line: Line[Event]) -> Commit | None:
 def leader_completeness(run: Run) -> Checked:
     """Find leaders whose log ends before a committed entry.
 
-    The check compares terms, not clocks: an entry that a node in term t knows as committed was committed by term t.
+    The check compares terms, not clocks: if a node in term t knows an entry is committed, it was committed by term t.
     """
     leaders = compared = 0
-    known: list[Commit] = []  # in earlier terms: the one with the highest index, and the one with the highest term
+    known: list[Commit] = []  # from earlier terms: the commits with the highest index and the highest term
     violations: list[Violation] = []
     for line in sorted(run.of(Event), key=lambda line: (line.term, not isinstance(line.event, BecameLeader))):
         commit = _commit(line)
@@ -206,7 +206,7 @@ def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violati
 
 
 def committed_entries_stay(run: Run) -> Checked:
-    """Find nodes that go back behind an entry that they have committed or applied, or that delete it.
+    """Find nodes whose commit or applied index decreases, or that delete a committed entry.
 
     Each index is compared only with its own earlier values. The node logs the applied index first, so it may be ahead
     of a commit index that the core reports in the same round.

@@ -1,9 +1,9 @@
 """Check that client histories are linearizable: clients see one copy of the data (Herlihy & Wing 1990).
 
-`history.py` reads the records. `model.py` defines the effect of each operation on a key. The operations of a key must
-have an order that is consistent with every response. If the values are unique, `periods.py` decides quickly whether
-there is one; otherwise, `search.py` searches for it. If there is none, `explain.py` finds the first response that fits
-no order, and `lost.py` the first read that misses an acknowledged write.
+`history.py` reads the records, and `model.py` defines each operation's effect on a key. The operations on a key must
+have an order that is consistent with every response. If values are unique, `periods.py` decides this quickly; otherwise
+`search.py` searches for an order. If none exists, `explain.py` finds the first response that fits no order, and
+`lost.py` finds the first read that misses an acknowledged write.
 """
 
 from raftlab.checker.linearizability.check import KeyVerdict, check_history, initial_writes

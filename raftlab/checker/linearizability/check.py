@@ -25,7 +25,7 @@ class KeyVerdict(msgspec.Struct, frozen=True):
 
 
 def check_history(operations: Iterable[Operation], steps_max: int = STEPS_MAX) -> list[KeyVerdict]:
-    """Check every key of the history. At its start, no key exists."""
+    """Check every key in the history, assuming that no key exists initially."""
     return [check_key(key, own, steps_max) for key, own in sorted(_by_key(operations).items())]
 
 
@@ -38,13 +38,13 @@ def check_key(key: str, operations: Sequence[Operation], steps_max: int = STEPS_
 
 
 def initial_writes(operations: Iterable[Operation], value: str | None) -> Iterator[Operation]:
-    """Yield a write of the value before the first operation of each key. None: of any value that fits the key."""
+    """Yield a write of the value before each key's first operation. None means any value that fits the history."""
     for own in _by_key(operations).values():
         yield from _fitting_start(own) if value is None else [_write_before(own, value)]
 
 
 def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
-    """An operation can only have found the initial value if it began before the first change was complete."""
+    """An operation can have observed the initial value only if it started before the first change completed."""
     required, optional = _split(operations)
     changed = min((one.end for one in required if not one.changed_nothing), default=math.inf)
     values = dict.fromkeys(one.found for one in required if one.call <= changed)
@@ -69,6 +69,6 @@ def _by_key(operations: Iterable[Operation]) -> dict[str, list[Operation]]:
 
 
 def _split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
-    """The operations that every order must have, and those that it may have."""
+    """Split the operations into those that every order must include, and those that it may include."""
     required = [one for one in operations if one.result == "ok"]
     return required, [one for one in operations if one.result == "unknown" and one.is_write]

@@ -1,4 +1,4 @@
-"""Decide whether some operations of a key fit an order: by their periods if possible, or else by a search."""
+"""Decide whether a key's operations can be linearized, using periods if possible and a search otherwise."""
 
 import math
 from collections.abc import Sequence
@@ -16,9 +16,9 @@ TIE_STEPS_MIN = 100_000
 
 
 class Decision(msgspec.Struct, frozen=True):
-    """The outcome, after `steps` steps of a search. `order` has found an order, if there is one.
+    """The outcome after `steps` search steps. If an order exists, `order` is the algorithm that found it.
 
-    Otherwise, the responses until the time `until` may be enough to prove that there is none.
+    Otherwise, the responses up to time `until` may be enough to prove that none exists.
     """
 
     outcome: Outcome
@@ -27,7 +27,7 @@ class Decision(msgspec.Struct, frozen=True):
     until: float = math.inf
 
     def last_value(self, writes_max: int) -> tuple[State | UnsetType, list[Operation]]:
-        """Return the value at the end of the order, and the newest writes that gave it; UNSET without an order."""
+        """Return the value at the end of the order, and the latest writes that produced it; UNSET without an order."""
         return self.order.last_value(writes_max) if self.order else (UNSET, [])
 
 
@@ -38,7 +38,7 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
     except ContradictionError as error:
         return Decision(Outcome.NOT_LINEARIZABLE, until=error.until)
     if periods.is_complete:
-        # Periods know only the times. If the order within clients takes too long to check, the times decide.
+        # Periods use only timestamps. If per-client order takes too long to check, the timestamps decide.
         is_broken = tied_predecessors(required) and _refutes_quickly(required, optional)
         return Decision(Outcome.NOT_LINEARIZABLE) if is_broken else Decision(Outcome.LINEARIZABLE, order=periods)
     search = Search(required, optional, steps_max)

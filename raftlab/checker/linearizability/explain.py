@@ -13,17 +13,17 @@ from raftlab.checker.linearizability.observed_values import written_values
 from raftlab.checker.linearizability.search import Outcome
 from raftlab.history import Operation
 
-STEPS_MAX = 1_000_000  # for one of about 15 searches; an undecided one counts as an order
-WRITES_MAX = 3  # the newest writes, and as many that may have written the value that was found
+STEPS_MAX = 1_000_000  # for each of about 15 searches; an undecided search counts as linearizable
+WRITES_MAX = 3  # the latest writes, and as many that may have written the observed value
 
 
 class Explanation(msgspec.Struct, frozen=True):
-    """The first response that fits no order is that of `stuck`.
+    """`stuck` is the operation with the first response that fits no order.
 
-    `value` is the value at the end of an order that fits the responses before (None: the key does not exist; UNSET: the
-    search for this order took too many steps).
-    `involved` are the operations that prove it: writes of this value and of the one that `stuck` found, and reads that
-    show which one is newer. `loss` is the first read that misses an acknowledged write.
+    `value` is the value at the end of an order that fits the earlier responses (None: the key does not exist; UNSET:
+    the search for that order ran out of steps). `involved` lists the operations that prove the violation: the writes of
+    that value and of the value that `stuck` observed, and reads that show which is newer. `loss` is the first read that
+    misses an acknowledged write.
     """
 
     key: str
@@ -34,9 +34,9 @@ class Explanation(msgspec.Struct, frozen=True):
 
 
 def explain(key: str, required: Sequence[Operation], optional: Sequence[Operation], until: float) -> Explanation:
-    """Find the response that breaks a history: all earlier responses fit an order, and with this one, none remains.
+    """Find the first response after which no valid order remains.
 
-    The responses until the time `until` may be enough to break it.
+    The responses up to time `until` may already be enough to rule out every order.
     """
     ended = sorted(required, key=lambda operation: operation.end)
     fitting = _count_fitting(ended, optional, until)
@@ -89,9 +89,9 @@ def _decide_first(ended: Sequence[Operation], number: int, optional: Iterable[Op
 def _value_before(
     ended: Sequence[Operation], fitting: int, optional: Sequence[Operation]
 ) -> tuple[State | UnsetType, Sequence[Operation]]:
-    """Return the value before the response that does not fit, and the newest writes that gave it.
+    """Return the value just before the offending response, and the latest writes that produced it.
 
-    The responses from before the call are enough, unless the operation would fit an order of these.
+    The responses that precede the call are enough, unless the operation would be consistent with them.
     """
     stuck = ended[fitting]
     before = sum(one.end < stuck.call for one in ended[:fitting])
@@ -104,7 +104,7 @@ def _value_before(
 def _proofs(
     stuck: Operation, value: State | UnsetType, writes: Sequence[Operation], earlier: Sequence[Operation]
 ) -> Iterator[Operation]:
-    """Yield the writers of the value that `stuck` found, and reads if the times of the writes prove no order."""
+    """Yield the writers of the value that `stuck` observed, plus reads if the write times do not prove an order."""
     written_by = written_values([stuck.found] if isinstance(stuck.found, str) else [], earlier)
     writers = sorted((one for one in earlier if written_by(one)), key=lambda one: one.call)[-WRITES_MAX:]
     yield from writers

@@ -22,17 +22,17 @@ OUTPUTS: dict[OperationName, tuple[type, ...]] = {
     "delete": (bool,),
     "cas": (bool,),
     "append": (int,),
-    "incr": (int, type(None)),  # null: the key held no integer, or the sum left the range, so nothing changed
+    "incr": (int, type(None)),  # null: the value was not an integer or the sum overflowed, so nothing changed
 }
 
 
 def read_history(lines: Iterable[tuple[str, str]]) -> list[Operation]:
-    """Return the operations in `lines`, sorted by call; each line is a place ("history.jsonl:7") and its text.
+    """Parse the operations and sort them by call time. Each line is a location ("history.jsonl:7") and its text.
 
-    Raises HistoryError, with the place, if a line is not an operation, contradicts itself or repeats another one.
+    Raises HistoryError if a line is not an operation, contradicts itself, or duplicates another line.
     """
     operations: list[Operation] = []
-    names: dict[object, object] = {}  # all operations share the names of clients and keys, which saves memory
+    names: dict[object, object] = {}  # interns client and key names to save memory
     places: dict[object, dict[str | int, str]] = defaultdict(dict)  # by client and id
     for place, text in lines:
         try:
@@ -78,7 +78,7 @@ def _contradiction(operation: Operation) -> str:
         return "expected a return time because the result is ok, found null"
     if op in ("append", "incr") and output is UNSET:  # not every server returns the new length or number
         return ""
-    if op != "put" and type(output) not in OUTPUTS[op]:  # not isinstance, because a bool is an int there
+    if op != "put" and type(output) not in OUTPUTS[op]:  # isinstance would accept a bool as an int
         found = "none" if output is UNSET else repr(output)
         wanted = " or ".join("null" if kind is type(None) else kind.__name__ for kind in OUTPUTS[op])
         return f"expected the output of an ok {op} ({wanted}), found {found}"

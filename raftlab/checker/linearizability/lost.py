@@ -1,10 +1,10 @@
-"""Find a read that proves the loss of an acknowledged write: no allowed order of the writes gives its value.
+"""Find a read that proves the loss of an acknowledged write: no allowed order of the writes produces its value.
 
-An allowed order contains every write that was acknowledged before the read began, and respects that some writes ended
-before others began. All other writes may have taken effect or not. What other clients have read does not count.
+An allowed order contains every write that was acknowledged before the read started, and respects the real-time order of
+the writes. Any other write may or may not have taken effect. Other clients' reads are ignored.
 
-The value of a key depends only on its last `put`, successful `cas` or `delete`, and on the changes after it. So the
-search builds only these last writes, and checks that all other acknowledged writes can come before them.
+A key's value depends only on its last `put`, successful `cas` or `delete`, and on the changes after that. The search
+therefore builds only these last writes, and checks that all other acknowledged writes can precede them.
 """
 
 import contextlib
@@ -22,13 +22,13 @@ from raftlab.history import Operation
 STEPS_MAX = 2_000_000  # for one key, about two seconds; a loss that needs more steps is not reported
 NAMED_MAX = 3
 DIGITS = "-0123456789"
-SETTLED_NS = 500_000_000  # a node that is only behind has a write after that time
+SETTLED_NS = 500_000_000  # a lagging node has caught up with a write after this time
 
 
 class Loss(msgspec.Struct, frozen=True):
-    """A read that misses an acknowledged write: the only one of `writes`, or one of several, the newest first.
+    """A read that misses an acknowledged write, which is one of `writes` (newest first).
 
-    `shown_by` is a later read that returns the write. Then the write is not lost, and the first read returned old data.
+    `shown_by` is a later read that returns the write. In that case the write is not lost; the first read was stale.
     """
 
     read: Operation
@@ -37,17 +37,17 @@ class Loss(msgspec.Struct, frozen=True):
 
 
 class Durability(NamedTuple):
-    """The write that a key has lost for good, if any. Without `is_known`, the history does not show whether it has."""
+    """The write that a key lost permanently, if any. If `is_known` is false, the history is inconclusive."""
 
     lost: Loss | None = None
     is_known: bool = True
 
 
 def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_write: float) -> Durability:
-    """Decide whether a key on which a read missed a write has lost data, or the node was only behind.
+    """Given a read that missed a write, decide whether the key lost data or the node was merely lagging.
 
-    `operations` are all of this key, and `nodes` is the number of nodes that clients asked. Only the final reads prove
-    a loss: before the last write of the run, a node may respond from a part of the cluster that has no leader.
+    `operations` are all operations on the key, and `nodes` is the number of nodes that clients contacted. Only the
+    final reads prove a loss: until the run's last write, a node may respond from a leaderless part of the cluster.
     """
     finder = LossFinder(operations)
     reads = [one for one in operations if one.op == "get" and one.result != "unknown"]
@@ -67,7 +67,7 @@ def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_w
 def _final_loss(
     first: Loss, final: Sequence[Operation], finder: "LossFinder", operations: Sequence[Operation]
 ) -> Loss | None:
-    """The write that all final reads miss. It need not be the `first` that a read missed."""
+    """The write that all final reads miss, which is not necessarily the `first` one that a read missed."""
     if not all(map(finder.misses, final)):
         return None
     missed = finder.missed(final[0], finder.misses(final[0]))
@@ -75,7 +75,7 @@ def _final_loss(
 
 
 def _with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
-    """The loss with the read from which on the write is gone. The node of an earlier one may only have been behind."""
+    """Attach the first read after which the write stays missing. An earlier read may have hit a lagging node."""
     write = loss.writes[0]
     reads = [one for one in operations if one.op == "get" and one.result == "ok" and one.call >= loss.read.call]
     since = max([write.end + SETTLED_NS, *(one.call for one in reads if one.output == write.value)])
@@ -109,7 +109,7 @@ class LossFinder:
         self.steps = 0
 
     def find(self, reads: Iterable[Operation]) -> Loss | None:
-        """Return the first of these reads that misses a write. They are in the order of their responses."""
+        """Return the first of these reads that misses a write. The reads must be sorted by response time."""
         waiting = iter(reads)
         try:
             for read in waiting:
@@ -134,7 +134,7 @@ class LossFinder:
         return [] if self.explains(read, required, self.possible(read)) else required
 
     def newest(self, read: Operation) -> list[Operation]:
-        """Return the writes that were acknowledged before the read, but not those that a later one has replaced."""
+        """Return the writes acknowledged before the read, excluding those that a later write replaced."""
         found: list[Operation] = []
         replaced_at = -math.inf
         for number in range(bisect_left(self.ends, read.call) - 1, -1, -1):
@@ -148,7 +148,7 @@ class LossFinder:
         return found
 
     def possible(self, read: Operation) -> list[Operation]:
-        """Return the writes that may have taken effect before the read, or not."""
+        """Return the writes that may or may not have taken effect before the read."""
         found = [one for one in self.without_response if one.call <= read.end]
         for number in range(bisect_left(self.ends, read.call), len(self.ends)):
             if self.next_calls[number] > read.end:
@@ -159,7 +159,7 @@ class LossFinder:
         return found
 
     def missed(self, read: Operation, writes: list[Operation]) -> tuple[Operation, ...]:
-        """Return the write that is certainly missing, or the newest ones, if it may be any of them."""
+        """Return the write that is definitely missing, or the latest writes if it could be any of them."""
         output = read.output if isinstance(read.output, str) else ""
         earlier = self.acknowledged[: bisect_left(self.ends, read.call)]
         newest = sorted(writes, key=lambda one: one.call, reverse=True)
@@ -171,7 +171,7 @@ class LossFinder:
         return tuple(newest[:NAMED_MAX])
 
     def explains(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
-        """Whether an allowed order gives the value of the read."""
+        """Whether an allowed order produces the value that was read."""
         writes = [*required, *optional]
         if all(one.op == "incr" for one in writes):
             return self.adds_up(read, required, optional)
@@ -211,7 +211,7 @@ class LossFinder:
         return False
 
     def adds_up(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
-        """Whether the increments give the value that was read; their order does not matter."""
+        """Whether the increments can add up to the value that was read, in any order."""
         sums = {sum(int(one.value or 0) for one in required)} if required else set()
         if not required and read.output is None:
             return True
@@ -229,7 +229,7 @@ class LossFinder:
 
 
 def _replaces(one: Operation) -> bool:
-    """Whether the new value does not depend on the old one. A response shows that a `cas` found what it expected."""
+    """Whether the new value is independent of the old one. This includes a `cas` known to have succeeded."""
     return one.is_blind or (one.op == "cas" and one.output is True)
 
 
@@ -238,7 +238,7 @@ def _apply(value: State, one: Operation) -> State:
 
 
 def _may_become(value: State, texts: Sequence[str]) -> bool:
-    """Whether more changes may give one of the texts: appends make the value longer, increments change only numbers."""
+    """Whether more changes could produce one of the strings. Appends only lengthen, and increments need a number."""
     if value and not value.strip(DIGITS):
         return any(text[:1] in DIGITS for text in texts)
     return value is None or any(text.startswith(value) for text in texts)

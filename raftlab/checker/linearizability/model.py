@@ -1,7 +1,7 @@
 """The model of one key: the effect and the output of each operation.
 
-The state of a key is its value, or None while it does not exist. The model is independent of the key-value store of the
-nodes, so that each can be tested against the other.
+A key's state is its value, or None if it does not exist. The model is independent of the nodes' key-value store, so
+that each can be tested against the other.
 """
 
 from msgspec import UNSET

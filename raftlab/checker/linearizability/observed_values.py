@@ -1,8 +1,8 @@
-"""The values that responses show, and the operations that may have written them.
+"""The values that responses reveal, and the operations that may have written them.
 
-The search uses them to detect dead ends: an overwritten value that a remaining operation must still observe. An order
-is a dead end if no remaining operation can write that value again. Values of a workload are unique, so this ends most
-wrong attempts at once.
+The search uses them to detect dead ends. An order is a dead end if it overwrites a value that a remaining operation
+must still observe, and no remaining operation can write that value again. Workloads write unique values, so this prunes
+most wrong attempts immediately.
 """
 
 from bisect import bisect_left
@@ -16,9 +16,9 @@ from raftlab.history import Operation
 
 
 def find_readers(required: Sequence[Operation], optional: Iterable[Operation]) -> dict[State, list[int]]:
-    """Return the positions of the operations that found each value.
+    """Return the positions of the operations that observed each value.
 
-    Numbers are missing if the key has increments, because each one may write any number again.
+    Numeric values are omitted if the key has increments, because any increment may write any number again.
     """
     readers: dict[State, list[int]] = {}
     for number, one in enumerate(required):

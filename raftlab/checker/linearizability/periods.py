@@ -1,12 +1,14 @@
-"""Compare the periods in which a key had each value, in n log n (Gibbons & Korach, "Testing shared memories", 1997).
+"""Compare the periods during which a key held each value, in O(n log n).
 
-If only one operation can have written a value, the key has this value during one period, from the write until the next
-change. Every operation that found the value took effect in this period. A successful `cas` ends one period and begins
-the next, so both belong to one chain without a gap. So does an `append` whose new value was found.
+This follows Gibbons & Korach, "Testing shared memories" (1997). If only one operation can have written a value, the key
+holds that value for a single period, from the write until the next change. Every operation that observed the value took
+effect in that period. A successful `cas` ends one period and starts the next, so both belong to one gapless chain. The
+same goes for an `append` whose result was observed.
 
-One of two chains comes first. So it is a contradiction if each has an operation that ended before one of the other
-began. Without such a pair, an order of all chains exists. This decides keys with unique values that clients only read,
-put, swap and append to. For other keys, the absence of a contradiction proves nothing, and search.py decides.
+Of any two chains, one must come first. It is therefore a contradiction if each contains an operation that finished
+before an operation in the other started. If there is no such pair, the chains can be ordered. This decides keys with
+unique values that clients only read, put, swap and append to. For other keys, the absence of a contradiction proves
+nothing, and search.py decides.
 """
 
 import math
@@ -23,12 +25,12 @@ from raftlab.history import Operation
 
 REGISTER = {"get", "put", "cas", "append"}
 
-Readers = dict[State, list[Operation]]  # the operations that found each value
+Readers = dict[State, list[Operation]]  # the operations that observed each value
 Writers = dict[State, Operation | None]  # None: several operations may have written the value
 
 
 class ContradictionError(Exception):
-    """No order of the operations fits all responses. Those until the time `until` may be enough to prove it."""
+    """No order of the operations fits all responses. The responses up to time `until` may be enough to prove it."""
 
     def __init__(self, until: float = math.inf) -> None:
         super().__init__("no order")
@@ -36,9 +38,9 @@ class ContradictionError(Exception):
 
 
 class Period:
-    """The time in which a key has a value. Without a writer, it is the time before the first write.
+    """The interval during which a key holds a value. With no writer, it is the interval before the first write.
 
-    `readers` found the value. If one of them replaced it, `next` is the period that it began.
+    `readers` observed the value. If one of them replaced it, `next` is the period that followed.
     """
 
     __slots__ = ("next", "readers", "value", "writer")
@@ -50,7 +52,7 @@ class Period:
         self.next: Period | None = None
 
     def steps(self) -> Iterator[Sequence[Operation]]:
-        """Yield the operations in their order; those in one list may have any order."""
+        """Yield the operations in order. Operations within one list can occur in any order."""
         yield [self.writer] if self.writer else []
         yield [one for one in self.readers if one.changed_nothing]
         yield [one for one in self.readers if not one.changed_nothing]  # at most one
@@ -70,7 +72,7 @@ class Chain:
             call_before = last_call
             for one in operations:
                 end = one.end
-                if end < call_before:  # it ended before an operation began that it must follow
+                if end < call_before:  # it finished before an operation that it must follow started
                     raise ContradictionError
                 first_end = min(first_end, end)
                 last_call = max(last_call, one.call)
@@ -78,7 +80,7 @@ class Chain:
         self.last_call = last_call
 
     def proved_at(self) -> float:
-        """The end of the operation that began last."""
+        """The response time of the operation that started last."""
         operations = chain.from_iterable(chain.from_iterable(period.steps() for period in self.periods))
         return min(one.end for one in operations if one.call == self.last_call)
 
@@ -92,9 +94,9 @@ class Write(NamedTuple):
 
 
 class Periods:
-    """The periods of a key, from the `required` operations with a response and the `optional` ones without.
+    """A key's periods, built from the `required` operations, which have responses, and the `optional` ones.
 
-    Raises ContradictionError. `is_complete` is whether the periods prove that the key is linearizable.
+    Raises ContradictionError. `is_complete` says whether the periods prove that the key is linearizable.
     """
 
     def __init__(self, required: Sequence[Operation], optional: Sequence[Operation]) -> None:
@@ -107,7 +109,7 @@ class Periods:
         periods = _periods(readers, writers)
         self.chains = _chains(periods)
         begins = {id(period.writer) for period in periods.values()}
-        self.others = [  # each proves another value, and is a chain of its own
+        self.others = [  # each proves a different value, and forms its own chain
             one for one in required if _proves_value(one) and one.found not in periods and id(one) not in begins
         ]
         self._compare()
@@ -115,9 +117,10 @@ class Periods:
         self.is_complete = is_decided and self._fits_failed_swaps(required)
 
     def _compare(self) -> None:
-        """Raise ContradictionError if each of two chains has an operation that ended before one of the other began.
+        """Raise ContradictionError if two chains each contain an operation that must precede one in the other.
 
-        One of these chains covers the time from its first end to its last call. Such times must not overlap.
+        One of the two then covers the interval from its first response to its last call. Such intervals must not
+        overlap.
         """
         covered = sorted(
             (one for one in self.chains if one.first_end < one.last_call),
@@ -134,12 +137,12 @@ class Periods:
                 raise ContradictionError(max(end, covered[before].proved_at()))
 
     def last_value(self, writes_max: int) -> tuple[State, list[Operation]]:
-        """Return the value at the end of a valid order, and the newest writes: here, one is enough."""
+        """Return the value at the end of a valid order, and the latest writes. Here, a single write is enough."""
         last = self.writes()[-1]
         return last.value, [last.writer][:writes_max] if last.writer else []
 
     def writes(self) -> list[Write]:
-        """Return a valid order of the writes. Only for keys of which `is_complete` is true."""
+        """Return a valid order of the writes. Requires `is_complete`."""
         places = [(one.first_end + one.last_call, number) for number, one in enumerate(self.chains)]
         places += [(one.end + one.call, number) for number, one in enumerate(self.others, start=len(places))]
         writes = [Write(None, None, -math.inf)]
@@ -156,7 +159,7 @@ class Periods:
         return writes
 
     def _fits_failed_swaps(self, required: Sequence[Operation]) -> bool:
-        """Whether the order of the writes leaves a moment without the expected value for each failed swap."""
+        """Whether, for each failed swap, the write order leaves a moment when the key lacked the expected value."""
         failed = [one for one in required if one.op == "cas" and one.output is False]
         if not failed:
             return True
@@ -184,9 +187,9 @@ def _writers(values: Iterable[State], required: Sequence[Operation], optional: S
 def _add_changes(
     readers: Readers, writers: Writers, required: Sequence[Operation], optional: Sequence[Operation]
 ) -> None:
-    """Add the changes whose new value was found: they have found the value before it.
+    """Add the changes whose result was observed, since each of them must have observed the preceding value.
 
-    `readers` already has the successful swaps, because their responses show it.
+    `readers` already contains the successful swaps, because their responses reveal the value.
     """
     values, appends = [*readers], set[int]()
     while values:
@@ -230,12 +233,12 @@ def _chains(periods: dict[State, Period]) -> list[Chain]:
     followers = {period.next.value for period in periods.values() if period.next}
     chains = [Chain(period) for value, period in periods.items() if value not in followers]
     if sum(len(one.periods) for one in chains) < len(periods):
-        raise ContradictionError  # swaps in a circle
+        raise ContradictionError  # the swaps form a cycle
     return chains
 
 
 def _before(change: Operation, value: State) -> State:
-    """The value that a swap or an append has found if it wrote this one."""
+    """The value that a swap or append must have observed in order to write this one."""
     if change.op == "cas":
         return _expected(change)
     return str(value).removesuffix(str(change.value)) or None
@@ -255,7 +258,7 @@ def _expected(swap: Operation) -> State:
 
 
 def _proves_value(operation: Operation) -> bool:
-    """Whether the key certainly had another value than that of any period, before or after the operation."""
+    """Whether the key definitely held a value outside every period, just before or after the operation."""
     if operation.op == "append":
         return operation.value != ""
     return operation.op in ("get", "delete") or not operation.changed_nothing

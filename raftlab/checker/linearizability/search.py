@@ -4,7 +4,7 @@ The search is a depth-first search with backtracking. It appends one operation a
 operation must precede. A set of visited pairs (placed operations, state) prevents repeated work. Four rules reduce the
 search without losing a valid order:
 
-1. If the next operation matches its response and certainly changed nothing, it is placed at once. Every valid order
+1. If the next operation matches its response and definitely changed nothing, it is placed at once. Every valid order
    that has it later can also have it here.
 2. An operation without a response is optional. It is placed only where the next response needs it.
 3. Optional operations with equal effect are interchangeable, so the one that was called first is placed first.
@@ -73,12 +73,12 @@ class Search:
         self.dependent = [alike for alike in self.classes if not alike[0][1].is_blind]
         self.swapped = {operation.expected for operation in optional if operation.op == "cas"}
         self.observed_values = ObservedValues(self.required, [pair for alike in self.classes for pair in alike])
-        self.path = [START]  # the order, as it became longer
+        self.path = [START]  # the successive prefixes of the order
         self.steps = 0
         self.steps_max = steps_max
 
     def run(self) -> Outcome:
-        """Search for an order. The key does not exist at its start."""
+        """Search for an order, starting from a key that does not exist."""
         explored: set[Placed] = set()
         branches = [iter([START])]
         try:
@@ -102,9 +102,9 @@ class Search:
         return Outcome.NOT_LINEARIZABLE
 
     def with_lone_operations(self, placed: Placed) -> Placed:
-        """Append the following operations as long as there is no choice: they ended before the next one began.
+        """Append operations as long as there is no choice, because each finished before the next one started.
 
-        This makes most of a search, because few operations of a key are concurrent.
+        This covers most of a search, because few operations on a key are concurrent.
         """
         base, state = placed.base, placed.state
         while base < len(self.required) and self.is_alone[base]:
@@ -117,7 +117,7 @@ class Search:
         return Placed(base, 0, placed.used, state)
 
     def last_value(self, writes_max: int) -> tuple[State, list[Operation]]:
-        """Return the value at the end of the order, and the newest writes that gave it."""
+        """Return the value at the end of the order, and the latest writes that produced it."""
         found: list[Operation] = []
         for before, after in zip(self.path[-2::-1], self.path[:0:-1], strict=True):
             for one in self.added(before, after):
@@ -229,7 +229,7 @@ class Search:
         return any(isinstance(value, str) and value.startswith(state) for value in (operation.found, *self.swapped))
 
     def count_steps(self, number: int = 1) -> None:
-        """Count steps; ends the search after `steps_max`."""
+        """Count steps, and abort the search after `steps_max`."""
         self.steps += number
         if self.steps > self.steps_max:
             raise _OutOfStepsError
@@ -241,9 +241,9 @@ def _hides_state(operation: Operation) -> bool:
 
 
 def tied_predecessors(operations: Sequence[Operation]) -> dict[int, set[int]]:
-    """The operations of the same client that ended at the very time at which one began, by their positions.
+    """For each operation, the same client's operations that finished exactly when it started, by position.
 
-    With a coarse clock, equal times say nothing about different clients. But a client waits for each response.
+    With a coarse clock, equal timestamps say nothing across clients, but a single client waits for each response.
     """
     ends = {operation.return_ for operation in operations}
     tied = {operation.call for operation in operations if operation.call in ends}

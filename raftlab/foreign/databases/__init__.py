@@ -1,5 +1,4 @@
-"""Client programs for databases, with the libraries that their users use: `pip install raft-zmq[databases]`.
+"""Client programs for databases, built on their standard libraries: `pip install raft-zmq[databases]`.
 
-`client: postgres` in the description of a server stands for one of them. They run where the clients run, as any other
-client program does.
+A setting such as `client: postgres` selects one of them. They run in the same place as any other client program.
 """

@@ -1,4 +1,4 @@
-"""The client program for PostgreSQL. Only the primary executes reads and writes, as for most applications."""
+"""The client program for PostgreSQL. As in most applications, all reads and writes go to the primary."""
 
 import os
 import sys
@@ -11,7 +11,7 @@ from psycopg import errors
 from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
 
 TABLE = "raftlab_keys"
-# Since PostgreSQL 15, only the owner of a database may create tables in `public`. Crunchy's users do not own theirs.
+# Since PostgreSQL 15, only a database's owner can create tables in `public`. Crunchy's users do not own theirs.
 OWN_SCHEMA = "raftlab"
 CAN_USE_DEFAULT_SCHEMA = (
     "SELECT has_schema_privilege(oid, 'CREATE') OR to_regclass(%s) IS NOT NULL "
@@ -20,10 +20,10 @@ CAN_USE_DEFAULT_SCHEMA = (
 CREATE = "CREATE TABLE IF NOT EXISTS {} (key text PRIMARY KEY, value text)"
 PUT = "INSERT INTO {} VALUES (%s, %s) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 GET = "SELECT pg_is_in_recovery(), (SELECT value FROM {} WHERE key = %s)"
-ANY = "*"  # the database in the Secret of an administrator, in CloudNativePG
+ANY = "*"  # the database name in CloudNativePG's superuser Secret
 CONNECT_S = 2
-RECONNECT_S = 0.5  # each rejected connection costs a server that starts or ends a process, and a line in its log
-TCP_TIMEOUT_MS = 5000  # after which a connection is given up
+RECONNECT_S = 0.5  # each rejected connection costs a starting or stopping server a process and a log line
+TCP_TIMEOUT_MS = 5000  # a connection is abandoned after this time
 
 
 class Postgres:
@@ -36,7 +36,7 @@ class Postgres:
         self._table = ""  # known after the first connection
 
     def ask(self, node: str, op: str, key: str, value: str) -> Reply:
-        """Execute one statement, which is a transaction."""
+        """Execute one statement in its own transaction."""
         if time.monotonic() < self._reconnect_s.get(node, 0.0):
             return REFUSED
         try:
@@ -48,12 +48,12 @@ class Postgres:
         self._warnings.clear()
         try:
             answer = self._put(connection, key, value) if op == "put" else self._get(connection, key)
-        except psycopg.OperationalError as error:  # the connection broke, or the server ends
+        except psycopg.OperationalError as error:  # the connection broke, or the server is shutting down
             self._connections.pop(node).close()
             return {"error": str(error)}
         except psycopg.Error as error:  # the server has rejected the statement
             return {**NOT_DONE, "error": str(error)}
-        # PostgreSQL also acknowledges a write whose wait for a replica was cancelled. Only a warning says so.
+        # PostgreSQL acknowledges a write even if its wait for a replica was canceled. Only a warning reveals this.
         return {"error": self._warnings[0]} if self._warnings else answer
 
     def _connect(self, node: str) -> psycopg.Connection[Any]:
@@ -65,7 +65,7 @@ class Postgres:
                 user=os.environ.get("PGUSER", "postgres"),
                 dbname=os.environ.get("PGDATABASE", ANY).replace(ANY, "postgres"),
                 autocommit=True,
-                prepare_threshold=None,  # the address may be that of a pool of connections
+                prepare_threshold=None,  # the address may belong to a connection pooler
                 connect_timeout=CONNECT_S,
                 tcp_user_timeout=TCP_TIMEOUT_MS,
             )
@@ -101,7 +101,7 @@ class Postgres:
         return NOT_DONE if is_replica else done(value)
 
     def delete_all(self, node: str) -> bool:
-        """Drop the table, and the schema if it is the lab's own."""
+        """Drop the table, and the schema if the lab created it."""
         try:
             connection = self._connect(node)
             connection.execute(f"DROP TABLE IF EXISTS {self._table}")
@@ -114,7 +114,7 @@ class Postgres:
 
 
 def _table_for(connection: psycopg.Connection[Any]) -> str:
-    """The table in the user's default schema, or else in one of the lab."""
+    """The table name, in the user's default schema if possible and in the lab's schema otherwise."""
     is_usable = connection.execute(CAN_USE_DEFAULT_SCHEMA, (TABLE,)).fetchone() == (True,)
     return TABLE if is_usable else f"{OWN_SCHEMA}.{TABLE}"
 

@@ -1,9 +1,9 @@
-"""What all client programs here have in common: one line in, one line out (docs/test-your-server.md).
+"""Code shared by these client programs: one line in, one line out (docs/test-your-server.md).
 
     python -m raftlab.foreign.databases.postgres                    # executes operations until its input ends
-    python -m raftlab.foreign.databases.postgres ADDRESS ADDRESS …  # deletes everything that these have written
+    python -m raftlab.foreign.databases.postgres ADDRESS ADDRESS …  # deletes everything that the clients wrote
 
-User and password are in the variables that the database's own programs read.
+The credentials are passed in the same environment variables that the database's own tools read.
 """
 
 import json
@@ -12,18 +12,18 @@ import time
 from collections.abc import Sequence
 from typing import Protocol
 
-CLEANUP_S = 25.0  # a database that has just lost its primary needs some time until it can delete anything
+CLEANUP_S = 25.0  # a database that has just lost its primary needs time before it can delete anything
 RETRY_S = 0.5
 
 Reply = dict[str, object]
 
-# The responses of the protocol. Any other one means that the outcome is unknown.
+# The protocol's responses. Anything else means that the outcome is unknown.
 NOT_DONE: Reply = {"ok": False}
-REFUSED: Reply = {"ok": False, "refused": True}  # the node did not accept the client, so nothing was sent
+REFUSED: Reply = {"ok": False, "refused": True}  # the connection was refused, so nothing was sent
 
 
 def done(value: str | None = None) -> Reply:
-    """The answer to an operation that was executed."""
+    """The response for a successful operation."""
     return {"ok": True, "value": value}
 
 
@@ -31,18 +31,18 @@ class Database(Protocol):
     """Sends requests to nodes. It never retries an operation."""
 
     def ask(self, node: str, op: str, key: str, value: str) -> Reply:
-        """Let the node at this address execute an operation."""
+        """Send an operation to the node at this address."""
 
     def delete_all(self, node: str) -> bool:
-        """Delete what the lab has written. Returns whether this node could do it."""
+        """Delete the lab's data through this node. Returns whether that succeeded."""
 
 
 def run(database: Database, nodes: Sequence[str]) -> None:
-    """Execute the operations of the input, or delete everything through one of these nodes."""
+    """Execute the operations on stdin or, if nodes are given, delete the lab's data through one of them."""
     if nodes:
         until_s = time.monotonic() + CLEANUP_S
         while time.monotonic() < until_s:
-            deleted = [database.delete_all(node) for node in nodes]  # after a cut, there can be two primaries
+            deleted = [database.delete_all(node) for node in nodes]  # a partition can leave two primaries
             if any(deleted):
                 break
             time.sleep(RETRY_S)

@@ -1,4 +1,4 @@
-"""The client program for Redis and Valkey. Only a primary executes reads, as for applications that ask Sentinel."""
+"""The client program for Redis and Valkey. Reads go only to a primary, as in applications that use Sentinel."""
 
 import os
 import sys
@@ -10,7 +10,7 @@ from redis.retry import Retry
 from raftlab.foreign import certificates
 from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
 
-HASH = "raftlab-keys"  # all keys of the lab are fields of this one, so they are easy to delete
+HASH = "raftlab-keys"  # the lab's keys are fields of this hash, so they are easy to delete
 CONNECT_S = 2.0
 
 
@@ -38,7 +38,7 @@ class Redis:
             return done(found) if role[0] == "master" else NOT_DONE
         except (redis.ConnectionError, redis.TimeoutError) as error:
             self._connections.pop(node).close()
-            # The server says that it still reads its data, or has none: nothing was done.
+            # A server that is still loading its data has not executed the command.
             return NOT_DONE if isinstance(error, redis.BusyLoadingError) else {"error": str(error)}
         except redis.RedisError as error:  # such as READONLY: the server has rejected the command
             return {**NOT_DONE, "error": str(error)}
@@ -56,11 +56,11 @@ class Redis:
                 ssl_keyfile=certificates.find(certificates.KEY),
                 ssl_ca_certs=certificates.find(certificates.AUTHORITY),
                 ssl_cert_reqs="required" if certificates.find(certificates.AUTHORITY) else "none",
-                ssl_check_hostname=False,  # it asks addresses
+                ssl_check_hostname=False,  # the client connects by IP address
                 decode_responses=True,
                 socket_connect_timeout=CONNECT_S,
-                retry=Retry(NoBackoff(), 0),  # the library would repeat writes
-                single_connection_client=True,  # connects now
+                retry=Retry(NoBackoff(), 0),  # the library would otherwise retry writes
+                single_connection_client=True,  # connects immediately
             )
         return self._connections[node]
 
