@@ -1,4 +1,7 @@
-"""A server under test on Kubernetes: the same processes as on this machine, each in a pod with the user's image."""
+"""A server under test on Kubernetes.
+
+It uses the same helper processes as a local run, in pods with the user's image.
+"""
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
@@ -21,7 +24,7 @@ from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
 
 CLIENTS = f"job/{manifest.CLIENTS}"
-CLIENT_GATE, GATE = 8000, 8001  # where a pod accepts messages for its node; GATE is the first one for other nodes
+CLIENT_GATE, GATE = 8000, 8001  # where a pod accepts traffic for its node; GATE is the first peer port
 
 
 class PodCluster(Cluster):
@@ -29,8 +32,8 @@ class PodCluster(Cluster):
 
     def __init__(self, server: Server, count: int, common: manifest.Pod, release: Release) -> None:
         self._release, self.behavior = release, server
-        self._history = ""  # the file with the history in the pod of the clients
-        self._began = ""  # since when the logs of the pods belong to the experiment
+        self._history = ""  # path of the history in the client pod
+        self._began = ""  # pod log lines after this time belong to the experiment
         names = [f"{manifest.NAME}-{number}" for number in range(count)]
         self._delete()
         try:
@@ -57,7 +60,7 @@ class PodCluster(Cluster):
         self._delete()
 
     def _start(self, place: str, module: Any, config: object) -> Calls:
-        """Start the process of a module in a pod."""
+        """Run a module in a pod."""
         command = [*self._release.command, "exec", "--stdin", f"--container={manifest.NAME}", place, "--"]
         return start_process(module, config, [*command, *manifest.PYTHON])
 
@@ -81,7 +84,7 @@ class PodCluster(Cluster):
         return created
 
     def _delete(self) -> None:
-        """Delete everything, also what an interrupted run has left."""
+        """Delete everything, including leftovers from an interrupted run."""
         kinds = "jobs,statefulsets,services,pods,persistentvolumeclaims"
         self._release.kubectl("delete", kinds, manifest.SELECTOR, "--ignore-not-found")
 
@@ -91,7 +94,7 @@ class PodCluster(Cluster):
         self._began = utc(self.clients.now_s())
 
     def save(self) -> None:
-        """Copy the logs of the pods, and the files of the clients."""
+        """Copy the pod logs and the clients' files."""
         for name in self.names:
             printed = self._release.kubectl("logs", name, "--timestamps", f"--since-time={self._began}")
             text = "".join(f"{line}\n" for line in in_utc(printed.splitlines()) if line > self._began)
@@ -102,14 +105,14 @@ class PodCluster(Cluster):
 
 
 def in_utc(lines: Iterable[str]) -> Iterator[str]:
-    """The lines of `kubectl logs --timestamps`, which have the time zone of the machine."""
+    """Convert the output of `kubectl logs --timestamps`, which uses the machine's time zone, to UTC."""
     for line in lines:
         at, _, text = line.partition(" ")
         yield f"{utc(to_unix_s(at))} {text}"
 
 
 def _locate(calls: Calls, words: Sequence[str]) -> list[str]:
-    """The command with the paths that its files have in the image."""
+    """Resolve the command's file paths inside the image."""
     found: list[str]
     found, problem = calls.locate(words)
     if problem:
@@ -118,7 +121,7 @@ def _locate(calls: Calls, words: Sequence[str]) -> list[str]:
 
 
 def pod_links(nodes: Sequence[Node], addresses: dict[str, str], name: str) -> list[Link]:
-    """The links of the proxy in this pod. Through them, each address of a node leads to it, as in its own pod."""
+    """The proxy links for this pod. They make every node's address work the same way as in that node's own pod."""
     links = []
     for node in nodes:
         ports = {GATE + number: _port(address) for number, address in enumerate((node.listens, *node.further))}

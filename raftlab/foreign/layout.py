@@ -1,12 +1,12 @@
-"""Addresses of the nodes, and the commands that start them with these addresses.
+"""Assign addresses to the nodes, and build the commands that start them.
 
-On this machine, no node knows the real address of another one: it gets an address of the proxy. In a list that differs
-from node to node, there is one such address for each pair, so the proxy knows who connects. If all nodes need the same
-list, the proxy has one address for each node, and asks the operating system who connects (`senders.py`). A command may
-use both kinds of lists.
+In a local run, nodes never see each other's real addresses, only the proxy's. If each node gets its own list, there is
+one proxy address per pair of nodes, so the proxy knows who is connecting. If all nodes need the same list, there is one
+proxy address per node, and the proxy asks the operating system who is connecting (`senders.py`). A command may use both
+kinds of list.
 
-On Kubernetes, each pod has a network of its own. So an address leads to the same node in every pod: the node itself
-listens there in its own pod, and the proxy in all others.
+On Kubernetes, each pod has its own network namespace, so an address leads to the same node from every pod: the node
+listens on it in its own pod, and the proxy listens on it in all others.
 """
 
 import shlex
@@ -21,15 +21,15 @@ from raftlab.foreign.addresses import Link, Node
 from raftlab.foreign.contract import PLACEHOLDER, Server
 from raftlab.foreign.programs import find_files
 
-Ports = Mapping[str, Sequence[int]]  # of each node, for other nodes
+Ports = Mapping[str, Sequence[int]]  # each node's peer ports
 
-POD_DATA = "/raftlab-data"  # the volume of a pod; the data of the node is in a folder there
+POD_DATA = "/raftlab-data"  # a pod's volume; the node's data is in a subdirectory
 POD_PORT, POD_CLIENT_PORT = 6000, 7000  # of the first node
-FURTHER = 10  # from a port of a pod to its next one for other nodes; there are fewer nodes
+FURTHER = 10  # spacing between a pod's peer ports; must exceed the number of nodes
 
 
 def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node], list[Link]]:
-    """Choose ports for all nodes and for the proxy. `home` is the folder of server.yaml, `data` that of all data."""
+    """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data."""
     names = [f"n{number}" for number in range(1, count + 1)]
     width = server.peer_ports
     pairs = [("", name) for name in names] if server.placeholders & {"advertise", "cluster"} else []
@@ -50,7 +50,7 @@ def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node]
 
 
 def plan_pods(server: Server, names: Sequence[str]) -> list[Node]:
-    """The nodes in pods with these names. Only a pod knows where the files of its image are (`pod.py`)."""
+    """Plan nodes for the pods with these names. File paths are resolved later, inside each pod (`pod.py`)."""
     listens = {
         name: [POD_PORT + FURTHER * further + number for further in range(server.peer_ports)]
         for number, name in enumerate(names)
@@ -63,7 +63,7 @@ def plan_pods(server: Server, names: Sequence[str]) -> list[Node]:
 def _describe(
     server: Server, name: str, own: Ports, same: Ports, listens: Ports, serves: Mapping[str, int], folder: str
 ) -> Node:
-    """A node with its command. It finds the others at the ports in `own`, and at those in `same`, as all nodes do."""
+    """Build a node and its command. `own` holds this node's view of the peer ports, and `same` the shared view."""
     ids = {to: {"i": str(i), "number": str(i + 1), "name": to} for i, to in enumerate(same)}
     clients = {to: {"client": f"{HOST}:{port}", "client_port": str(port)} for to, port in serves.items()}
 
@@ -92,9 +92,9 @@ def _numbered(address: str, port_only: str, ports: Sequence[int]) -> dict[str, s
 
 
 def _fill_command(command: str, values: dict[str, str], lists: dict[str, list[str]], between: str) -> list[str]:
-    """Split the command and fill its placeholders.
+    """Split the command and fill in its placeholders.
 
-    The entries of a list that stands alone are arguments of their own, unless another text is `between` them.
+    A list that forms a whole word expands to separate arguments, unless `between` is not a space.
     """
     joined = values | {name: between.join(entries) for name, entries in lists.items()}
     words = []
@@ -105,5 +105,5 @@ def _fill_command(command: str, values: dict[str, str], lists: dict[str, list[st
 
 
 def fill(text: str, values: dict[str, str]) -> str:
-    """Replace the placeholders that have a value. Other braces stay, as in JSON."""
+    """Replace the placeholders that have a value. Other braces, such as those in JSON, are left alone."""
     return PLACEHOLDER.sub(lambda found: values.get(found[1], found[0]), text)

@@ -1,7 +1,7 @@
-"""The objects on Kubernetes that run somebody else's server, as dictionaries.
+"""The Kubernetes objects that run a server under test, as dictionaries.
 
-All of them belong to the Job with the clients. It ends with the process of the lab, also by SIGKILL, and Kubernetes
-then deletes everything.
+The client Job owns all of them. It exits with the lab's process, even on SIGKILL, and Kubernetes then deletes
+everything.
 """
 
 from typing import Any, NamedTuple
@@ -9,19 +9,19 @@ from typing import Any, NamedTuple
 from raftlab.foreign import clients, portable
 from raftlab.foreign.layout import POD_DATA
 
-NAME = "server"  # of the StatefulSet, of its Service and of the container; the pods are server-0, server-1, …
+NAME = "server"  # of the StatefulSet, its Service and the container; the pods are server-0, server-1, …
 CLIENTS = "server-clients"
 LABELS = {"app.kubernetes.io/name": NAME, "app.kubernetes.io/managed-by": "raftlab"}
 SELECTOR = "--selector=" + ",".join(f"{name}={value}" for name, value in LABELS.items())
-DATA = "raftlab-data"  # the claim for the volume of each node
-LAB = "/raftlab"  # the folder with the lab's own Python
+DATA = "raftlab-data"  # each node's volume claim
+LAB = "/raftlab"  # directory of the lab's bundled Python
 HISTORY = "/raftlab-history"
 PYTHON = portable.command(LAB)
 WAIT = "from signal import *; pthread_sigmask(SIG_BLOCK, [SIGTERM]); sigwait([SIGTERM])"
 
 Object = dict[str, Any]
 
-# What the level `restricted` of a namespace requires of a pod and of each container
+# What the `restricted` Pod Security level requires of a pod and of each container
 RESTRICTED_POD = {
     "runAsNonRoot": True,
     "runAsUser": 10001,
@@ -40,7 +40,7 @@ class Pod(NamedTuple):
     container: Object
 
     def restricted(self) -> "Pod":
-        """The same for a namespace with the level `restricted`. The user's manifest can choose another user ID."""
+        """Adapt the pod to the `restricted` Pod Security level. The user's manifest can override the user ID."""
         return self._replace(
             settings=_with_defaults(self.settings, RESTRICTED_POD),
             container=_with_defaults(self.container, RESTRICTED_CONTAINER),
@@ -48,12 +48,12 @@ class Pod(NamedTuple):
 
 
 def clients_job(common: Pod) -> Object:
-    """The Job that runs the clients, and to which everything else belongs."""
+    """The Job that runs the clients and owns all other objects."""
     container = {
         "name": NAME,
         "command": [*PYTHON, "-m", clients.__name__],
         "stdin": True,
-        "stdinOnce": True,  # its input ends with the process of the lab
+        "stdinOnce": True,  # its input closes when the lab exits
         "volumeMounts": [{"name": "raftlab-history", "mountPath": HISTORY}],
     }
     pod = _pod(common, container, [{"name": "raftlab-history", "emptyDir": {}}])
@@ -106,9 +106,9 @@ def _pod(common: Pod, container: Object, volumes: list[Object]) -> Object:
     copy = {
         "name": "copy-lab",
         "image": common.lab_image,
-        "imagePullPolicy": "Always",  # the tag is a version, and a checkout can change without a new one
+        "imagePullPolicy": "Always",  # the tag is a version number, and a checkout can change without a new version
         "command": ["python", "-m", portable.__name__, LAB],
-        # The namespace can require both.
+        # The namespace may require both.
         "resources": own.get("resources", {}),
         "securityContext": own.get("securityContext", {}),
         "volumeMounts": [mount],
@@ -124,7 +124,7 @@ def _pod(common: Pod, container: Object, volumes: list[Object]) -> Object:
             "initContainers": [copy],
             "containers": [{**own, **container, "image": common.image, "volumeMounts": mounts}],
             "volumes": [*volumes, *({"name": name, "emptyDir": {}} for name in sorted(claimed))],
-            # Users other than root may write to the volumes.
+            # Lets non-root users write to the volumes.
             "securityContext": {"fsGroup": 10001, **settings.get("securityContext", {})},
             "terminationGracePeriodSeconds": 1,
             "automountServiceAccountToken": False,

@@ -1,4 +1,4 @@
-"""What the answer of a node means. For answers over HTTP, server.yaml says it."""
+"""Interpret a node's response. For HTTP, server.yaml defines the rules."""
 
 import base64
 import re
@@ -11,20 +11,20 @@ from raftlab.foreign.contract import Answers, Compare, HttpClient, Increment, Re
 
 Result = Literal["ok", "fail", "unknown"]
 
-TEXT_MAX = 1000  # characters kept of an answer
+TEXT_MAX = 1000  # characters of a response to keep
 FORM = re.compile(r"\{(node|key|value|expected)(\|base64)?\}")
 QUOTED = re.compile(r'"[^"\\]*"')
 ACCEPTED = 202  # "the processing has not been completed"
 REDIRECTS = range(300, 400)
-REPEAT_ELSEWHERE = (307, 308)  # other redirects can also follow a request that was done
+REPEAT_ELSEWHERE = (307, 308)  # other redirects can also follow a successful request
 ABSENT = object()
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """The answer to one operation; "fail" means that it certainly has no effect.
+    """The interpreted response to an operation. "fail" means that it definitely had no effect.
 
-    `text` is what the node or the client program answered, or why there is no answer. `status` is that of HTTP.
-    `is_of_node` is whether there is an answer, and `swapped` whether a cas found the expected value.
+    `text` is the response from the node or client program, or the reason why there was none. `status` is the HTTP
+    status code. `is_of_node` says whether there was a response, and `swapped` whether a cas found the expected value.
     """
 
     result: Result
@@ -36,13 +36,13 @@ class Answer(msgspec.Struct, frozen=True):
 
     @property
     def said(self) -> str:
-        """The answer on one line."""
+        """The response on a single line."""
         text = " ".join(self.text.split())
         return f"status {self.status}{': ' if text else ''}{text}" if self.status else text
 
 
 class Response(NamedTuple):
-    """A response over HTTP of the node at this port."""
+    """An HTTP response from the node at this port."""
 
     port: int | None
     status: int
@@ -51,18 +51,18 @@ class Response(NamedTuple):
 
     @property
     def sends_elsewhere(self) -> bool:
-        """Whether it sends the client to another node. A redirect to the same node can follow a write that was done."""
+        """Whether it redirects to another node. A redirect to the same node can follow a successful write."""
         if self.status not in REDIRECTS:
             return False
         return self.status in REPEAT_ELSEWHERE or not self.location or _port(self.location) not in (None, self.port)
 
     def is_one_of(self, answers: Answers) -> bool:
-        """Whether it has one of these status codes or texts."""
+        """Whether it matches one of these status codes or strings."""
         return any(one == self.status if isinstance(one, int) else one in self.text for one in answers)
 
 
 def understand(client: HttpClient, op: str, key: str, response: Response) -> Answer:
-    """Apply the rules of server.yaml."""
+    """Interpret the response according to server.yaml."""
     result, value = _understand(client, op, key, response)
     text = f"redirect to {response.location}" if response.location else response.text
     swapped = _swapped(client.cas, response) if client.cas and op == "cas" and result == "ok" else None
@@ -97,7 +97,7 @@ def _understand(client: HttpClient, op: str, key: str, response: Response) -> tu
 
 
 def is_done(done: int | str | None, response: Response) -> bool:
-    """Whether the response is that to an operation that was done: by its status, or by a place in it."""
+    """Whether the response indicates success, based on its status code or its body."""
     if done is None:
         return response.status // 100 == 2 and response.status != ACCEPTED
     if isinstance(done, int):
@@ -106,7 +106,7 @@ def is_done(done: int | str | None, response: Response) -> bool:
 
 
 def has(place: str, text: str) -> bool:
-    """Whether JSON has something at this place, or the given value: "ok", "status=success". Other texts contain it."""
+    """Whether JSON has this path ("ok") or path and value ("status=success"). For other bodies, a substring test."""
     try:
         found = msgspec.json.decode(text)
     except msgspec.DecodeError:
@@ -118,15 +118,16 @@ def has(place: str, text: str) -> bool:
     if is_given:
         return value is not ABSENT and as_text(value) == wanted
     if value is None:
-        return len(found) == 1  # {"Ok": null} is a result without a value in Rust, {"result": null, "error": …} is none
+        # {"Ok": null} is a successful unit result in Rust, but {"result": null, "error": …} is a failure
+        return len(found) == 1
     return value is not ABSENT and value is not False
 
 
 def value_at(place: str, text: str) -> str | None:
-    """The value in a response: all of it, or the place in JSON such as "kvs.0.value|base64". None if it is not there.
+    """Extract the value: the whole body, or a JSON path such as "kvs.0.value|base64". None if it is absent.
 
-    A response that is a JSON string has this string as its value.
-    Raises ValueError if the response is not JSON.
+    If the body is a JSON string, its contents are the value. Raises ValueError if a path is given and the body is not
+    JSON.
     """
     if not place:
         plain = text.strip()
@@ -144,7 +145,7 @@ def value_at(place: str, text: str) -> str | None:
 
 
 def _find(path: str, found: Any) -> Any:
-    """What is at this place in JSON, or ABSENT."""
+    """The value at this JSON path, or ABSENT."""
     for name in path.split("."):
         if isinstance(found, list) and name.isdigit():
             found = found[int(name)] if int(name) < len(found) else ABSENT
@@ -154,7 +155,7 @@ def _find(path: str, found: Any) -> Any:
 
 
 def as_text(value: object) -> str:
-    """A value in JSON, without the quotes of a string."""
+    """Format a value as JSON, but leave strings unquoted."""
     return value if isinstance(value, str) else msgspec.json.encode(value).decode()
 
 
@@ -171,5 +172,5 @@ def fill(form: str, texts: dict[str, str]) -> str:
 def _port(address: str) -> int | None:
     try:
         return urlsplit(address).port
-    except ValueError:  # it is no address
+    except ValueError:  # not a valid URL
         return None

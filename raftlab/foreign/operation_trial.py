@@ -1,12 +1,12 @@
-"""Tries cas, append and incr once before the experiments, so that a wrong description is not blamed on the server."""
+"""Try cas, append and incr before the experiments, so that a wrong description is not blamed on the server."""
 
 from collections.abc import Callable, Iterator, Sequence
 
 from raftlab.foreign.first_answers import SAID_MAX, WRONG_S, Problem
 from raftlab.foreign.meaning import Answer
 
-Ask = Callable[[str, str, str, str], Answer]  # an operation, its key, its value, and the expected value of a cas
-Read = Callable[[str, str], str | None]  # waits for a key to have this value, and returns the last one
+Ask = Callable[[str, str, str, str], Answer]  # takes an operation, key, value, and the expected value for a cas
+Read = Callable[[str, str], str | None]  # waits for a key to have this value, and returns the last value read
 
 FIXES = {
     "cas": 'Correct `swapped` or `mismatch` of `cas` in server.yaml, or "swapped" in the client program.',
@@ -16,7 +16,7 @@ FIXES = {
 
 
 def try_operations(operations: Sequence[str], key: str, ask: Ask, read: Read) -> Problem | None:
-    """The first operation that does not behave as described. Each one gets a key that begins with `key`."""
+    """Report the first operation that does not behave as described. Each uses its own key, prefixed with `key`."""
     for op in operations:
         if wrong := next(_mistakes(op, f"{key}{op}", ask, read), ""):
             return Problem(f"{op} does not work as described: {wrong}. {FIXES[op]}", WRONG_S)
@@ -24,7 +24,7 @@ def try_operations(operations: Sequence[str], key: str, ask: Ask, read: Read) ->
 
 
 def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
-    # Each request has its value, the value that a cas expects, and the output.
+    # Each request consists of a value, the expected value for a cas, and the correct output.
     requests: list[tuple[str, str, bool | str | None]]
     if op == "cas":
         requests, final = [("b1", "a1", True), ("c1", "a1", False)], "b1"

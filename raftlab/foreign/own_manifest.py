@@ -1,4 +1,4 @@
-"""What the lab takes from the user's own manifest: the settings of the pod around the server."""
+"""The pod settings that the lab copies from the user's own manifest."""
 
 from pathlib import Path
 from typing import Any
@@ -20,7 +20,7 @@ OF_CONTAINER = ("env", "envFrom", "imagePullPolicy", "resources", "securityConte
 
 
 def read_settings(path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
-    """The settings of the first pod in the manifest, and those of its first container. Raises SettingsError."""
+    """The settings of the manifest's first pod and of its first container. Raises SettingsError."""
     try:
         objects = [one for one in parse_documents(read_text(path), path) if isinstance(one, dict)]
     except OSError as error:

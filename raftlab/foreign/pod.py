@@ -1,9 +1,9 @@
-"""Runs one node of somebody else's server in its pod, as `remote/processes.py` does on this machine.
+"""Run one node of a server under test in its pod, as `remote/processes.py` does locally.
 
     python -m raftlab.foreign.pod
 
-What the node prints goes to the log of the container, which `kubectl logs` shows. Kubernetes does not notice that the
-node ends: it would restart the container at once, and after several times only with a delay of minutes.
+The node's output goes to the container log, where `kubectl logs` shows it. The node's exit is hidden from Kubernetes,
+which would otherwise restart the container immediately, and after a few exits only with minutes of backoff.
 """
 
 import asyncio
@@ -18,11 +18,11 @@ from raftlab.remote.children import adopt_orphans
 from raftlab.remote.processes import Nodes
 from raftlab.remote.sockets import Connection
 
-LOG = Path("/proc/1/fd/1")  # the output of the first process of the container
+LOG = Path("/proc/1/fd/1")  # stdout of the container's first process
 
 
 class PodNode(Nodes):
-    """The calls of the lab for the node of this pod."""
+    """The methods that the lab calls remotely for this pod's node."""
 
     def __init__(self, name: str) -> None:
         super().__init__(Path(POD_DATA))
@@ -33,17 +33,17 @@ class PodNode(Nodes):
         return await super().start([node for node in nodes if node["name"] == self._name], watched)
 
     def connections(self) -> dict[str, list[Connection]]:
-        """The connections to other pods. Those to the proxy stay in the pod."""
+        """The connections to other pods. Connections to the proxy stay inside the pod."""
         found = super().connections()
         return {name: [one for one in own if not one.local.startswith("127.")] for name, own in found.items()}
 
     def store(self, name: str, line: bytes) -> None:  # noqa: ARG002  # the pod has the name of the node
-        """Write a line to the log. The lab reads that as UTF-8, and needs a time before each part of a line."""
+        """Write a line to the container log, which the lab reads as UTF-8 with a timestamp on every line."""
         with LOG.open("ab", buffering=0) as log:
             log.write("".join(f"{part}\n" for part in line.decode(errors="replace").splitlines() or [""]).encode())
 
     def locate(self, words: Sequence[str]) -> tuple[list[str], str]:
-        """The command with the paths of the files in the image, or what is wrong with it."""
+        """Resolve the command's file paths inside the image, or return the problem."""
         folder = Path.cwd()  # WORKDIR of the image
         try:
             return find_files(words, folder), ""
@@ -52,7 +52,7 @@ class PodNode(Nodes):
 
 
 async def main() -> None:
-    """Run the node until the input ends."""
+    """Run the node until the input closes."""
     adopt_orphans()
     name, calls = await open_input()
     node = PodNode(name)

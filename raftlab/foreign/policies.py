@@ -1,7 +1,7 @@
-"""Isolates pods with a NetworkPolicy, for users who may not start privileged pods.
+"""Isolate pods with a NetworkPolicy, for users who cannot start privileged pods.
 
-A witness in a pod of its own checks each cut (remote/witness.py). The policies belong to its Job, so Kubernetes deletes
-them when the witness ends, and it ends with the lab.
+A witness pod verifies each partition (remote/witness.py). Its Job owns the policies, so Kubernetes deletes them when
+the witness exits, which it does when the lab exits.
 """
 
 import json
@@ -17,7 +17,7 @@ POLICY = "raftlab-cut-{}"
 
 
 def obstacle(release: Release, pods: Collection[Object]) -> str:
-    """Why no policy can cut off one of these pods; "" if only a cut can show it."""
+    """Why a policy cannot isolate one of these pods; "" if the only way to find out is to try."""
     if not all(map(_own_label, pods)):
         return "a NetworkPolicy selects pods by label, but no label contains the pod's name"
     if not all(release.may(verb, "networkpolicies") for verb in ("list", "create", "delete")):
@@ -40,7 +40,7 @@ def _own_label(pod: Object) -> dict[str, str]:
 
 
 class Policies:
-    """The cuts of these pods. `clients` are the labels of the pod that always reaches them."""
+    """Partitions these pods. `clients` holds the labels of the pod that can always reach them."""
 
     def __init__(
         self, guests: Guests, release: Release, pods: Mapping[str, Object], clients: Mapping[str, str]
@@ -50,10 +50,10 @@ class Policies:
         self._witness = guests.start(WITNESS, witness, "")
         uid = release.kubectl("get", "job", WITNESS, "--output=jsonpath={.metadata.uid}")
         self._owner = {"apiVersion": "batch/v1", "kind": "Job", "name": WITNESS, "uid": uid}
-        self._addresses: dict[str, str] = {}  # of the pods that are cut off
+        self._addresses: dict[str, str] = {}  # of the isolated pods
 
     def cut(self, name: str, address: str, reachable: Collection[str], timeout_s: float) -> str:
-        """Let only the clients and these pods reach a pod. Returns what went wrong, or ""."""
+        """Allow only the clients and the `reachable` pods to reach a pod. Returns an error message, or ""."""
         problem: str = self._witness.connect(address, timeout_s)
         if problem:
             return problem
@@ -68,7 +68,7 @@ class Policies:
         return problem
 
     def heal(self, name: str) -> bool:
-        """End a cut. Returns whether it still acted."""
+        """Heal a partition. Returns whether it was still active."""
         if name not in self._addresses:
             return False
         deleted = self._release.kubectl("delete", "networkpolicy", POLICY.format(name), "--ignore-not-found")

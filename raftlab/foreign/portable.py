@@ -1,8 +1,9 @@
-"""Copy this Python with the lab to a folder, from which it runs in any Linux image.
+"""Copy this Python installation and the lab to a directory, from which they run in any Linux image.
 
     python -m raftlab.foreign.portable FOLDER [MODULE …]
 
-The copy brings its shared libraries and their loader, so it needs none from the image. It also has the named modules.
+The copy includes its shared libraries and the dynamic loader, so it needs none from the image. It also includes the
+listed modules.
 """
 
 import shutil
@@ -30,20 +31,20 @@ UNUSED = (
     "turtledemo",
     "config-*",
 )
-UNUSED_CODE = "*.opt-*.pyc"  # of Python with the option -O
+UNUSED_CODE = "*.opt-*.pyc"  # bytecode for python -O
 
 
 def command(folder: str) -> list[str]:
-    """Python in this folder, without the settings and modules of the image."""
+    """The command that runs the copied Python, isolated from the image's settings and modules."""
     return [f"{folder}/loader", "--library-path", f"{folder}/lib", f"{folder}/bin/python", "-I"]
 
 
 def copy(folder: Path, further: Sequence[str] = ()) -> None:
-    """Write the copy, with further modules."""
+    """Write the copy, including the additional modules."""
     standard = Path(subprocess.__file__).parent
     libraries, modules = folder / "lib", folder / sys.platlibdir / standard.name  # Fedora's is lib64
     shutil.copytree(standard, modules, ignore=shutil.ignore_patterns(*UNUSED, UNUSED_CODE))
-    # Beside the standard library, because distributions disagree on where site-packages is.
+    # Next to the standard library, because distributions disagree on where site-packages is.
     copied = [standard, *(path for name in (*PACKAGES, *further) for path in _copy_module(name, modules))]
     libraries.mkdir(exist_ok=True)
     (folder / "bin").mkdir()
@@ -53,7 +54,8 @@ def copy(folder: Path, further: Sequence[str] = ()) -> None:
             shutil.copy(library, folder / "loader")
             continue
         shutil.copy(library, libraries)
-        for link in library.parent.glob(f"{library.name.partition('.so')[0]}.so*"):  # programs ask for one of its links
+        # Programs load it through a symlink
+        for link in library.parent.glob(f"{library.name.partition('.so')[0]}.so*"):
             if link.resolve() == library and link.name != library.name:
                 (libraries / link.name).symlink_to(library.name)
 
@@ -94,7 +96,7 @@ def _shared_libraries(copied: Sequence[Path]) -> set[Path]:
 
 
 def main(folder: str, *further: str) -> None:
-    """Write the copy and try it."""
+    """Write the copy and test it."""
     for module in (*PROGRAMS, *further):
         import_module(module)  # loads its shared libraries
     copy(Path(folder), further)

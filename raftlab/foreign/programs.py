@@ -1,4 +1,4 @@
-"""Find the files that a command in server.yaml names, beside this file or in an image."""
+"""Resolve the files that a command in server.yaml refers to, either next to that file or in an image."""
 
 import os
 import re
@@ -10,13 +10,13 @@ from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 
-VARIABLE = re.compile(r"\w+=")  # of the environment, before the program
-PART = re.compile(r"[^=:,]+")  # of a word such as --config=kv.yaml or kv.jar:lib/json.jar
+VARIABLE = re.compile(r"\w+=")  # an environment variable before the program
+PART = re.compile(r"[^=:,]+")  # part of an argument such as --config=kv.yaml or kv.jar:lib/json.jar
 FOLDER = "{folder}"
 
 
 def program(word: str, folder: Path) -> str:
-    """The path of the program in the first word of a command. Raises SettingsError."""
+    """Resolve the first word of a command to a program path. Raises SettingsError."""
     path = folder.resolve() / word
     if found := shutil.which(str(path) if "/" in word else word):
         return found
@@ -29,31 +29,31 @@ def program(word: str, folder: Path) -> str:
 
 
 def split_variables(words: Sequence[str]) -> tuple[list[str], list[str]]:
-    """The environment variables at the beginning of a command, such as PORT=1, and the program with its arguments."""
+    """Split a command into its leading environment variables, such as PORT=1, and the program with its arguments."""
     variables = list(takewhile(VARIABLE.match, words))
     return variables, list(words[len(variables) :])
 
 
 def find_files(words: Sequence[str], folder: Path) -> list[str]:
-    """Make the paths of files in the folder absolute, because a node starts in another one. Raises SettingsError."""
+    """Make relative file paths absolute, because nodes start in a different directory. Raises SettingsError."""
     variables, (first, *rest) = split_variables([fill_folder(word, folder) for word in words])
     found = [program(first, folder), *(_absolute(word, folder) for word in rest)]
     return ["env", *(_with_files(one, folder) for one in variables), *found] if variables else found
 
 
 def fill_folder(word: str, folder: Path) -> str:
-    """The word with the path of the folder in place of {folder}."""
+    """Expand {folder} in the word."""
     return word.replace(FOLDER, str(folder.resolve()))
 
 
 def _absolute(word: str, folder: Path) -> str:
-    # Path.exists raises an error for a long script of a shell.
+    # Path.exists raises an error for a long inline shell script.
     is_path = ("/" in word or "." in word) and "{" not in word and os.path.exists(folder / word)  # noqa: PTH110
     return _path(word, folder) if is_path else _with_files(word, folder)
 
 
 def _with_files(word: str, folder: Path) -> str:
-    """The word with absolute paths for the files in it. Folders stay: the data of a node may be in one."""
+    """Make the file paths in the word absolute. Directories stay relative, because they may hold a node's data."""
 
     def found(part: re.Match[str]) -> str:
         is_file = ("/" in part[0] or "." in part[0]) and os.path.isfile(folder / part[0])  # noqa: PTH113
@@ -63,5 +63,5 @@ def _with_files(word: str, folder: Path) -> str:
 
 
 def _path(word: str, folder: Path) -> str:
-    """The absolute path. Links stay: Python finds its modules beside the link to it."""
+    """The absolute path, without resolving symlinks: Python looks for its modules next to the link."""
     return str(folder.resolve() / word)

@@ -1,9 +1,9 @@
-"""Carries the messages between the nodes of a server, and breaks this network on request.
+"""Carry the messages between a server's nodes, and inject network faults on request.
 
     python -m raftlab.foreign.proxy
 
-The first line of the input is a list of links, the others are calls (calls.py). A link that is cut keeps what arrives,
-as TCP does: the data continues when the link is whole again. A lost packet arrives later, because TCP repeats it.
+The first input line is a list of links, and the rest are calls (calls.py). Faults behave as they do in TCP: a cut link
+buffers data and delivers it when the link heals, and a lost packet arrives late because it is retransmitted.
 """
 
 import asyncio
@@ -25,30 +25,30 @@ from raftlab.remote.calls import open_input, serve
 from raftlab.remote.lateness import PAUSE_S, Lateness
 from raftlab.remote.sockets import Address
 
-REPEAT_S = 0.2  # the shortest time after which TCP repeats a lost packet on Linux
-HELD_BYTES_MAX = 1 << 20  # of one direction of a connection
+REPEAT_S = 0.2  # Linux's minimum TCP retransmission timeout
+HELD_BYTES_MAX = 1 << 20  # per direction of a connection
 POLL_S = 0.02
 SENDER_POLL_S = 0.1
-SENDER_S = 1.0  # a node may connect before the lab knows its process
-WINDOW_S = 0.7  # in which messages show who leads
+SENDER_S = 1.0  # a node may connect before the lab knows its PID
+WINDOW_S = 0.7  # window of traffic used to identify the leader
 
 CLOSED = b""
-END_OF_DATA = b"\0end of data"  # the sender says no more, but it still listens
+END_OF_DATA = b"\0end of data"  # half-close: the sender has finished sending, but still receives
 
 
 class Network:
-    """How messages travel now. A pair of names is a sender and a receiver."""
+    """The current network conditions. Pairs of names are (sender, receiver)."""
 
     def __init__(self) -> None:
         self.cut: set[tuple[str, str]] = set()
         self.delay_s: dict[str, float] = {}  # by sender
-        self.loss: dict[str, float] = {}  # share of the messages, by sender
+        self.loss: dict[str, float] = {}  # fraction of messages, by sender
         self.streams: set[Stream] = set()
         self.sent_s: dict[str, deque[float]] = defaultdict(deque)  # the times within WINDOW_S, by "n1>n2"
-        self.broken: Counter[str] = Counter()  # messages that a fault held back, delayed or lost, by "n1>n2"
+        self.broken: Counter[str] = Counter()  # messages that a fault held back, delayed or dropped, by "n1>n2"
 
     def arrival_s(self, sender: str, now_s: float) -> float:
-        """When a message that is sent now arrives."""
+        """The arrival time of a message that is sent now."""
         delay_s, repeat_s = self.delay_s.get(sender, 0.0), REPEAT_S
         while random.random() < self.loss.get(sender, 0.0) and delay_s < 60:
             delay_s += repeat_s
@@ -62,7 +62,7 @@ class Stream:
     def __init__(self, network: Network, sender: str, receiver: str, source: "Endpoint", sink: "Endpoint") -> None:
         self._network, self._sender, self._receiver = network, sender, receiver
         self._source, self._sink = source, sink
-        self._held: deque[tuple[float, bytes]] = deque()  # when it arrives, and the data
+        self._held: deque[tuple[float, bytes]] = deque()  # arrival time and data
         self._held_bytes = 0
         self._wake: asyncio.TimerHandle | None = None
         network.streams.add(self)
@@ -92,7 +92,7 @@ class Stream:
             self._network.broken[pair] += is_broken
 
     def flush(self) -> None:
-        """Deliver what has arrived, unless the link is cut."""
+        """Deliver the data that is due, unless the link is cut."""
         loop = asyncio.get_running_loop()
         if self._wake:
             self._wake.cancel()
@@ -125,14 +125,14 @@ class Endpoint(asyncio.Protocol):
     """One of the two sockets of a connection through the proxy."""
 
     def __init__(self) -> None:
-        self.stream: Stream | None = None  # takes what this end receives
+        self.stream: Stream | None = None  # carries what this end receives
         self.other: Endpoint | None = None
         self._transport: asyncio.Transport | None = None
         self._early: list[bytes] = []  # received before the other end was connected
-        self._has_ended = False  # sends no more
+        self._has_ended = False  # it has sent EOF
 
     def join(self, stream: Stream, other: "Endpoint") -> None:
-        """Continue with a connected other end."""
+        """Attach the other end once it is connected."""
         self.stream, self.other = stream, other
         for data in self._early:
             stream.send(data)
@@ -144,30 +144,30 @@ class Endpoint(asyncio.Protocol):
 
     @property
     def _open(self) -> asyncio.Transport | None:
-        """The socket; None once it closes, also because the last data could not be sent."""
+        """The transport; None once it is closing, including after a failed send."""
         return self._transport if self._transport and not self._transport.is_closing() else None
 
     def address(self, of: str) -> Address:
-        """The address of this socket ("sockname"), or of the program at this end ("peername")."""
+        """The address of this socket ("sockname") or of the connected program ("peername")."""
         assert self._transport
         host, port, *_ = self._transport.get_extra_info(of)
         return host, port
 
     def data_received(self, data: bytes) -> None:
-        """Pass the data on."""
+        """Forward the data."""
         if self.stream:
             self.stream.send(data)
         else:
             self._early.append(data)
 
     def eof_received(self) -> bool:
-        """Pass it on; this end still gets responses."""
+        """Forward the EOF, but stay open for responses."""
         self._has_ended = True
         self.data_received(END_OF_DATA)
         return True
 
     def connection_lost(self, _: Exception | None) -> None:
-        """Let the other side know, through the network."""
+        """Forward the close, subject to network faults."""
         self.data_received(CLOSED)
 
     def write(self, data: bytes) -> None:
@@ -176,11 +176,11 @@ class Endpoint(asyncio.Protocol):
             transport.write(data)
 
     def write_eof(self) -> None:
-        """Say that the other end sends no more."""
+        """Signal that the other end has finished sending."""
         if self._has_ended:
             self.close()
         elif transport := self._open:
-            with contextlib.suppress(OSError):  # this end has closed the connection a moment ago
+            with contextlib.suppress(OSError):  # this end has just closed the connection
                 transport.write_eof()
 
     def close(self) -> None:
@@ -189,17 +189,17 @@ class Endpoint(asyncio.Protocol):
             self._transport.close()
 
     def pause(self) -> None:
-        """Read no more."""
+        """Stop reading."""
         if transport := self._open:
             transport.pause_reading()
 
     def resume(self) -> None:
-        """Read again."""
+        """Resume reading."""
         if transport := self._open:
             transport.resume_reading()
 
     def pause_writing(self) -> None:
-        """This end is slow, so the other one has to wait."""
+        """Apply backpressure to the other end."""
         if self.other:
             self.other.pause()
 
@@ -210,7 +210,7 @@ class Endpoint(asyncio.Protocol):
 
 
 class Listener:
-    """The proxy's address of one link. It accepts connections only while the node behind it does."""
+    """The proxy's listening socket for one link. It accepts connections only while the node behind it does."""
 
     def __init__(self, link: Link, connect: Callable[[Link, socket.socket], object]) -> None:
         self._link, self._connect = link, connect
@@ -218,7 +218,7 @@ class Listener:
         self._is_open = False
 
     async def watch(self) -> None:
-        """Open as soon as the node listens."""
+        """Start listening as soon as the node does."""
         while not await _listens(self._link):
             await asyncio.sleep(POLL_S)
         self._socket.listen()
@@ -226,11 +226,11 @@ class Listener:
         asyncio.get_running_loop().add_reader(self._socket, self._accept)
 
     def _accept(self) -> None:
-        with contextlib.suppress(BlockingIOError, ConnectionAbortedError):  # it has ended again
+        with contextlib.suppress(BlockingIOError, ConnectionAbortedError):  # the client has already disconnected
             self._connect(self._link, self._socket.accept()[0])
 
     def close(self) -> bool:
-        """Reject connections again; returns False if that is so already."""
+        """Stop accepting connections. Returns False if already closed."""
         if not self._is_open:
             return False
         self._is_open = False
@@ -241,7 +241,7 @@ class Listener:
 
 
 class Proxy:
-    """The calls of the lab."""
+    """The methods that the lab calls remotely."""
 
     def __init__(self, links: Sequence[Link]) -> None:
         self._network = Network()
@@ -254,12 +254,12 @@ class Proxy:
         self._run(self._measure())
 
     def know(self, nodes: dict[str, int]) -> str:
-        """Remember the process of each node."""
+        """Record each node's PID."""
         self._senders.nodes = nodes
         return ""
 
     def change(self, cut: Sequence[tuple[str, str]], delay_s: dict[str, float], loss: dict[str, float]) -> str:
-        """Set all faults of the network that act from now on."""
+        """Replace the set of active network faults."""
         self._network.cut = {(sender, to) for sender, to in cut}
         self._network.delay_s, self._network.loss = delay_s, loss
         for stream in list(self._network.streams):
@@ -267,23 +267,23 @@ class Proxy:
         return ""
 
     def traffic(self) -> dict[str, int]:
-        """The number of messages from one node to another in the last moments, by "n1>n2"."""
+        """The number of recent messages between each pair of nodes, keyed by "n1>n2"."""
         since_s = time.time() - WINDOW_S
         return {pair: len(sent_s) - bisect(sent_s, since_s) for pair, sent_s in self._network.sent_s.items()}
 
     def broken(self) -> dict[str, int]:
-        """The number of messages that faults have held back, delayed or lost until now, by "n1>n2"."""
+        """The number of messages that faults have held back, delayed or dropped so far, keyed by "n1>n2"."""
         return self._network.broken
 
     def late_s(self) -> float:
-        """The longest time that this process kept a message waiting since the last call."""
+        """This process's longest stall since the last call, during which messages had to wait."""
         return self._lateness.take()
 
     def _begin(self, link: Link, accepted: socket.socket) -> None:
         self._run(self._join(link, accepted))
 
     async def _join(self, link: Link, accepted: socket.socket) -> None:
-        """Connect the new connection with its node."""
+        """Connect an accepted socket to its target node."""
         loop = asyncio.get_running_loop()
         _, end = await loop.connect_accepted_socket(Endpoint, accepted)
         try:
@@ -298,7 +298,7 @@ class Proxy:
         target.join(Stream(self._network, link.to, sender, target, end), end)
 
     async def _sender(self, end: Endpoint) -> str:
-        """The node at this end. Threads look for it, so that the messages of others go on."""
+        """Identify the node at this end. The lookup runs in a thread, so other traffic keeps flowing."""
         loop = asyncio.get_running_loop()
         until_s = loop.time() + SENDER_S
         ends = end.address("peername"), end.address("sockname")
@@ -307,7 +307,7 @@ class Proxy:
         return sender or ""
 
     async def _measure(self) -> None:
-        """Measure how late the loop is that carries all messages."""
+        """Measure stalls of the event loop that carries all messages."""
         while True:
             await asyncio.sleep(PAUSE_S)
             self._lateness.note()
@@ -319,7 +319,7 @@ class Proxy:
 
 
 def _bound(link: Link) -> socket.socket:
-    """A socket that has the address of the proxy, but does not listen yet."""
+    """A socket that is bound to the proxy's address but not yet listening."""
     bound = socket.socket(socket.AF_INET6 if ":" in link.host else socket.AF_INET)
     bound.setblocking(False)
     bound.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -338,10 +338,10 @@ async def _listens(link: Link) -> bool:
 
 
 async def main() -> None:
-    """Carry messages until the input ends."""
+    """Carry messages until the input closes."""
     links, calls = await open_input()
     await serve(calls, Proxy(msgspec.json.decode(links, type=list[Link])))
-    os._exit(0)  # nodes still connect, and asyncio would complain about each of these connections
+    os._exit(0)  # nodes are still connecting, and asyncio would complain about each connection
 
 
 if __name__ == "__main__":

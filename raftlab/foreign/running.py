@@ -1,6 +1,6 @@
-"""A server that already runs on Kubernetes. The lab starts only its clients, and what breaks the pods.
+"""A server that is already running on Kubernetes. The lab starts only the clients and the fault injection pods.
 
-Nodes are pods, which keep their names when they are deleted, as those of a StatefulSet do.
+Each node is a pod that keeps its name when it is recreated, as in a StatefulSet.
 """
 
 import json
@@ -30,27 +30,28 @@ from raftlab.remote.release import Release
 CLIENTS = "raftlab-clients"
 CLIENTS_LABEL = "job-name"
 MACHINE = "raftlab-faults-{}"
-RETURN_S = 180.0  # until a deleted pod must be back
+RETURN_S = 180.0  # timeout for a deleted pod to come back
 POLL_S = 0.3
-COUNT_S = 0.7  # in which messages show who leads
-GONE_S = 30.0  # a fault ends by itself this long after the lab would have ended it at the latest
+COUNT_S = 0.7  # window of traffic used to identify the leader
+GONE_S = 30.0  # a fault expires this long after the latest time at which the lab would clear it
 
 
-# Besides deleting pods: a privileged pod on each machine, or NetworkPolicies, which can only cut pods off
+# How to inject faults other than pod deletion: a privileged pod on each machine, or NetworkPolicies, which can only
+# partition
 Means = Literal["machines", "policies", "none"]
 
 
 class Database(NamedTuple):
-    """A database with its own client program: its port, its library with the modules, and where it finds a Secret."""
+    """A database with a built-in client program: its port, library, modules, and credential variables."""
 
     port: int
     library: str
     modules: tuple[str, ...]
-    variables: Sequence[tuple[str, str]]  # after the key of the Secret; of the same variables, the last one counts
+    variables: Sequence[tuple[str, str]]  # (Secret key, variable); for duplicate variables, the last one wins
 
     @property
     def installed(self) -> list[str]:
-        """The modules that exist. Some are needed only with older versions of Python."""
+        """The modules that are installed. Some are needed only on older Python versions."""
         return [name for name in self.modules if find_spec(name)]
 
 
@@ -65,12 +66,13 @@ DATABASES = {
         6379, "redis", ("redis", "async_timeout"), (("username", "REDISCLI_USER"), ("password", "REDISCLI_AUTH"))
     ),
 }
-VARIABLES = (("user", "DB_USER"), ("username", "DB_USER"), ("password", "DB_PASSWORD"))  # of other client programs
+# For user-supplied client programs
+VARIABLES = (("user", "DB_USER"), ("username", "DB_USER"), ("password", "DB_PASSWORD"))
 SAME = {"valkey": "redis", "postgresql": "postgres"}
 
 
 class Pod(NamedTuple):
-    """What identifies a pod, and where it runs."""
+    """A pod's identity and location."""
 
     uid: str
     address: str
@@ -104,7 +106,7 @@ def _list_pods(release: Release, selector: str) -> dict[str, Object]:
 
 
 def volumes_of(pod: Object) -> list[str]:
-    """The claims for the volumes of a pod."""
+    """The pod's PersistentVolumeClaims."""
     volumes = pod["spec"].get("volumes", ())
     return [one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one]
 
@@ -116,7 +118,7 @@ def containers_of(pod: Object) -> list[str]:
 
 
 def owners_of(pods: Iterable[Object]) -> set[str]:
-    """The kinds of what starts the pods again, such as StatefulSet."""
+    """The kinds of controllers that own the pods, such as StatefulSet."""
     return {str(owner["kind"]) for pod in pods for owner in pod["metadata"].get("ownerReferences", ())}
 
 
@@ -125,9 +127,9 @@ def _identify(pod: Object) -> Pod:
 
 
 class RunningCluster(Cluster):
-    """The pods, the clients in a pod of their own, and what breaks them: `means`.
+    """The server's pods, the client pod, and the fault injection mechanism that `means` selects.
 
-    Processes on this machine follow the logs of the pods, because that of a deleted pod is gone.
+    Local processes stream the pod logs, because a pod's log disappears when the pod is deleted.
     """
 
     address_fix = (
@@ -173,7 +175,7 @@ class RunningCluster(Cluster):
         return setup
 
     def _environment(self) -> list[Object]:
-        """The variables with user and password, which only Kubernetes knows."""
+        """The credential variables. They refer to the Secret, so the lab never sees the values."""
         secret, _, password = self._server.secret.partition("/")
         database = database_of(self._server)
         if not secret:
@@ -193,22 +195,22 @@ class RunningCluster(Cluster):
         ]
 
     def _machine(self, name: str) -> Calls:
-        """The connection to the pod that can break others on this machine."""
+        """The connection to the fault injection pod on this machine."""
         if name not in self._machines:
             self._machines[name] = self._guests.start_on(name, MACHINE.format(len(self._machines)), machine, "")
         return self._machines[name]
 
     def __exit__(self, *_: object) -> None:
-        self.control.close()  # the guests end the other connections
+        self.control.close()  # Guests closes the other connections
 
     def traffic(self) -> dict[str, int]:
-        """How many packets with data each pod has sent to each other one in the last moments, by "db-0>db-1"."""
+        """The number of recent data packets between each pair of pods, keyed by "db-0>db-1"."""
         before = self._sent()
         time.sleep(COUNT_S if before else 0)
         return {pair: count - before.get(pair, 0) for pair, count in self._sent().items()}
 
     def _sent(self) -> dict[str, int]:
-        """The same since the begin of their connections. Only what breaks the pods can count it."""
+        """The total data packets on the open connections. Only the fault injection pods can count them."""
         names = {pod.address: name for name, pod in self._pods.items() if pod.machine in self._machines}
         return {
             f"{name}>{names[address]}": count
@@ -218,7 +220,7 @@ class RunningCluster(Cluster):
         }
 
     def shortcuts(self) -> list[Shortcut]:
-        """All messages go past the lab."""
+        """There is no proxy to bypass."""
         return []
 
     def _write_to(self, folder: Path, tag: str) -> None:
@@ -227,21 +229,24 @@ class RunningCluster(Cluster):
         self.control.begin(str(folder), self.names)
 
     def save(self) -> None:
-        """Copy the files of the clients."""
+        """Copy the clients' files."""
         for path, file in ((self._history, HISTORY), (f"{LAB}/{ERRORS}", ERRORS)):
             if text := self.clients.read(path):
                 (self._folder / file).write_text(text, encoding="utf-8")
 
     def kill(self, names: Collection[str]) -> dict[str, int]:
-        """Kill all processes of these pods. Kubernetes starts the containers again. Returns how many there were."""
+        """Kill all processes in these pods, and return the counts. Kubernetes restarts the containers."""
         return {name: self._machine_of(name).kill(self._pods[name].uid) for name in names}
 
     def pause(self, names: Collection[str], planned_s: float) -> dict[str, int]:
-        """Suspend all processes of these pods. Returns how many there were."""
+        """Suspend all processes in these pods, and return the counts."""
         return {name: self._machine_of(name).pause(self._pods[name].uid, planned_s + self._gone_s) for name in names}
 
     def cut(self, name: str, reachable: Collection[str], planned_s: float) -> str:
-        """Cut a pod off from everything but the clients and these pods. Returns what went wrong, or ""."""
+        """Isolate a pod from everything except the clients and the `reachable` pods.
+
+        Returns an error message, or "".
+        """
         if self._policies:
             return self._policies.cut(name, self._address(name), reachable, planned_s + self._gone_s)
         allowed = [self._client.address, *(self._pods[one].address for one in reachable)]
@@ -249,7 +254,7 @@ class RunningCluster(Cluster):
         return problem
 
     def end_fault(self, fault: str, name: str) -> bool:
-        """End a pause or a cut. Returns whether it still acted."""
+        """Clear a pause or a partition. Returns whether it was still active."""
         if self._policies:
             return self._policies.heal(name)
         ended: bool = self._machine_of(name).end(fault, self._pods[name].uid)
@@ -259,7 +264,7 @@ class RunningCluster(Cluster):
         return self._machine(self._pods[name].machine)
 
     def delete(self, names: Sequence[str], with_volumes: bool) -> None:
-        """Delete pods as an administrator does, or with their volumes after a second.
+        """Delete pods gracefully, or together with their volumes after a grace period of one second.
 
         With --force, Kubernetes would start another pod while the old one may still accept writes.
         """
@@ -271,7 +276,7 @@ class RunningCluster(Cluster):
         self._release.kubectl("delete", "--wait=false", *how, *objects)
 
     def wait_for(self, names: Collection[str]) -> str:
-        """Wait until deleted pods are back, and tell the clients their addresses. Returns what went wrong, or ""."""
+        """Wait until deleted pods are back, and give the clients their addresses. Returns an error message, or ""."""
         missing, until_s = set(names), time.monotonic() + RETURN_S
         while missing and time.monotonic() < until_s:
             for name, pod in _list_pods(self._release, self._server.pods).items():

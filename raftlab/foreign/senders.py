@@ -1,19 +1,19 @@
-"""Find the node that opened a connection, if all nodes use the same address: the operating system knows it (Linux)."""
+"""Find out which node opened a connection when all nodes use the same address, by asking the kernel (Linux)."""
 
 from raftlab.remote.sockets import Address, find_inode, processes_of, sockets_of
 
 
 class Senders:
-    """The nodes and their processes. A node is the process that the lab started, and all its descendants."""
+    """Maps nodes to processes. A node consists of the process that the lab started and all its descendants."""
 
     def __init__(self) -> None:
         self.nodes: dict[str, int] = {}
 
     def find(self, local: Address, remote: Address) -> str | None:
-        """The node whose socket has these two ends.
+        """The node that owns the socket with these endpoints.
 
-        Returns "" if no node has it, which may start just now, and None if the connection no longer exists, or
-        the system does not tell.
+        Returns "" if no known node owns it (the node may be starting), and None if the connection no longer exists or
+        the system does not report owners.
         """
         inode = find_inode(local, remote)
         if not inode:

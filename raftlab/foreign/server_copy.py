@@ -1,4 +1,4 @@
-"""Copies a server to a folder from which it also starts on other machines, with its files and without their paths."""
+"""Copy a server and its files to a self-contained directory that also works on other machines."""
 
 import os
 import re
@@ -23,14 +23,14 @@ from raftlab.remote.process_group import run
 FILE = "server.yaml"
 NODES = 3
 NOT_COPIED = (".*", "artifacts", "__pycache__")
-BYTES_MAX = 100 << 20  # of all files together
+BYTES_MAX = 100 << 20  # for all files combined
 SECRET = b"PRIVATE KEY-----"
 VERSION_S = 5.0
 RUNS_OTHERS = re.compile(r"python[\d.]*|java|node|deno|bun|ruby|dotnet|(ba|da|z)?sh|env|nice")
 
 
 class ServerCopy(NamedTuple):
-    """What the folder has: the files of the user, the commands of the nodes, and the version that the server says."""
+    """The contents of the copy: the user's files, the node commands, and the version that the server reports."""
 
     files: list[str]
     commands: list[str]
@@ -38,9 +38,9 @@ class ServerCopy(NamedTuple):
 
 
 def copy_server(file: Path, target: Path) -> ServerCopy:
-    """Write server.yaml with the files that its commands name, or all files beside it if the server needs more.
+    """Copy server.yaml and the files that its commands refer to, or the whole directory if the server needs more.
 
-    Raises RaftLabError if it does not start there.
+    Raises RaftLabError if the copy does not start.
     """
     server, home = read_server(file), file.parent.resolve()
     target.mkdir(parents=True)
@@ -61,7 +61,7 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
 
 
 def _copy_named(command: str, home: Path, target: Path) -> str:
-    """Copy the files that the command names. Returns the command with their new places."""
+    """Copy the files that the command refers to. Returns the command with updated paths."""
     command = command.replace(str(home), FOLDER)
     words = shlex.split(command)
     variables, _ = split_variables(words)
@@ -81,12 +81,12 @@ def _copy_named(command: str, home: Path, target: Path) -> str:
 
 
 def _installed(name: str) -> str:
-    """How to call a program that other machines have in another place; "" if it belongs to the user."""
+    """The portable name of an installed program; "" if the program belongs to the user."""
     return "python3" if name.startswith("python") else name if shutil.which(name) else ""
 
 
 def _copy_all(home: Path, target: Path) -> None:
-    """Copy all files of the server's folder, but no hidden ones."""
+    """Copy all files in the server's directory, except hidden ones."""
     ignore = shutil.ignore_patterns(*NOT_COPIED)
     size = 0
     for folder, folders, names in os.walk(home):
@@ -104,14 +104,14 @@ def _copy_all(home: Path, target: Path) -> None:
 
 
 def _copy(path: Path, place: Path) -> None:
-    """Copy a file with its execute permission, unless it has a private key."""
+    """Copy a file with its permissions, unless it contains a private key."""
     if SECRET not in path.read_bytes():
         place.parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(path, place)
 
 
 def _start(file: Path) -> list[str]:
-    """Start the server, and execute the first operations. Returns the commands of its nodes."""
+    """Start the server and run the smoke test. Returns the node commands."""
     server = read_server(file)
     with (
         tempfile.TemporaryDirectory(prefix="raftlab-") as folder,
@@ -122,11 +122,11 @@ def _start(file: Path) -> list[str]:
 
 
 def _version(server: Server, home: Path) -> str:
-    """What the program of a node prints for --version; "" if it does not know this option, or only runs the server."""
+    """The node program's --version output; "" if it lacks that option or is only an interpreter or wrapper."""
     _, (first, *_) = split_variables(shlex.split(server.node))
     if RUNS_OTHERS.fullmatch(Path(first).name):
         return ""
-    with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:  # it may start as a server
+    with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:  # the program may start a server instead
         output, code = run([program(fill_folder(first, home), home), "--version"], VERSION_S, cwd=folder)
     line = output.partition("\n")[0]
     return line if code == 0 and any(map(str.isdigit, line)) else ""

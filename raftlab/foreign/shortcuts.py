@@ -14,7 +14,7 @@ OTHER_PORT = "The nodes use an additional peer port. Pass it with {listen2} and 
 
 
 class Shortcut(NamedTuple):
-    """A connection from one node to the address where another one listens."""
+    """A direct connection from one node to another node's listening address."""
 
     sender: str
     to: str
@@ -26,7 +26,7 @@ class Shortcut(NamedTuple):
 
 
 def find_shortcuts(nodes: Iterable[Node], connections: Mapping[str, Sequence[Connection]]) -> list[Shortcut]:
-    """Those between nodes. A separate address for clients does not count: nodes may use it as clients do."""
+    """Find the direct connections between nodes. A separate client address is exempt, as nodes may act as clients."""
     owners = {(one.local, one.remote): name for name, own in connections.items() for one in own}
     found = set()
     for node in nodes:

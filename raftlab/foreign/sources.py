@@ -1,4 +1,4 @@
-"""Templates that wrap the user's code: how server.yaml names that code, and the build of an MIT solution."""
+"""Templates that wrap the user's code: how server.yaml refers to that code, and how to build an MIT solution."""
 
 import json
 import os
@@ -48,5 +48,5 @@ def _relative(path: Path, home: Path) -> str:
     return os.path.relpath(path.parent.resolve() / path.name, home.resolve())
 
 
-# By kind of server: the values of the $variables in its server.yaml, given the user's path and that file's folder.
+# For each template, a function from the user's path and server.yaml's directory to the template's $variables.
 SOURCES: dict[str, Callable[[Path, Path], dict[str, str]]] = {"mit": _mit_solution, "maelstrom": _maelstrom_node}

@@ -1,7 +1,7 @@
-"""The first operations of a server under test.
+"""The smoke test: the first operations on a server under test.
 
-If they do not work, the description may be wrong: then say what to change. A server that crashes or loses a value after
-it has worked gets a verdict instead.
+If they fail, the description may be wrong, so the lab suggests a fix. A server that works at first and then crashes or
+loses a value gets a finding instead.
 """
 
 import math
@@ -31,10 +31,10 @@ from raftlab.foreign.operation_trial import try_operations
 
 POLL_S = 0.1
 ANSWER_S = 3.0
-SHOW_S = 5.0  # then say what does not work yet
-READ_S = 5.0  # until a node that serves stale reads has a new value
-LINES = 8  # of the begin and of the end of a program's output; some print the reason first
-ABSENT = "-none"  # ends a key that nobody writes
+SHOW_S = 5.0  # after this time, report what is not working yet
+READ_S = 5.0  # time for a node that serves stale reads to catch up
+LINES = 8  # from both the start and the end of a program's output; some print the reason first
+ABSENT = "-none"  # suffix of a key that is never written
 NO_PROXY = (
     "The nodes do not talk to each other through the lab's proxy, so it cannot inject network faults. To enable "
     "them, configure the nodes to use the addresses in {peers}, or to advertise {advertise}."
@@ -42,7 +42,7 @@ NO_PROXY = (
 
 
 class ServerFailedError(RaftLabError):
-    """The server failed before any experiment began. `note` is said after the usual causes."""
+    """The server failed before any experiment started. `note` is printed after the usual causes."""
 
     def __init__(self, finding: Finding, note: str = "") -> None:
         self.finding = finding
@@ -53,7 +53,7 @@ class ServerFailedError(RaftLabError):
 
 
 def begin(cluster: Cluster, folder: Path) -> "Trial":
-    """Start the nodes, whose evidence this folder gets, and execute the first operations. Raises RaftLabError."""
+    """Start the nodes and run the smoke test, storing the evidence in `folder`. Raises RaftLabError."""
     folder = folder.resolve()
     tag = f"{os.urandom(2).hex()}-"
     began_s = time.monotonic()
@@ -74,29 +74,30 @@ class Trial:
         self._number = self._requests = 0
         self._responded: set[str] = set()  # the nodes that have worked
         self._acknowledged: dict[str, history.Operation] = {}  # the write of each key
-        self._shown: set[tuple[str, str]] = set()  # a node has returned the value of a key
-        self._vanished: dict[str, history.Operation] = {}  # reads that missed it after that, unless it has returned
+        self._shown: set[tuple[str, str]] = set()  # (node, key) pairs for which the node returned the value
+        # Later reads that missed the value, unless it has since reappeared
+        self._vanished: dict[str, history.Operation] = {}
         self.forwards = False  # whether followers also acknowledge writes
         self.uses_proxy = True
         self.steps: list[str] = []  # what worked
-        self.notes: list[str] = []  # what server.yaml should also say, although the server can be tested without it
+        self.notes: list[str] = []  # warnings about omissions in server.yaml that do not prevent testing
 
     def run(self, limit_s: float) -> str:
-        """Try until it works. Returns the problem, or ""."""
+        """Retry until the smoke test passes or times out. Returns the problem, or ""."""
         began_s = time.monotonic()
         show_s, wrong_s = began_s + SHOW_S, math.inf
         is_first = True
         while (problem := self._attempt()) or (is_first and (self._number > 1 or self.notes)):
-            if problem is None:  # the first answers after a start can differ from all others
+            if problem is None:  # the first responses after startup can be atypical
                 is_first = False
                 continue
             if ended := self._ended():
                 return ended
             now_s = time.monotonic()
-            is_answer = problem.slow_start_s < math.inf  # so the nodes run
+            is_answer = problem.slow_start_s < math.inf  # so the nodes are running
             wrong_s = min(wrong_s, now_s) if is_answer else math.inf
             if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
-                # Earlier, the advice would mislead: in pods, most servers need some seconds until they listen.
+                # This advice would be misleading any earlier: in pods, most servers take a few seconds to listen.
                 fix = (
                     f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
                     * problem.is_refused
@@ -113,7 +114,7 @@ class Trial:
         return self._ended()
 
     def restart(self, limit_s: float) -> str:
-        """Kill all nodes and start them again. Returns what is wrong then, or "". Raises ServerFailedError."""
+        """Kill and restart all nodes. Returns any resulting problem, or "". Raises ServerFailedError."""
         written = [*self._acknowledged.values()][-len(self._names) :]
         self._cluster.control.end(self._names, clean=False, delete_data=False)
         self._cluster.restart(self._names)
@@ -131,7 +132,7 @@ class Trial:
         return f"After all nodes were killed and restarted, {problem}\n{in_memory}"
 
     def _ended(self) -> str:
-        """A node that does not run any more, with its output. Raises ServerFailedError if it had worked before."""
+        """Describe a node that has exited, with its output. Raises ServerFailedError if it was working before."""
         ended: dict[str, int] = self._cluster.control.ended()
         if ended:
             self._cluster.save()
@@ -148,11 +149,11 @@ class Trial:
         return ""
 
     def _output(self, name: str) -> str:
-        """The lines that a node has printed, each one after a line break."""
+        """A node's output, with each line preceded by a line break."""
         return "".join(f"\n    {line}" for line in some_lines(self._folder / f"{name}{OUTPUT}"))
 
     def _printed(self) -> str:
-        """What the client program and the first node that has printed anything say about a problem."""
+        """Diagnostic output from the client program, and from the first node that printed anything."""
         self._cluster.save()
         errors = some_lines(self._folder / ERRORS)
         client = f" The client program printed: {errors[-1]}" if errors else ""
@@ -167,7 +168,7 @@ class Trial:
         writes = {name: self._ask(name, "put", name) for name in self._names}
         self.forwards = sum(one.result == "ok" for one in writes.values()) > 1
         until_s = time.monotonic() + READ_S
-        self._read(writes)  # the second read of a value shows whether reading destroys it
+        self._read(writes)  # reading twice reveals whether a read destroys the value
         while (found := self._read(writes)).is_behind() and time.monotonic() < until_s:
             time.sleep(POLL_S)
         self.steps, self.notes = [], []
@@ -226,20 +227,20 @@ class Trial:
         )
 
     def _read_from(self, node: str, writers: Sequence[str]) -> dict[str, Answer]:
-        """What the node returns for the value of each node; only one answer if it does not execute reads."""
+        """Read each writer's value from the node. Stops after one response if the node does not serve reads."""
         first = self._ask(node, "get", writers[0])
         rest = writers[1:] if first.result == "ok" else []
         return {writers[0]: first} | {writer: self._ask(node, "get", writer) for writer in rest}
 
     def _ask(self, node: str, op: OperationName, writer: str) -> Answer:
-        """Write or read the value that the node `writer` got in this attempt."""
+        """Write or read the value that was sent to the node `writer` in this attempt."""
         key = f"{self._tag}check{self._number}{writer}"
         return self._request(node, op, key, self._value(writer) if op == "put" else None)[1]
 
     def _request(
         self, node: str, op: OperationName, key: str, value: str | None = None
     ) -> tuple[history.Operation, Answer]:
-        """Ask one node, and remember what its response proves."""
+        """Send an operation to one node, and record what its response proves."""
         self._requests += 1
         begun = history.begin("check", self._requests, Invocation(op, key, value), time_ns())
         answer = msgspec.convert(self._cluster.clients.ask(node, op, key, value or "", ANSWER_S), Answer)
@@ -260,7 +261,7 @@ class Trial:
         return f"check.{self._number}.{writer}"
 
     def _check_proxy(self) -> None:
-        """Network faults need nodes that talk to each other at the addresses of the proxy."""
+        """Network faults work only if the nodes communicate through the proxy."""
         self.uses_proxy = True
         if not self._cluster.proxy:
             return
@@ -273,7 +274,7 @@ class Trial:
 
 
 def some_lines(path: Path) -> list[str]:
-    """The begin and the end of what a program has printed, without the times."""
+    """The first and last lines of a program's output, without timestamps."""
     if not path.exists():
         return []
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines()

@@ -1,4 +1,4 @@
-"""A workflow for GitHub Actions that runs the experiments with a server on each push."""
+"""A GitHub Actions workflow that runs the experiments against a server on every push."""
 
 import os
 import shlex
@@ -8,11 +8,11 @@ from raftlab.installed import address
 
 TEMPLATE = Path(__file__).with_name("workflow.yml")
 PLACE = Path(".github", "workflows", "raft.yml")
-ADDRESS = "ADDRESS"  # if this copy of the lab does not know its own
+ADDRESS = "ADDRESS"  # placeholder for when this installation does not know its repository URL
 
 
 def workflow_for(file: Path) -> dict[Path, str]:
-    """The text of the workflow for this server.yaml, by its place in the repository, or beside the file without one."""
+    """Map the workflow's path to its contents. It goes in the repository root, or else next to server.yaml."""
     here = file.resolve().parent
     top = next((folder for folder in (here, *here.parents) if (folder / ".git").exists()), here)
     server = shlex.quote(str(file.resolve().relative_to(top)))

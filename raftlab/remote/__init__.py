@@ -1,6 +1,6 @@
-"""Programs and pods that are controlled from here.
+"""Remote control of processes and pods.
 
-`connection.py` calls the methods of an object in another process, on this machine or in a pod. `calls.py` is the other
-end. `processes.py` runs nodes, `process_tree.py` signals them, and `disk.py` injects disk faults. `children.py` kills
-what they leave behind. `release.py` reaches a release of the chart.
+`connection.py` calls methods on an object in another process, locally or in a pod, and `calls.py` is the receiving end.
+`processes.py` runs nodes, `process_tree.py` signals them, `disk.py` injects disk faults, and `children.py` kills
+leftover processes. `release.py` accesses a Helm release.
 """

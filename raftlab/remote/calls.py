@@ -1,4 +1,4 @@
-"""Executes the calls that connection.py sends from another process, as lines of JSON, until the input ends."""
+"""Serve the calls that connection.py sends from another process as JSON lines, until the input closes."""
 
 import asyncio
 import inspect
@@ -11,7 +11,7 @@ LINE_BYTES_MAX = 1 << 24
 
 
 async def open_input() -> tuple[str, asyncio.StreamReader]:
-    """The settings in the first line of the input, and the calls after it."""
+    """Return the settings from the first input line, and a reader for the calls that follow."""
     reader = await open_pipe(sys.stdin, LINE_BYTES_MAX)
     return msgspec.json.decode(await reader.readline(), type=str), reader
 
@@ -24,9 +24,9 @@ async def open_pipe(pipe: IO[Any] | None, line_bytes_max: int) -> asyncio.Stream
 
 
 async def serve(calls: asyncio.StreamReader, target: object) -> None:
-    """Call the methods of the target one after the other, and print what they return."""
+    """Call the target's methods one at a time, and print their results."""
     async for line in calls:
-        if line == b"\n":  # before the end
+        if line == b"\n":  # sent just before the input closes
             continue
         name, arguments, options = msgspec.json.decode(line)
         result = getattr(target, name)(*arguments, **options)

@@ -1,4 +1,4 @@
-"""The command `raftlab chart`."""
+"""The `raftlab chart` command."""
 
 from pathlib import Path
 

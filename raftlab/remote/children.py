@@ -1,4 +1,4 @@
-"""End everything that a process has started, also what its children have started and left behind."""
+"""Kill all descendants of this process, including orphans."""
 
 import contextlib
 import ctypes
@@ -8,17 +8,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-SET_CHILD_SUBREAPER = 36  # prctl: processes whose parent has ended become children of this one
+SET_CHILD_SUBREAPER = 36  # prctl: orphaned descendants are reparented to this process
 
 
 def adopt_orphans() -> None:
-    """Become the parent of all descendants that lose theirs, so that no daemon can hide (Linux)."""
+    """Adopt all orphaned descendants, so that no daemon can escape (Linux)."""
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(SET_CHILD_SUBREAPER, 1, 0, 0, 0)
 
 
 def kill_children() -> None:
-    """Kill all children, then those that they leave behind, until there is none."""
+    """Kill all children, then any orphans that they leave behind, until none remain."""
     while children := _children():
         for pid in children:
             with contextlib.suppress(ProcessLookupError):
@@ -32,7 +32,7 @@ def _children() -> list[int]:
     if tasks.exists():
         pids: list[int] = []
         for task in tasks.iterdir():
-            with contextlib.suppress(OSError):  # the thread has just ended
+            with contextlib.suppress(OSError):  # the thread has just exited
                 pids += map(int, (task / "children").read_text(encoding="utf-8").split())
         return pids
     with subprocess.Popen(["ps", "-axo", "pid=,ppid="], stdout=subprocess.PIPE, text=True) as ps:
@@ -41,5 +41,5 @@ def _children() -> list[int]:
 
 
 def environment() -> dict[str, str]:
-    """The environment of the user's programs: those in Python print each line at once, without a buffer."""
+    """The environment for the user's programs, with Python's output buffering disabled."""
     return {"PYTHONUNBUFFERED": "1", **os.environ}

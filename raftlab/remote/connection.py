@@ -1,4 +1,4 @@
-"""Calls the methods of an object in another process: on this machine, or in a pod."""
+"""Call methods on an object in another process, locally or in a pod."""
 
 import contextlib
 import subprocess
@@ -13,22 +13,22 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError
 
-Calls = Any  # a Connection: it has the methods of the object in the other process
+Calls = Any  # a Connection, which exposes the remote object's methods
 
 
 def start_process(module: Any, config: object, python: Sequence[str] = (sys.executable, "-P")) -> Calls:
-    """Start the process of a module. `config` is the first line of its input."""
-    return open_calls([*python, "-m", module.__name__], config)  # -P: the user's files may be named as modules
+    """Run a module in a new process. `config` is its first input line."""
+    return open_calls([*python, "-m", module.__name__], config)  # -P: the user's files may shadow modules
 
 
 def open_calls(command: Sequence[str], config: object) -> Calls:
-    """Start a process that executes calls (calls.py)."""
+    """Start a process that serves calls (calls.py)."""
     text = config if isinstance(config, str) else msgspec.json.encode(config).decode()
     return Connection(command, text, {})
 
 
 class Everywhere:
-    """Makes each call in several processes at the same time. Each one does what concerns it."""
+    """Broadcasts each call to several processes concurrently. Each handles the part that concerns it."""
 
     def __init__(self, connections: Sequence[Calls]) -> None:
         self._connections = connections
@@ -42,7 +42,7 @@ class Everywhere:
 
 
 def merge(results: Sequence[Any]) -> Any:
-    """One result: of mappings, the sum for each name; otherwise the largest one, which is that of the right process."""
+    """Merge the results: sum mappings by key, and otherwise take the maximum, which comes from the relevant process."""
     if not isinstance(results[0], dict):
         return None if results[0] is None else max(results)
     merged: dict[str, Any] = {}
@@ -52,9 +52,9 @@ def merge(results: Sequence[Any]) -> Any:
 
 
 class Connection:
-    """A process that executes calls. It ends with this one. Threads can share it: their calls take turns.
+    """A child process that serves calls and exits with its parent. Calls from different threads are serialized.
 
-    `config` is the first line of its input. `results` has the types of what the methods return, by name.
+    `config` is its first input line. `results` maps method names to their return types.
     """
 
     def __init__(self, command: Sequence[str], config: str, results: Mapping[str, Any], others: Any = Any) -> None:
@@ -63,7 +63,7 @@ class Connection:
             command,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
-            start_new_session=True,  # it has to tidy up after Ctrl-C
+            start_new_session=True,  # it must survive Ctrl-C in order to clean up
         )
         self._turn = threading.Lock()
         self._input, self._output = cast(IO[bytes], self._process.stdin), cast(IO[bytes], self._process.stdout)
@@ -86,13 +86,13 @@ class Connection:
         return call
 
     def _send(self, value: object) -> None:
-        with contextlib.suppress(BrokenPipeError):  # there is no response either
+        with contextlib.suppress(BrokenPipeError):  # reported when the response is missing
             self._input.write(msgspec.json.encode(value) + b"\n")
             self._input.flush()
 
     def close(self) -> None:
-        """End the process, and the clients in it."""
-        # kubectl does not pass on the end of its input if it has passed on nothing else for a minute.
+        """Stop the process and any clients in it."""
+        # kubectl does not forward EOF if it has forwarded nothing else for a minute.
         with contextlib.suppress(BrokenPipeError, ValueError):  # it may be closed
             self._input.write(b"\n")
             self._input.flush()

@@ -1,8 +1,12 @@
-"""The disk of a server that the lab has started: it can lose power, be slow, and fail. This needs Linux.
+"""Disk faults for a server that the lab started: power failures, latency and errors. Requires Linux.
 
-The server waits in each system call that makes data durable, until this process has copied the file. The copy replaces
-the sync. After a power failure, each file has its last copy again. Where file systems differ, this disk loses only what
-all of them can lose, so that no correct server is accused:
+The server blocks in every system call that makes data durable until this process has copied the file; the copy replaces
+the sync. A power failure restores each file from its last copy. Where file systems differ, this disk loses only what
+all of them can lose, so that a correct server never fails:
+
+- Directory entries are durable immediately, including for new, renamed and deleted files.
+
+- A file's data becomes durable when the file is renamed, as on ext4 and btrfs.
 
 - Names are durable at once, also those of new, renamed and deleted files.
 - The data of a file is durable when the file is renamed, as on ext4 and btrfs.
@@ -28,30 +32,30 @@ from raftlab.remote.system_calls import Call, Condition, NotAllowedError
 T = TypeVar("T")
 
 SYNCS = ("fsync", "fdatasync", "sync_file_range", "msync", "sync", "syncfs")
-EACH_WRITE_SYNCS = 0x1000  # O_DSYNC, which is also a part of O_SYNC
+EACH_WRITE_SYNCS = 0x1000  # O_DSYNC, which is also part of O_SYNC
 ASKED = dict.fromkeys((*SYNCS, "rename", "renameat", "renameat2")) | {
-    "sync_file_range": Condition(3, 4),  # it waits until the data is written
+    "sync_file_range": Condition(3, 4),  # only when it waits for the write
     "msync": Condition(2, 4),  # MS_SYNC
     "open": Condition(1, EACH_WRITE_SYNCS),
     "openat": Condition(2, EACH_WRITE_SYNCS),
     "pwritev2": Condition(5, 2 | 4),  # RWF_DSYNC, RWF_SYNC
-    "io_setup": None,  # these two can sync unseen. Most servers work without io_uring, but few without libaio.
+    "io_setup": None,  # these two can sync invisibly. Most servers work without io_uring, but few without libaio.
     "io_uring_setup": None,
 }
-MISSING = ("openat2",)  # its flags are not in an argument. Servers use `openat` instead.
+MISSING = ("openat2",)  # the filter cannot read its flags, so servers must fall back to `openat`
 USES_AIO = (
     "it uses Linux AIO (libaio), whose syncs the lab cannot see. Turn off asynchronous I/O in the server, for example "
     "with innodb_use_native_aio=0"
 )
-DESCRIPTORS = 1 << 16  # each file stays open, and a database has thousands
-AT_WORKING_FOLDER = 0xFFFFFF9C  # in place of a descriptor
-DESCRIPTOR = 0xFFFFFFFF  # the part of an argument that has it
+DESCRIPTORS = 1 << 16  # every file stays open, and a database has thousands
+AT_WORKING_FOLDER = 0xFFFFFF9C  # AT_FDCWD
+DESCRIPTOR = 0xFFFFFFFF  # mask for the descriptor in an argument
 PATH_BYTES_MAX = 4096
-ENDED_S = 5.0  # until all processes of a killed server have ended
+ENDED_S = 5.0  # timeout for a killed server's processes to exit
 
 
 class Loss(msgspec.Struct):
-    """What a node lost with its power: bytes by file. `problem` says why unsynced data was kept, if so.
+    """The bytes per file that a node lost in a power failure. If unsynced data was kept, `problem` says why.
 
     `synced_s` is when the node itself last synced a file in its data directory, 0 if it never did.
     """
@@ -67,20 +71,20 @@ class Disk:
     def __init__(self, folder: Path) -> None:
         self._folder = folder
         self._files: dict[tuple[int, int], SyncedFile] = {}  # by device and inode
-        self._opened: list[Path] = []  # files that sync each write, and that the node opens just now
+        self._opened: list[Path] = []  # O_DSYNC files that the node is currently opening
         self._lock = Lock()
         self._watcher: Thread | None = None
         self._synced_s = 0.0
-        self.problem = "the disk was not watched"  # why it cannot be broken; "" if it can
-        self.delay_s = 0.0  # of each sync
-        self.fails = False  # each sync
-        self.syncs = 0  # until now
+        self.problem = "the disk was not watched"  # why faults cannot be injected; "" if they can
+        self.delay_s = 0.0  # added to each sync
+        self.fails = False  # whether every sync fails
+        self.syncs = 0  # total so far
         self.refused_io_uring = False
 
     def start(self, start: Callable[[], T]) -> T:
-        """Call the function that starts the node, and watch the syncs of all its processes from now on.
+        """Call the function that starts the node, and intercept the syncs of all its processes from then on.
 
-        The function must not wait for the node: only afterwards, its syncs are answered.
+        The function must not wait for the node, because syncs are handled only after it returns.
         """
         self.problem = ""
         try:
@@ -92,7 +96,7 @@ class Disk:
         return started
 
     def sync(self) -> None:
-        """Count everything that the node has written as synced."""
+        """Mark everything that the node has written as synced."""
         if self.problem:
             return
         with self._lock:
@@ -102,7 +106,7 @@ class Disk:
                 self.problem = _cannot_copy(error)
 
     def lose_unsynced(self) -> Loss:
-        """Lose what the node has not synced. Its processes must have been killed."""
+        """Discard the node's unsynced data. Its processes must already have been killed."""
         if self._watcher:
             self._watcher.join(ENDED_S)
             if self._watcher.is_alive():
@@ -123,7 +127,7 @@ class Disk:
     # -- the system calls of the node ----------------------------------------------------------------------------------
 
     def _answer(self, call: Call) -> int | None:
-        """Do what the system call does to the disk."""
+        """Handle an intercepted system call."""
         if not call.name:
             self.problem = "it runs a 32-bit program, whose syncs the lab cannot see"
             return None
@@ -136,7 +140,7 @@ class Disk:
         is_sync = call.name in SYNCS
         if is_sync:
             self.syncs += 1
-            if self.delay_s:  # also the shortest sleep takes time
+            if self.delay_s:  # even a zero-length sleep takes time
                 time.sleep(self.delay_s)
             if self.fails:
                 return EIO
@@ -161,14 +165,14 @@ class Disk:
                 self._synced_s = time.time()
             case "msync":
                 for path in _mapped_files(call):
-                    with suppress(FileNotFoundError):  # it has no name, or is no file
+                    with suppress(FileNotFoundError):  # an anonymous mapping, or not a file
                         self._sync_for_server(path)
             case "pwritev2":
                 self._file(file).syncs_itself = True
             case "open" | "openat":
                 self._opened.append(_path(call))
             case _:
-                self._sync(_path(call))  # it gets a new name
+                self._sync(_path(call))  # it is being renamed
 
     def _find_opened(self) -> None:
         """Find the files that did not exist yet when the node was about to open them."""
@@ -222,7 +226,7 @@ def _allow_descriptors() -> None:
 
 
 def _path(call: Call) -> Path:
-    """The path in a system call, which can begin at an open folder."""
+    """The path argument of a system call, which may be relative to a directory descriptor."""
     folder, address = (AT_WORKING_FOLDER, call.arguments[0]) if call.name in ("open", "rename") else call.arguments[:2]
     with Path(f"/proc/{call.thread}/mem").open("rb", buffering=0) as memory:
         memory.seek(address)
@@ -232,7 +236,7 @@ def _path(call: Call) -> Path:
 
 
 def _mapped_files(call: Call) -> Iterator[Path]:
-    """The files behind the part of the memory that is synced."""
+    """The files mapped in the memory range that is being synced."""
     begin, length = call.arguments[:2]
     for line in Path(f"/proc/{call.thread}/maps").read_text(encoding="utf-8", errors="surrogateescape").splitlines():
         span, _, _, _, _, *path = line.split(maxsplit=5)

@@ -1,4 +1,4 @@
-"""Measures stalls of this process, as the delay of a short sleep. On a busy machine, they delay the whole lab."""
+"""Measure stalls of this process by how much a short sleep overshoots. On a busy machine, they delay the whole lab."""
 
 import threading
 import time
@@ -7,7 +7,7 @@ PAUSE_S = 0.02
 
 
 class Lateness:
-    """Measures it as long as the process runs: in a thread, or in a loop that calls `note` after each pause."""
+    """Measures stalls continuously, either in a thread or from a loop that calls `note` after each pause."""
 
     def __init__(self, in_thread: bool = True) -> None:
         self._slowest_s, self._noted_s = 0.0, time.monotonic()
@@ -21,13 +21,13 @@ class Lateness:
             self.note()
 
     def note(self) -> None:
-        """The process runs now."""
+        """Record that the process is running now."""
         with self._lock:
             before_s, self._noted_s = self._noted_s, time.monotonic()
             self._slowest_s = max(self._slowest_s, self._noted_s - before_s - PAUSE_S)
 
     def take(self) -> float:
-        """The longest time since the last call, in seconds."""
-        self.note()  # a call that has waited for a stopped process can come before the end of the pause
+        """The longest stall since the last call, in seconds."""
+        self.note()  # after a stall, this call can run before the measuring thread wakes up
         slowest_s, self._slowest_s = self._slowest_s, 0.0
         return slowest_s

@@ -1,9 +1,9 @@
-"""Injects faults into pods from a privileged pod on the same machine: kills, pauses and partitions them.
+"""Kill, pause and partition pods from a privileged pod on the same machine.
 
     python -m raftlab.remote.machine
 
-The first line of the input has no settings, the others are calls (calls.py). Each fault ends with the input, and
-also after its timeout, because a connection that nobody closes can stay open for hours.
+The first input line is empty, and the rest are calls (calls.py). Faults are cleared when the input closes, and also
+after a timeout, because an abandoned connection can stay open for hours.
 """
 
 import asyncio
@@ -21,33 +21,33 @@ from raftlab.remote import routes, sockets
 from raftlab.remote.calls import open_input, serve
 
 NEW_NETWORK = 0x40000000  # CLONE_NEWNET in linux/sched.h
-SANDBOX = "pause"  # the process that keeps the network of a pod
-MONITOR = "crio-conmon-"  # CRI-O can run its own processes in the control group of a pod, but in the machine's network
+SANDBOX = "pause"  # the process that holds a pod's network namespace
+MONITOR = "crio-conmon-"  # CRI-O can run its own processes in a pod's cgroup, but in the host's network
 
 T = TypeVar("T")
 
 
 class Machine:
-    """The calls of the lab. `pod` is the UID of a pod."""
+    """The methods that the lab calls remotely. `pod` is a pod's UID."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        # What ends a fault, and the timer that does it at last, by the name of the fault and the pod
+        # The undo function and timeout timer for each (fault, pod)
         self._active: dict[tuple[str, str], tuple[Callable[[], object], threading.Timer]] = {}
 
     def kill(self, pod: str) -> int:
-        """Kill all processes of the containers. Returns their number."""
+        """Kill all processes in the pod's containers, and return the count."""
         return self._signal(pod, signal.SIGKILL)
 
     def pause(self, pod: str, timeout_s: float) -> int:
-        """Suspend all processes of the containers. Returns their number."""
+        """Suspend all processes in the pod's containers, and return the count."""
         self._begin("pause", pod, lambda: self._signal(pod, signal.SIGCONT), timeout_s)
         return self._signal(pod, signal.SIGSTOP)
 
     def cut(self, pod: str, allowed: Sequence[str], timeout_s: float) -> str:
-        """Let packets of the pod reach only these addresses, and its gateway. Returns what is wrong, or "".
+        """Restrict the pod's traffic to these addresses and its gateway. Returns an error message, or "".
 
-        The pod must have a network of its own, and not that of its machine.
+        The pod must have its own network namespace, not the host's.
         """
         pid = _first(pod)
         if not pid:
@@ -67,7 +67,7 @@ class Machine:
         return ""
 
     def sent(self, pod: str) -> dict[str, int]:
-        """How many packets with data the pod has sent, by the address at the other end of its open connections."""
+        """The number of data packets that the pod has sent on its open connections, keyed by remote address."""
         if not (pid := _first(pod)):
             return {}
         network = os.open(f"/proc/{pid}/ns/net", os.O_RDONLY)
@@ -77,7 +77,7 @@ class Machine:
             os.close(network)
 
     def end(self, fault: str, pod: str) -> bool:
-        """End a fault. Returns whether it still acted."""
+        """Clear a fault. Returns whether it was still active."""
         with self._lock:
             undo, timer = self._active.pop((fault, pod), (None, None))
             if undo and timer:
@@ -106,7 +106,7 @@ class Machine:
 
 
 def _processes(pod: str) -> Iterator[tuple[int, str]]:
-    """The processes of a pod with their names. The paths of their control groups contain its UID."""
+    """A pod's processes and their names, found by the pod's UID in their cgroup paths."""
     for folder in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):  # it has just exited
             groups = (folder / "cgroup").read_text(encoding="utf-8")
@@ -115,12 +115,12 @@ def _processes(pod: str) -> Iterator[tuple[int, str]]:
 
 
 def _first(pod: str) -> int:
-    """A process in the network of the pod; 0 if there is none."""
+    """A process in the pod's network namespace; 0 if there is none."""
     return next((pid for pid, _ in _processes(pod)), 0)
 
 
 def _inside(network: int, act: Callable[[], T]) -> T:
-    """Act in this network namespace. Only a thread of its own enters it."""
+    """Run the function in this network namespace. A dedicated thread enters it, so other threads are unaffected."""
     results: list[T] = []
     errors: list[OSError] = []
 
@@ -141,8 +141,8 @@ def _inside(network: int, act: Callable[[], T]) -> T:
 
 
 async def main() -> None:
-    """Execute calls until the input ends."""
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # this ends the faults too
+    """Serve calls until the input closes."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())  # this also clears the faults
     _, calls = await open_input()
     machine = Machine()
     try:

@@ -1,4 +1,4 @@
-"""Prints the new lines of all containers of a pod, and of the pods that replace it, each line only once.
+"""Stream the logs of all containers in a pod, and of its replacement pods, printing each line once.
 
     python -m raftlab.remote.pod_log CONTAINER,CONTAINER kubectl logs POD
 
@@ -15,7 +15,7 @@ RETRY_S = 1.0
 
 
 def follow(command: Sequence[str]) -> Iterator[bytes]:
-    """The lines from now on. For a container that has exited, kubectl prints the same ones each time."""
+    """Yield new lines. For a container that has exited, kubectl prints the same lines every time."""
     began_s = time.monotonic()
     seen: set[int] = set()
     while True:
@@ -29,7 +29,7 @@ def follow(command: Sequence[str]) -> Iterator[bytes]:
 
 
 def main(containers: Sequence[str], command: Sequence[str]) -> None:
-    """Follow each container on its own: `kubectl logs --all-containers` does not notice that one of them restarts."""
+    """Follow each container separately, because `kubectl logs --all-containers` misses container restarts."""
     printing = Lock()
 
     def copy(container: str, prefix: str) -> None:

@@ -1,4 +1,4 @@
-"""Wait for pods, and explain those that do not start."""
+"""Wait for pods, and explain why they do not start."""
 
 import json
 import time
@@ -13,17 +13,17 @@ Pod = dict[str, Any]
 
 POLL_S = 0.5
 START_S = 300.0  # for large images, and for clusters that add machines on demand
-PLACE_S = 45.0  # until Kubernetes must have created all pods, and has usually found a machine for each
+PLACE_S = 45.0  # by then, Kubernetes must have created all pods, and has usually scheduled them
 STARTING = ("ContainerCreating", "PodInitializing")
-LINES = 8  # of the log of a container that has ended
+LINES = 8  # of an exited container's log
 
 
 class PodsError(RaftLabError):
-    """Kubernetes does not run the pods now. It may run others, or the same ones later."""
+    """Kubernetes cannot run these pods right now. Other pods, or a later attempt, may succeed."""
 
 
 def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[Pod]:
-    """Wait for that many pods, which an option of kubectl selects. Raises PodsError with the reason."""
+    """Wait until `count` pods that match this kubectl option are ready. Raises PodsError with the reason."""
     began_s = time.monotonic()
     waiting = ""
     while True:
@@ -44,14 +44,14 @@ def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[P
 
 
 def why_not_ready(release: Release, selection: str, count: int) -> str:
-    """The reason that Kubernetes gives if it does not run that many pods; "" if it gives none."""
+    """The reason Kubernetes gives for not running `count` pods; "" if it gives none."""
     pods = _get(release, selection)
     problem = next(filter(None, (_problem(release, pod) for pod in pods)), "") or _unscheduled(pods)
     return problem or (_missing(release) if len(pods) < count else "")
 
 
 def named(pod: str) -> str:
-    """The selection of a single pod."""
+    """The kubectl option that selects a single pod."""
     return f"--field-selector=metadata.name={pod}"
 
 
@@ -65,7 +65,7 @@ def _is_ready(pod: Pod) -> bool:
 
 
 def _problem(release: Release, pod: Pod) -> str:
-    """Why a container of the pod cannot run; "" if it may start soon."""
+    """Why one of the pod's containers cannot run; "" if it may start soon."""
     name, status = pod["metadata"]["name"], pod["status"]
     for container in (*status.get("initContainerStatuses", ()), *status.get("containerStatuses", ())):
         state = container["state"].get("waiting") or container["state"].get("terminated") or {}
@@ -79,16 +79,16 @@ def _problem(release: Release, pod: Pod) -> str:
 
 
 def _unscheduled(pods: list[Pod]) -> str:
-    """Why no machine of the cluster can run one of the pods."""
+    """Why one of the pods cannot be scheduled."""
     for pod in pods:
         for condition in pod["status"].get("conditions", ()):
-            if condition.get("reason") == "Unschedulable":  # after other errors, Kubernetes soon tries again
+            if condition.get("reason") == "Unschedulable":  # Kubernetes soon retries after other errors
                 return f"{pod['metadata']['name']} cannot start: {condition.get('message')}"
     return ""
 
 
 def _missing(release: Release) -> str:
-    """Why Kubernetes creates no pods, such as a quota."""
+    """Why Kubernetes is not creating pods, such as an exceeded quota."""
     events = json.loads(release.kubectl("get", "events", "--field-selector=reason=FailedCreate", "--output=json"))
     messages = [event["message"] for event in events["items"]]
     return f"Kubernetes did not create all pods: {messages[-1]}" if messages else ""

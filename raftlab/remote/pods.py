@@ -1,4 +1,4 @@
-"""Pods that run beside the nodes of a release, and the way from this machine to a pod."""
+"""Helper pods that run alongside a release's nodes, and port forwarding to a pod."""
 
 import json
 import re
@@ -18,7 +18,7 @@ Object = dict[str, Any]
 
 
 def find_nodes(release: Release) -> Object:
-    """The StatefulSet of the nodes. Raises RaftLabError."""
+    """The nodes' StatefulSet. Raises RaftLabError."""
     found = json.loads(release.kubectl("get", "statefulset", NODES, "--output=json"))["items"]
     if not found:
         raise RaftLabError("This namespace has no release of the Helm chart. Choose another one with --namespace.")
@@ -32,9 +32,9 @@ def container_of(nodes: Object) -> Object:
 
 
 def start_beside(release: Release, nodes: Object, container: Object, **spec: Any) -> None:
-    """Start a pod with the name of its container, and wait until it runs. Raises RaftLabError.
+    """Start a pod named after its container, and wait until it is running. Raises RaftLabError.
 
-    It has the image and the rights of a node, unless `container` or `spec` has others.
+    It inherits a node's image and security context, unless `container` or `spec` overrides them.
     """
     pod, node = nodes["spec"]["template"]["spec"], container_of(nodes)
     described = {
@@ -55,7 +55,7 @@ def start_beside(release: Release, nodes: Object, container: Object, **spec: Any
 
 @contextmanager
 def forwarded(release: Release, pod: str) -> Iterator[int]:
-    """Forward a free port of this machine to the port of a node for clients."""
+    """Forward a free local port to a node's client port."""
     command = [*release.command, "port-forward", f"pod/{pod}", ":6000"]
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, encoding="utf-8"

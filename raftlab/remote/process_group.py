@@ -1,4 +1,4 @@
-"""A program and all that it has started. It must have begun with `start_new_session`."""
+"""Control a program and its descendants as a process group. The program must be started with `start_new_session`."""
 
 import contextlib
 import os
@@ -10,13 +10,13 @@ from typing import Any
 
 
 def send_signal(process: "subprocess.Popen[Any]", name: signal.Signals = signal.SIGKILL) -> None:
-    """Send a signal to all of them, if any still runs."""
-    with contextlib.suppress(ProcessLookupError, PermissionError):  # macOS raises the second one if all have ended
+    """Signal the whole group, if any process is still running."""
+    with contextlib.suppress(ProcessLookupError, PermissionError):  # macOS raises PermissionError if all have exited
         os.killpg(process.pid, name)
 
 
 def run(command: Sequence[str | Path], limit_s: float, **options: Any) -> tuple[str, int | None]:
-    """Run a program of the user, and end what it leaves behind. Returns its output and exit code; None: it was late."""
+    """Run a user's program and kill any leftovers. Returns its output and exit code, which is None on timeout."""
     with subprocess.Popen(
         command,
         stdin=subprocess.DEVNULL,

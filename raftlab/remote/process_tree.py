@@ -1,4 +1,4 @@
-"""All processes of a node. A process group is not enough: each child of PostgreSQL starts a session of its own."""
+"""Track all of a node's processes. A process group is not enough: each PostgreSQL child starts its own session."""
 
 import os
 import signal
@@ -10,12 +10,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 PROC = Path("/proc")
-MARKER = "RAFTLAB_NODE_FOLDER"  # in the environment of a node, and so of the daemons that it starts
+MARKER = "RAFTLAB_NODE_FOLDER"  # set in a node's environment, and so inherited by its daemons
 PARENT, SESSION, STARTED = 1, 3, 19  # columns of /proc/PID/stat after the name; see proc_pid_stat(5)
 
 
 class Entry(NamedTuple):
-    """A running process. With `started`, it differs from a later one that gets the same ID."""
+    """A running process. `started` distinguishes it from a later process with the same PID."""
 
     pid: int
     parent: int
@@ -36,7 +36,7 @@ def running() -> list[Entry]:
 
 
 def _from_ps() -> Iterator[Entry]:
-    """On macOS, `ps` does not show sessions, so the process group stands for them."""
+    """On macOS, `ps` does not show sessions, so use the process group instead."""
     command = ["ps", "-axo", "pid=,ppid=,pgid=,lstart="]
     for line in subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines():
         pid, parent, group, started = line.split(maxsplit=3)
@@ -56,18 +56,18 @@ def with_descendants(roots: Iterable[Entry], entries: Sequence[Entry]) -> list[E
 
 
 class ProcessTree:
-    """A process that began its own session in `folder`, and everything that it has started.
+    """A process that started its own session in `folder`, and all its descendants.
 
-    A daemon leaves both its session and its parent. On Linux, this process then adopts it (`children.adopt_orphans`),
-    and recognizes it by its environment or its working directory.
+    A daemon leaves both its session and its parent. On Linux, this process then adopts it (`children.adopt_orphans`)
+    and recognizes it by its environment or working directory.
     """
 
     def __init__(self, pid: int, folder: Path) -> None:
         self._pid, self._folder = pid, folder
-        self._known: set[tuple[int, str]] = set()  # they may lose their parent before the next signal
+        self._known: set[tuple[int, str]] = set()  # they may be orphaned before the next signal
 
     def members(self) -> list[int]:
-        """The IDs of the processes, parents first."""
+        """The PIDs, parents first."""
         entries = running()
         found = with_descendants(filter(self._is_root, entries), entries)
         self._known = {(entry.pid, entry.started) for entry in found}
@@ -76,7 +76,7 @@ class ProcessTree:
     def send(self, name: signal.Signals) -> list[int]:
         """Send the signal to all processes, and return their IDs.
 
-        They are stopped before they are killed. Otherwise one could start a process, or react to the death of another.
+        Processes are stopped before they are killed, so that none can fork or react to another's death.
         """
         members = self._stop() if name in (signal.SIGSTOP, signal.SIGKILL) else self.members()
         _each(members, name)
@@ -98,11 +98,12 @@ class ProcessTree:
         with suppress(OSError):  # it has exited, or there is no /proc
             if os.fsencode(f"{MARKER}={self._folder}") in (process / "environ").read_bytes().split(b"\0"):
                 return True
-            return (process / "cwd").readlink().is_relative_to(self._folder.resolve())  # titles overwrite the former
+            # Setproctitle overwrites environ
+            return (process / "cwd").readlink().is_relative_to(self._folder.resolve())
         return False
 
 
 def _each(pids: Iterable[int], name: signal.Signals) -> None:
     for pid in pids:
-        with suppress(ProcessLookupError, PermissionError):  # macOS raises the second one for a zombie
+        with suppress(ProcessLookupError, PermissionError):  # macOS raises PermissionError for a zombie
             os.kill(pid, name)

@@ -1,9 +1,9 @@
-"""Runs the processes of a cluster's nodes, and stops them when the lab exits, even by SIGKILL.
+"""Run a cluster's node processes, and stop them when the lab exits, even on SIGKILL.
 
     python -m raftlab.remote.processes
 
-The first line of the input is the folder for the data of the nodes, the others are calls (calls.py).
-A signal for a node reaches all of its processes (process_tree.py).
+The first input line is the nodes' data directory, and the rest are calls (calls.py). A signal sent to a node reaches
+all of its processes (process_tree.py).
 """
 
 import asyncio
@@ -27,12 +27,12 @@ from raftlab.remote.lateness import Lateness
 from raftlab.remote.process_tree import MARKER, ProcessTree
 from raftlab.remote.sockets import Connection, connections_of, is_possible
 
-OUTPUT_BYTES_MAX = 64 << 20  # of one node
+OUTPUT_BYTES_MAX = 64 << 20  # per node
 OUTPUT_LINE_BYTES_MAX = 64 << 10
 DATA = "data"
 POLL_S = 0.01
-STOP_S = 5.0  # how long a node may take to end after SIGTERM
-NOT_RUNNABLE = 126  # the exit code of a shell for a program that the system cannot run
+STOP_S = 5.0  # grace period after SIGTERM
+NOT_RUNNABLE = 126  # a shell's exit code for a program that cannot be executed
 NO_IO_URING = (
     "raftlab: io_uring is disabled in experiments with disk faults, because the lab cannot see its syncs. If the "
     "server needs it, select its synchronous I/O backend, or skip these experiments."
@@ -40,7 +40,7 @@ NO_IO_URING = (
 
 
 class Program(msgspec.Struct, frozen=True):
-    """How to start a node: its command, and the folder of its data, where it starts."""
+    """How to start a node: its command, and its data directory, which is also its working directory."""
 
     name: str
     command: tuple[str, ...]
@@ -48,11 +48,11 @@ class Program(msgspec.Struct, frozen=True):
 
 
 class Process:
-    """One node. Only the disk of a `watched` one can have faults (disk.py)."""
+    """One node. Disk faults can be injected only if it is `watched` (disk.py)."""
 
     def __init__(self, node: Program, store: Callable[[str, bytes], None], watched: bool) -> None:
         self.node, self._is_watched = node, watched
-        self._store = store  # takes the name of the node and a line that it has printed
+        self._store = store  # takes the node's name and an output line
         self._process: subprocess.Popen[bytes] | None = None
         self._tree: ProcessTree | None = None
         self._reader: asyncio.Task[None] | None = None
@@ -60,14 +60,14 @@ class Process:
         self.disk = Disk(Path(node.folder))
 
     async def start(self) -> int:
-        """Start it with the data that it has, unless it runs. Returns the process ID; 0 if the system cannot run it."""
+        """Start the node with its existing data, unless it is running. Returns the PID; 0 if it cannot be executed."""
         if self._process and self.exit_code is None:
             return self.pid
-        await self.end(signal.SIGKILL)  # what a crash has left behind
+        await self.end(signal.SIGKILL)  # clean up after a crash
         Path(self.node.folder).mkdir(parents=True, exist_ok=True)
         try:
             self._process = self.disk.start(self._run) if self._is_watched else self._run()
-        except OSError as error:  # it is for another system, for example
+        except OSError as error:  # for example, a binary for another platform
             self._is_runnable = False
             self._store(self.node.name, f"Cannot run {self.node.command[0]}: {error.strerror}.".encode())
             return 0
@@ -88,12 +88,12 @@ class Process:
 
     @property
     def pid(self) -> int:
-        """The ID of the process, and of its session; 0 without one."""
+        """The PID, which is also the session ID; 0 if there is no process."""
         return self._process.pid if self._process else 0
 
     @property
     def exit_code(self) -> int | None:
-        """The exit code; None while it runs."""
+        """The exit code; None while the node is running."""
         if not self._is_runnable:
             return NOT_RUNNABLE
         return self._process.poll() if self._process else None
@@ -104,7 +104,7 @@ class Process:
             self._tree.send(name)
 
     async def end(self, name: signal.Signals) -> None:
-        """Stop it with this signal, or at last with SIGKILL, and wait until all its processes have exited."""
+        """Stop the node with this signal, escalating to SIGKILL, and wait until all its processes have exited."""
         if not self._process or not self._tree:
             return
         if name != signal.SIGKILL:
@@ -136,7 +136,10 @@ async def _line(stream: asyncio.StreamReader) -> bytes:
 
 
 class Nodes:
-    """The calls of the lab. Those for other nodes have no effect, so that all pods can get the same ones."""
+    """The methods that the lab calls remotely.
+
+    Calls for other nodes are ignored, so they can be broadcast to all pods.
+    """
 
     def __init__(self, folder: Path) -> None:
         self._folder = self._output = folder
@@ -145,18 +148,18 @@ class Nodes:
         self._lateness = Lateness()
 
     def late_s(self) -> float:
-        """The longest time since the last call that this process was late. Syncs and output of nodes wait for it."""
+        """This process's longest stall since the last call. Stalls delay the nodes' syncs and output."""
         return self._lateness.take()
 
     def begin(self, folder: str, names: Sequence[str], ending: str = OUTPUT) -> str:
-        """Store the output of these nodes in this folder from now on, in files with this ending."""
+        """From now on, store these nodes' output in this directory, in files with this suffix."""
         self._output, self._ending = Path(folder), ending
         for name in names:
             self._file(name).touch()  # it shows that the node exists, even if it prints nothing
         return ""
 
     def store(self, name: str, line: bytes) -> None:
-        """Write a line of a node to its file. Lines without a time of their own get that of their arrival."""
+        """Append a line to a node's output file. Lines without their own timestamp get their arrival time."""
         time_of_arrival = f"{utc(time.time())} ".encode() if self._ending == OUTPUT else b""
         with self._file(name).open("ab") as file:
             if file.tell() < OUTPUT_BYTES_MAX:
@@ -172,13 +175,13 @@ class Nodes:
         return await self.restart([node.name for node in new])
 
     async def restart(self, names: Sequence[str]) -> dict[str, int]:
-        """Start nodes that have ended, with the data that they have. Returns their process IDs."""
+        """Restart nodes that have exited, with their existing data. Returns their PIDs."""
         return {name: await self._processes[name].start() for name in names if name in self._processes}
 
     async def end(self, names: Sequence[str], clean: bool, delete_data: bool) -> str:
-        """Kill nodes, or ask them to end."""
+        """Kill nodes, or shut them down gracefully."""
         chosen = [one for name, one in self._processes.items() if name in names]
-        for one in () if clean else chosen:  # all at the same moment, so that none sees another one die
+        for one in () if clean else chosen:  # stop all first, so that none sees another one die
             one.send(signal.SIGSTOP)
         await asyncio.gather(*(one.end(signal.SIGTERM if clean else signal.SIGKILL) for one in chosen))
         for one in chosen:
@@ -187,22 +190,22 @@ class Nodes:
         return ""
 
     async def lose_power(self, names: Sequence[str]) -> dict[str, Loss]:
-        """Kill nodes, and lose what they have not synced."""
+        """Kill nodes and discard their unsynced data."""
         await self.end(names, clean=False, delete_data=False)
         return {name: one.disk.lose_unsynced() for name, one in self._processes.items() if name in names}
 
     def sync_disks(self, names: Sequence[str]) -> str:
-        """Count everything that these nodes have written as synced."""
+        """Mark everything that these nodes have written as synced."""
         for name in {*names} & {*self._processes}:
             self._processes[name].disk.sync()
         return ""
 
     def disk_problem(self, name: str) -> str:
-        """Why the disk of a node cannot be broken; "" if it can."""
+        """Why disk faults cannot be injected into a node; "" if they can."""
         return self._processes[name].disk.problem if name in self._processes else ""
 
     def change_disk(self, name: str, delay_s: float, fails: bool) -> int:
-        """Delay the syncs of a node, or let them fail. Returns their number until now."""
+        """Delay a node's syncs, or make them fail. Returns the number of syncs so far."""
         if name not in self._processes:
             return 0
         disk = self._processes[name].disk
@@ -216,25 +219,25 @@ class Nodes:
         return ""
 
     def connections(self) -> dict[str, list[Connection]]:
-        """The TCP connections of each node that runs."""
+        """The TCP connections of each running node."""
         running = {name: one.pid for name, one in self._processes.items() if one.exit_code is None}
         return connections_of(running) if is_possible() else {}
 
     def ended(self) -> dict[str, int]:
-        """The exit codes of the nodes that do not run."""
+        """The exit codes of the nodes that have exited."""
         return {name: one.exit_code for name, one in self._processes.items() if one.exit_code is not None}
 
     async def close(self) -> None:
-        """End everything that the nodes have started, and delete their data."""
+        """Kill the nodes and all their descendants, and delete their data."""
         await asyncio.gather(*(one.end(signal.SIGKILL) for one in self._processes.values()))
-        kill_children()  # daemons that no node could be found for
+        kill_children()  # daemons that could not be attributed to a node
         shutil.rmtree(self._folder / DATA, ignore_errors=True)
-        with contextlib.suppress(OSError):  # an output is in it
+        with contextlib.suppress(OSError):  # it still contains output files
             self._folder.rmdir()
 
 
 async def main() -> None:
-    """Run nodes until the input ends."""
+    """Run the nodes until the input closes."""
     adopt_orphans()
     folder, calls = await open_input()
     nodes = Nodes(Path(folder))

@@ -8,7 +8,7 @@ from raft_zmq.errors import SettingsError
 
 
 def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[str]":
-    """Run a program, and keep its output. Raises SettingsError if it is not installed."""
+    """Run a program and capture its output. Raises SettingsError if it is not installed."""
     try:
         return subprocess.run(command, capture_output=True, text=True, **options)
     except FileNotFoundError:

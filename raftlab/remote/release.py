@@ -1,4 +1,4 @@
-"""A release of the chart on Kubernetes, reached with kubectl, and the command `raftlab kill`."""
+"""Access to a Helm release through kubectl, and the `raftlab kill` command."""
 
 import contextlib
 import subprocess
@@ -14,7 +14,7 @@ from raftlab.remote import programs
 
 NAMESPACE = "raft"  # of the lab
 TIMEOUT_S = 60.0
-KILLED = 137  # exit code of a command whose container ended
+KILLED = 137  # exit code of a command whose container was killed
 KIND = Path(__file__).parents[2] / "build" / "kind.yaml"  # `make lab` writes it, and `make destroy` deletes it
 
 
@@ -24,14 +24,17 @@ def lab_context() -> str:
 
 
 class Release:
-    """The release in this namespace; "" is the current context of kubectl."""
+    """The release in this namespace. An empty `context` means kubectl's current context."""
 
     def __init__(self, context: str = "", namespace: str = NAMESPACE) -> None:
         self.context, self.namespace = context, namespace
         self.command = ["kubectl", *([f"--context={context}"] if context else []), f"--namespace={namespace}"]
 
     def kubectl(self, *arguments: str, text: str | None = None, timeout_s: float = TIMEOUT_S, accept: int = 0) -> str:
-        """The output of kubectl; `text` is its input. Raises RaftLabError for other exit codes than 0 and `accept`."""
+        """Run kubectl with `text` as input, and return its output.
+
+        Raises RaftLabError unless it exits with 0 or `accept`.
+        """
         command = [*self.command, *arguments]
         try:
             done = programs.run(command, input=text, timeout=timeout_s)
@@ -42,14 +45,14 @@ class Release:
         return done.stdout
 
     def security_level(self) -> str:
-        """The level of the Pod Security Standards in this namespace; "" if it has none, or is not visible."""
+        """The namespace's Pod Security level; "" if it has none or cannot be read."""
         level = r"--output=jsonpath={.metadata.labels.pod-security\.kubernetes\.io/enforce}"
         with contextlib.suppress(RaftLabError):
             return self.kubectl("get", "namespace", self.namespace, "--ignore-not-found", level)
         return ""
 
     def may(self, verb: str, kind: str) -> bool:
-        """Whether the user has this right in the namespace."""
+        """Whether the user has this permission in the namespace."""
         return self.kubectl("auth", "can-i", verb, kind, accept=1).startswith("yes")
 
     def raftctl(self, pod: str, *arguments: str, accept: int = 0) -> str:
@@ -57,13 +60,13 @@ class Release:
 
 
 def _problem(stderr: str) -> str:
-    """What went wrong, without kubectl's own line about the exit code."""
+    """The error message, without kubectl's own line about the exit code."""
     lines = [line for line in stderr.strip().splitlines() if not line.startswith("command terminated")]
     return explain(lines[-1] if lines else "kubectl failed without a message.")
 
 
 def explain(problem: str) -> str:
-    """Replace the node's message about its setting by one about the chart's value."""
+    """Rephrase the node's message about its setting in terms of the Helm value."""
     if "fault_injection" in problem:
         return (
             "This release does not allow fault injection. To enable it, set the Helm value raft.fault_injection to "

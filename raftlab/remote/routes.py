@@ -1,4 +1,4 @@
-"""Partitions a pod with policy routing in its network namespace: only the allowed addresses stay reachable.
+"""Partition a pod with policy routing in its network namespace, so that only the allowed addresses stay reachable.
 
 The first rules route these addresses through the main table, and the last one routes everything else to a TUN device
 that nobody reads. Reverse path filtering drops the incoming packets. Linux deletes the device with the process that
@@ -16,11 +16,11 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
-PRIORITY = 7070  # of the rules; that of the main table is 32766
+PRIORITY = 7070  # of these rules; the main table's is 32766
 TABLE = 77
 MAIN = 254
 
-NETLINK, NETLINK_ROUTE = 16, 0  # only Linux has them in the module `socket`
+NETLINK, NETLINK_ROUTE = 16, 0  # `socket` defines these only on Linux
 NEW_ROUTE, NEW_RULE, DELETE_RULE = 24, 32, 33  # linux/rtnetlink.h
 DESTINATION, OUTPUT_DEVICE, RULE_PRIORITY = 1, 4, 6  # attributes
 REQUEST, ACKNOWLEDGE, REPLACE, CREATE = 0x1, 0x4, 0x100, 0x400  # linux/netlink.h
@@ -33,14 +33,14 @@ STRICT = "1"
 
 
 class Cut(NamedTuple):
-    """What ends a cut: the open device, and the filter of the reverse path before."""
+    """The state needed to heal a partition: the open device, and the previous rp_filter setting."""
 
     device: int
     filter: str
 
 
 def cut(allowed: Iterable[str]) -> Cut:
-    """Let packets reach only these addresses."""
+    """Allow packets to reach only these addresses."""
     addresses = [ip_address(one) for one in allowed]
     done = Cut(_open_device(), FILTER.read_text(encoding="utf-8").strip())
     FILTER.write_text(STRICT, encoding="utf-8")
@@ -74,7 +74,7 @@ def _add_rules(family: int, allowed: Iterable[bytes]) -> None:
 
 
 def heal(done: Cut) -> None:
-    """Delete the device with the route to it, and the rules."""
+    """Delete the device, its route, and the rules."""
     os.close(done.device)
     for family in (socket.AF_INET, socket.AF_INET6):
         for priority in (PRIORITY + 1, PRIORITY):
@@ -85,14 +85,14 @@ def heal(done: Cut) -> None:
 
 
 def gateways(pid: int) -> Iterator[str]:
-    """The next hops of the routes of a process. The health checks of Kubernetes can come from there."""
+    """The gateways in a process's routing table. Kubernetes health checks can come from them."""
     lines = Path(f"/proc/{pid}/net/route").read_text(encoding="utf-8").splitlines()[1:]
     for hop in {line.split()[2] for line in lines} - {"00000000"}:
         yield socket.inet_ntoa(struct.pack("=I", int(hop, 16)))
 
 
 class _NoSuchFamily(Exception):
-    """The kernel has no IPv6, for example."""
+    """The kernel does not support this address family, such as IPv6."""
 
 
 def _rule(family: int, priority: int, table: int, destination: bytes = b"") -> bytes:

@@ -1,4 +1,4 @@
-"""The TCP connections of this machine, and the processes that own them. Only Linux tells them."""
+"""List this machine's TCP connections and the processes that own them (Linux only)."""
 
 import os
 import socket
@@ -18,11 +18,11 @@ ESTABLISHED, LISTENS = "01", "0A"
 IPV4_IN_IPV6 = "0000000000000000FFFF0000"
 
 # A request to the kernel about sockets: man 7 sock_diag
-NETLINK, SOCK_DIAG = 16, 4  # the family of the socket, which Python names only on Linux, and its protocol
-BY_FAMILY = 20  # the kind of query, and of its reply
-REQUEST, ALL, DONE, ERROR = 0x1, 0x300, 3, 2  # flags, and kinds of the last reply
-HEADER = struct.Struct("=IHHII")  # length, kind, flags, number, sender
-QUERY = struct.Struct("=BBBxI")  # family, protocol, further information, states
+NETLINK, SOCK_DIAG = 16, 4  # the socket family, which Python defines only on Linux, and the protocol
+BY_FAMILY = 20  # message type of the query and its replies
+REQUEST, ALL, DONE, ERROR = 0x1, 0x300, 3, 2  # flags, and message types of the final reply
+HEADER = struct.Struct("=IHHII")  # length, type, flags, sequence number, sender
+QUERY = struct.Struct("=BBBxI")  # family, protocol, extensions, states
 ENDS = struct.Struct("!HH16s16s")  # both ports and both addresses
 ANY_INTERFACE, NO_COOKIE = bytes(4), b"\xff" * 8
 REMOTE_AT, INODE_AT, INFO_AT = (HEADER.size + size for size in (24, 68, 72))  # in the reply
@@ -34,7 +34,7 @@ Address = tuple[str, int]
 
 
 class Connection(NamedTuple):
-    """One end of a connection. `accepted` is whether this end listened."""
+    """One end of a connection. `accepted` means that this is the listening side."""
 
     local: str
     remote: str
@@ -42,12 +42,12 @@ class Connection(NamedTuple):
 
 
 def is_possible() -> bool:
-    """Whether this system tells who owns a connection."""
+    """Whether this system reports which process owns a connection."""
     return TABLES[0].exists()
 
 
 def find_inode(local: Address, remote: Address) -> int:
-    """The inode of the socket with this local and this remote address; 0 if no process has it."""
+    """The inode of the socket with these local and remote addresses; 0 if no process owns it."""
     try:
         return _query_inode(local, remote)
     except OSError:  # sandboxes lack netlink. The tables are slower, because they list all sockets.
@@ -79,7 +79,7 @@ def _query_inode(local: Address, remote: Address) -> int:
 
 
 def sent() -> dict[str, int]:
-    """How many packets with data the open connections have sent, by the address at their other end."""
+    """The number of data packets sent on the open connections, keyed by remote address."""
     counts: Counter[str] = Counter()
     for family in (socket.AF_INET, socket.AF_INET6):
         query = QUERY.pack(family, socket.IPPROTO_TCP, INFO, ONLY_ESTABLISHED) + bytes(ENDS.size + 12)
@@ -105,7 +105,7 @@ def _replies(kernel: socket.socket) -> Iterator[bytes]:
 
 
 def _sent_by(reply: bytes) -> int:
-    """The number of packets in the further information; 0 if an old kernel does not count them."""
+    """The packet count from the tcp_info extension; 0 if the kernel is too old to report it."""
     at = INFO_AT
     while at < len(reply):
         length, kind = ATTRIBUTE.unpack_from(reply, at)
@@ -117,7 +117,7 @@ def _sent_by(reply: bytes) -> int:
 
 
 def processes_of(sessions: Collection[int]) -> Iterator[tuple[int, int]]:
-    """The processes of these sessions and their descendants, each after its session. The session leaders come first."""
+    """Yield (session, PID) for the processes in these sessions and their descendants, session leaders first."""
     yield from zip(sessions, sessions, strict=True)
     entries = running()
     for session in sessions:
@@ -128,7 +128,7 @@ def processes_of(sessions: Collection[int]) -> Iterator[tuple[int, int]]:
 def sockets_of(pid: int) -> set[int]:
     """The inodes of the sockets that a process has open."""
     folder, inodes = f"/proc/{pid}/fd", set()
-    with suppress(OSError):  # it has ended, or belongs to another user
+    with suppress(OSError):  # it has exited, or belongs to another user
         for name in os.listdir(folder):  # noqa: PTH208
             with suppress(OSError):  # it was closed a moment ago
                 kind, _, inode = os.readlink(f"{folder}/{name}").partition(":")  # noqa: PTH115
@@ -152,7 +152,7 @@ def connections_of(sessions: Mapping[str, int]) -> dict[str, list[Connection]]:
 
 
 def _address(text: str) -> str:
-    """An address of the tables as usual: "0100007F:1770" is 127.0.0.1:6000."""
+    """Convert an address from /proc/net/tcp: "0100007F:1770" is 127.0.0.1:6000."""
     words, _, port = text.removeprefix(IPV4_IN_IPV6).partition(":")
     packed = b"".join(struct.pack("=I", int(words[start : start + 8], 16)) for start in range(0, len(words), 8))
     address = socket.inet_ntop(socket.AF_INET if len(packed) == 4 else socket.AF_INET6, packed)

@@ -1,4 +1,4 @@
-"""What a power failure leaves of a file: the data that was synced."""
+"""Track the part of a file that survives a power failure: the data that was synced."""
 
 import errno
 import os
@@ -9,23 +9,23 @@ from pathlib import Path
 
 CHUNK_BYTES = 128 << 10
 ZEROS = bytes(CHUNK_BYTES)
-DATA_BYTES_MAX = 256 << 20  # of one file, without holes: each sync compares all of it with the copy
+DATA_BYTES_MAX = 256 << 20  # per file, excluding holes, because each sync compares it all with the copy
 
 
 class SyncedFile:
-    """A file of a server, with a copy of what its last sync wrote to the disk.
+    """A server's file, with a copy of its contents as of the last sync.
 
-    A server can change any part of a file, for example of a preallocated log, so the copy covers all of it. It omits
+    A server can change any part of a file, such as a preallocated log, so the copy covers the whole file except for
     chunks of zeros.
     """
 
     def __init__(self, path: Path) -> None:
-        self._descriptor = os.open(path, os.O_RDONLY)  # as long as it is open, no other file gets this inode
+        self._descriptor = os.open(path, os.O_RDONLY)  # keeping it open prevents reuse of the inode
         if sys.platform == "linux":  # preallocated space is a hole only until readahead puts it in the page cache
             os.posix_fadvise(self._descriptor, 0, 0, os.POSIX_FADV_RANDOM)
-        self._had_name = self._names > 0  # a file can also get its name later (O_TMPFILE)
+        self._had_name = self._names > 0  # an O_TMPFILE file gets its name later
         self._name = path.resolve().name
-        self._chunks: dict[int, bytes] = {}  # by offset, without the zeros at their ends
+        self._chunks: dict[int, bytes] = {}  # by offset, without trailing zeros
         self._size = 0
         self.syncs_itself = False  # each write is also a sync
 
@@ -39,14 +39,14 @@ class SyncedFile:
         return os.fstat(self._descriptor).st_mtime
 
     def is_deleted(self) -> bool:
-        """Whether it has no name any more, so that it can be closed."""
+        """Whether the file has been unlinked, so that it can be closed."""
         return self._had_name and not self._names
 
     def close(self) -> None:
         os.close(self._descriptor)
 
     def sync(self) -> None:
-        """Count the present data as synced. Raises OSError, including if the file is too large."""
+        """Mark the current data as synced. Raises OSError, for example if the file is too large."""
         self._size = os.fstat(self._descriptor).st_size
         self._chunks = dict(self._read())
 
@@ -56,7 +56,8 @@ class SyncedFile:
             return 0
         size, present = os.fstat(self._descriptor).st_size, dict(self._read())
         is_preallocated = max((end for _, end in self._extents()), default=0) < size
-        restored_size = max(size, self._size) if is_preallocated else self._size  # such space is as durable as a name
+        # Preallocation is durable, like a name
+        restored_size = max(size, self._size) if is_preallocated else self._size
         changed = [at for at in present.keys() | self._chunks.keys() if present.get(at) != self._chunks.get(at)]
         if changed or size != restored_size:
             self._restore(path, {at: len(present.get(at, b"")) for at in changed}, restored_size)
@@ -64,7 +65,7 @@ class SyncedFile:
         return max(different, abs(size - restored_size))
 
     def _restore(self, path: Path, lengths: dict[int, int], size: int) -> None:
-        """Overwrite at least so many bytes at each offset with the copy."""
+        """Overwrite at least the given number of bytes at each offset with the copy."""
         mode = stat.S_IMODE(path.stat().st_mode)
         path.chmod(mode | stat.S_IWUSR)  # servers make finished files read-only
         try:
@@ -77,7 +78,7 @@ class SyncedFile:
             path.chmod(mode)
 
     def _read(self) -> Iterator[tuple[int, bytes]]:
-        """The chunks that are not all zeros. An unchanged one is shared with the copy."""
+        """The chunks that are not all zeros. Unchanged chunks are shared with the copy."""
         ends = {}  # of the data in each chunk
         for begin, end in self._extents():
             for at in range(begin - begin % CHUNK_BYTES, end, CHUNK_BYTES):
@@ -106,7 +107,7 @@ class SyncedFile:
 
 
 def _differences(first: bytes, second: bytes) -> int:
-    """The number of bytes that differ. The shorter one continues with zeros."""
+    """The number of bytes that differ. The shorter input is padded with zeros."""
     length = max(len(first), len(second))
     different_bits = int.from_bytes(first, "little") ^ int.from_bytes(second, "little")
     return length - different_bits.to_bytes(length, "little").count(0)

@@ -1,7 +1,7 @@
-"""Makes programs wait in chosen system calls until this process has answered. It needs Linux, but no special rights.
+"""Intercept selected system calls of other programs. Requires Linux, but no privileges.
 
-A thread sets a seccomp filter for itself, and then starts the program. The filter belongs to all processes that descend
-from this thread, and to no other. See `man 2 seccomp` and `man 2 seccomp_unotify`.
+A thread installs a seccomp filter on itself and then starts the program. The filter applies to all descendants of that
+thread, and to nothing else. See `man 2 seccomp` and `man 2 seccomp_unotify`.
 """
 
 import ctypes
@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 
 class Processor(NamedTuple):
-    """Linux on one kind of processor: its own number, and those of its system calls."""
+    """A CPU architecture on Linux: its audit number and its system call numbers."""
 
     number: int
     seccomp: int
@@ -31,21 +31,21 @@ class Processor(NamedTuple):
 
 
 class Condition(NamedTuple):
-    """Stop a system call only if the argument in this position has one of these bits."""
+    """Intercept a system call only if the argument at this position has one of these bits set."""
 
     position: int
     bits: int
 
 
 class Call(NamedTuple):
-    """A system call in which a thread waits. One of a program for another processor has no name."""
+    """A system call in which a thread is blocked. The name is empty if the program is for another architecture."""
 
     name: str
     thread: int
     arguments: tuple[int, ...]
 
 
-# What becomes of a system call: its error, 0 for success without doing it, or None if the system executes it.
+# Decides a system call's result: an errno, 0 to succeed without executing it, or None to let the kernel execute it.
 Answer = Callable[[Call], int | None]
 
 PROCESSORS = {
@@ -91,12 +91,12 @@ PROCESSORS = {
     ),
 }
 
-# Instructions of a filter, and what it can return
+# BPF instructions, and the filter's return values
 LOAD, IF_EQUAL, IF_ANY_BIT, RETURN = 0x20, 0x15, 0x45, 0x06
 ALLOW, ASK, NOT_IMPLEMENTED = 0x7FFF0000, 0x7FC00000, 0x00050026
-CALL_AT, PROCESSOR_AT, ARGUMENTS_AT = 0, 4, 16  # what it can load
+CALL_AT, PROCESSOR_AT, ARGUMENTS_AT = 0, 4, 16  # offsets in seccomp_data
 
-NO_NEW_PRIVILEGES = 38  # prctl: without it, only an administrator may set a filter
+NO_NEW_PRIVILEGES = 38  # prctl: without it, only root can install a filter
 SET_FILTER, WITH_LISTENER, ONLY_KILLABLE = 1, 8, 32  # seccomp; the last one needs Linux 5.19
 NEXT, REPLY = 0xC0502100, 0xC0182101  # ioctl
 NOTIFICATION, RESPONSE = struct.Struct("=QIIiIQ6Q"), struct.Struct("=QqiI")
@@ -118,17 +118,17 @@ class _Filter(ctypes.Structure):
 
 
 class NotAllowedError(Exception):
-    """The system has no such filters, or does not allow them."""
+    """The system does not support seccomp notifications, or forbids them."""
 
 
 def is_possible() -> bool:
-    """Whether the lab can watch the system calls of programs here."""
+    """Whether the lab can intercept system calls on this system."""
     return not problem()
 
 
 @cache
 def problem() -> str:
-    """Why the lab cannot watch system calls here, and the remedy; "" if it can. It tries a filter to find out."""
+    """Why system calls cannot be intercepted here, with the fix; "" if they can. Finds out by installing a filter."""
     try:
         watch(lambda: None, {}, (), lambda _: None)
     except NotAllowedError as error:
@@ -139,10 +139,10 @@ def problem() -> str:
 def watch(
     start: Callable[[], T], asked: Mapping[str, Condition | None], missing: Collection[str], answer: Answer
 ) -> tuple[T, Thread]:
-    """Call `start`, which starts a program, and then answer the `asked` system calls of all its processes.
+    """Call `start` to launch a program, and then handle the `asked` system calls of all its processes.
 
-    The `missing` ones do not exist for them. The returned thread answers until all of them have ended. Raises
-    NotAllowedError, and what `start` raises.
+    The `missing` calls fail with ENOSYS. The returned thread runs until all the processes have exited. Raises
+    NotAllowedError, or whatever `start` raises.
     """
     if sys.platform != "linux" or platform.machine() not in PROCESSORS:
         raise NotAllowedError(NEEDS_LINUX)
@@ -157,7 +157,7 @@ def watch(
             os.close(listener)
             raise
 
-    with ThreadPoolExecutor(1) as thread:  # it ends here, and its filter stays with the program
+    with ThreadPoolExecutor(1) as thread:  # the thread exits here, but the program keeps the filter
         listener, started = thread.submit(start_below_filter).result()
     names = {number: name for name, number in processor.calls.items()}
     watcher = Thread(target=_answer_all, args=(listener, processor.number, names, answer), daemon=True)
@@ -166,7 +166,7 @@ def watch(
 
 
 def _filter(processor: Processor, asked: Mapping[str, Condition | None], missing: Collection[str]) -> bytes:
-    """The program that the kernel runs before each system call. A jump skips a number of instructions."""
+    """The BPF program that the kernel runs before each system call. Jumps are counts of instructions to skip."""
     program = [
         (LOAD, 0, 0, PROCESSOR_AT),
         (IF_EQUAL, 1, 0, processor.number),
@@ -188,7 +188,7 @@ def _filter(processor: Processor, asked: Mapping[str, Condition | None], missing
 
 
 def _set_filter(processor: Processor, program: bytes) -> int:
-    """Set it for this thread. Returns the descriptor that gets the notifications. Raises NotAllowedError."""
+    """Install the filter on this thread. Returns the notification descriptor. Raises NotAllowedError."""
     system = ctypes.CDLL(None, use_errno=True)
     system.prctl(NO_NEW_PRIVILEGES, 1, 0, 0, 0)
     described = ctypes.byref(_Filter(len(program) // 8, program))
@@ -201,12 +201,12 @@ def _set_filter(processor: Processor, program: bytes) -> int:
 
 
 def _answer_all(listener: int, processor: int, names: Mapping[int, str], answer: Answer) -> None:
-    """Answer until no process has the filter any more."""
+    """Handle notifications until no process uses the filter anymore."""
     events = poll()
     events.register(listener, POLLIN)
     try:
         while not events.poll()[0][1] & POLLHUP:
-            with suppress(FileNotFoundError, InterruptedError):  # the thread was killed, or does not wait any more
+            with suppress(FileNotFoundError, InterruptedError):  # the thread was killed or is no longer waiting
                 notification = ioctl(listener, NEXT, bytes(NOTIFICATION.size))
                 identity, thread, _, number, found, _, *arguments = NOTIFICATION.unpack(notification)
                 name = names[number] if found == processor else ""

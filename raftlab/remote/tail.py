@@ -1,4 +1,4 @@
-"""Reads a growing file in parts, for a process that follows it from elsewhere."""
+"""Read a growing file incrementally, on behalf of a remote process that follows it."""
 
 from pathlib import Path
 

@@ -1,10 +1,13 @@
-"""Verifies from another pod that a NetworkPolicy has isolated a pod.
+"""Verify from another pod that a NetworkPolicy has isolated a pod.
 
     python -m raftlab.remote.witness
 
-Kubernetes accepts every policy. But the network may ignore it, or keep the connections that are open, such as those of
-replicas. So the witness opens connections before the cut, and then closes one after the other. If the kernel at the
-other end confirms that, packets still pass. This needs no knowledge of the server, and works if the server is busy.
+Kubernetes accepts any policy, but the network plugin may ignore it or keep established connections open, such as
+replication streams. The witness therefore opens connections before the partition, and then closes them one at a time.
+If the remote kernel acknowledges the close, packets are still getting through. This needs no knowledge of the server,
+and works even if the server is busy.
+
+The first input line is empty, and the rest are calls (calls.py).
 
 The first line of the input has no settings, the others are calls (calls.py).
 """
@@ -20,21 +23,21 @@ from itertools import takewhile
 
 from raftlab.remote.calls import open_input, serve
 
-ATTEMPTS = 10  # a network needs some seconds for a new policy
+ATTEMPTS = 10  # a new policy takes a few seconds to apply
 ACK_S = 1.0
 TCP_INFO = 11  # linux/tcp.h. Its first byte is the state of the connection …
 UNCONFIRMED = (4, 9, 11)  # … such as FIN_WAIT1, LAST_ACK and CLOSING
 
 
 class Witness:
-    """The calls of the lab. `address` is that of a server, with its port."""
+    """The methods that the lab calls remotely. `address` is a server's host and port."""
 
     def __init__(self) -> None:
         self._connections: dict[str, list[socket.socket]] = {}
         self._timeouts: dict[str, threading.Timer] = {}
 
     def connect(self, address: str, timeout_s: float) -> str:
-        """Open connections before a cut. Returns what is wrong, or "".
+        """Open connections before a partition. Returns an error message, or "".
 
         Without `release`, this process exits after the timeout, and Kubernetes deletes the policy that it owns.
         """
@@ -48,18 +51,19 @@ class Witness:
         return ""
 
     def wait_for_cut(self, address: str) -> str:
-        """Wait until packets do not pass. Returns what still works, or ""."""
+        """Wait until packets stop getting through. Returns what still works, or ""."""
         connections = self._connections[address]
         for connection in connections:
             time.sleep(ACK_S * (ATTEMPTS / len(connections) - 1))
-            if not _passes(connection) and not _accepts(address):  # a single packet can be lost without a cut
+            # A single packet can be lost even without a partition
+            if not _passes(connection) and not _accepts(address):
                 return ""
         if _accepts(address):
             return "this cluster's network plugin ignores NetworkPolicies"
         return "this cluster's network plugin applies NetworkPolicies only to new connections"
 
     def release(self, address: str) -> str:
-        """The cut has ended."""
+        """Close the connections after the partition has healed."""
         self._timeouts.pop(address).cancel()
         for connection in self._connections.pop(address):
             connection.close()
@@ -81,7 +85,7 @@ def _accepts(address: str) -> bool:
 
 
 def _passes(connection: socket.socket) -> bool:
-    """Whether the other end confirms the end of this connection."""
+    """Whether the other end acknowledges closing this connection."""
     with contextlib.suppress(OSError):  # it has reset the connection
         connection.shutdown(socket.SHUT_WR)
     time.sleep(ACK_S)
@@ -89,8 +93,8 @@ def _passes(connection: socket.socket) -> bool:
 
 
 async def main() -> None:
-    """Execute calls until the input ends."""
-    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # the first process of a container ignores it otherwise
+    """Serve calls until the input closes."""
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))  # a container's first process would otherwise ignore it
     _, calls = await open_input()
     await serve(calls, Witness())
 

@@ -14,15 +14,16 @@ from raft_zmq.wire.invocations import Invocation, OperationName, Result, to_wire
 from raftlab.workload.history import HistoryOutput, HistoryWriter, to_history
 from raftlab.workload.loop import Loop, Requests, Steps, is_permanent
 
-# Weights of the operations on a key that holds text, and on one that holds a number.
+# Operation weights for keys that hold strings, and for keys that hold numbers.
 TEXT_WEIGHTS: dict[OperationName, int] = {"get": 40, "put": 20, "cas": 20, "append": 12, "delete": 8}
 NUMBER_WEIGHTS: dict[OperationName, int] = {"get": 40, "incr": 60}
-SILENT_READS_MAX = 3  # at the end: the cluster is down, and each read would wait for its whole timeout
+# Failed final reads; after that the cluster is down, and each read would wait for its full timeout
+SILENT_READS_MAX = 3
 NUMBER_KEYS_SHARE = 5  # one key in 5 holds a number
 
 
 class Keys:
-    """The keys of one run, with names that no other run uses, and their last known values."""
+    """A run's keys, with names that no other run uses, and their last known values."""
 
     def __init__(self, count: int, tag: str) -> None:
         numbers = 0 if count < 2 else max(1, count // NUMBER_KEYS_SHARE)
@@ -34,7 +35,7 @@ class Keys:
         return [*self.texts, *self.numbers]
 
     def random_invocation(self, rng: random.Random, value: str) -> Invocation:
-        """Choose a random operation; `value` is the text that it writes, if any."""
+        """Choose a random operation. `value` is the string to write, if any."""
         key = rng.choice(self.all())
         weights = NUMBER_WEIGHTS if key in self.numbers else TEXT_WEIGHTS
         (op,) = rng.choices(list(weights), list(weights.values()))
@@ -45,7 +46,7 @@ class Keys:
         return Invocation(op, key, value, self.last_values.get(key) if op == "cas" else None)
 
     def update(self, invocation: Invocation, output: HistoryOutput) -> None:
-        """Store the value that this response shows: the next cas expects it."""
+        """Remember the value that this response reveals, for the next cas to expect."""
         if invocation.op == "get":
             self.last_values[invocation.key] = output if isinstance(output, str) else None
         elif invocation.op == "put" or (invocation.op == "cas" and output is True):
@@ -71,9 +72,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True):
 def run(
     engine: Engine, workload: Workload, history: HistoryWriter, stop: threading.Event | None = None
 ) -> Counter[Result]:
-    """Run the workload and return the number of operations by result. `stop` ends it early, but not the last reads.
+    """Run the workload and return the operation counts by result. `stop` ends it early, but the final reads still run.
 
-    Raises the error of a request that no retry can help.
+    Raises a request's error if retrying cannot help.
     """
     counts: Counter[Result] = Counter()
     keys = Keys(workload.keys, workload.tag)

@@ -1,4 +1,4 @@
-"""The history file: one JSON object per line for each operation, in the order in which operations ended.
+"""The history file: one JSON line per operation, in order of completion.
 
 Times are Unix times in nanoseconds.
 """
@@ -22,7 +22,7 @@ from raft_zmq.wire.invocations import Invocation, Result
 from raftlab.history import begin, to_line
 
 FOLLOW_INTERVAL_S = 0.2
-FOLLOW_START_S_MAX = 60.0  # until the writer has recorded its first operation
+FOLLOW_START_S_MAX = 60.0  # timeout for the writer's first operation
 
 HistoryOutput = str | int | bool | None
 
@@ -35,9 +35,9 @@ class Record(msgspec.Struct):
 
 
 class HistoryWriter:
-    """Writes each record to the file at once, so that a killed client leaves its history.
+    """Writes each record immediately, so that the history survives if the client is killed.
 
-    A lock on the file shows that the writer still runs. Without a path, records are dropped.
+    A file lock indicates that the writer is still running. Without a path, records are discarded.
     """
 
     def __init__(self, path: Path | None) -> None:
@@ -78,7 +78,7 @@ class HistoryWriter:
 
 
 def follow(path: Path, output: BinaryIO) -> bool:
-    """Wait until the writer ends, and print all lines. Returns False if it does not start in time.
+    """Wait until the writer exits, then print all lines. Returns False if the writer does not start in time.
 
     The second container of the client pod runs this.
     """
@@ -91,7 +91,7 @@ def follow(path: Path, output: BinaryIO) -> bool:
 
 
 def to_history(output: Output) -> HistoryOutput:
-    """Convert the output of an operation to the field `output`."""
+    """Convert an operation's output to the `output` field."""
     if isinstance(output, bytes):
         return output.decode("utf-8", "backslashreplace")
     assert isinstance(output, int | None), "histories contain no scans"
@@ -99,7 +99,7 @@ def to_history(output: Output) -> HistoryOutput:
 
 
 def result_of(invocation: Invocation, error: RaftLabError) -> Result:
-    """Field `result` of an operation that ended with this error.
+    """The `result` field for an operation that failed with this error.
 
     "fail" means that no log can contain the write. An expired session is detected only when the entry is applied, so
     that error does not prove it.
@@ -112,7 +112,7 @@ _last_ns = 0
 
 
 def now_ns() -> int:
-    """Unix time for the fields `call` and `return`, like that of the node logs. It never goes back."""
+    """Monotonic Unix time for the `call` and `return` fields, comparable with the node logs."""
     global _last_ns
     _last_ns = max(_last_ns, time.time_ns())
     return _last_ns

@@ -1,6 +1,6 @@
-"""Clients that share one connection and one thread. Each sends its next request after the response to the last one.
+"""Closed-loop clients that share one connection and one thread.
 
-A client is a generator: it yields a request and receives the ended call, or it yields a pause in seconds.
+A client is a generator. It yields either a request, and then receives the completed call, or a pause in seconds.
 """
 
 import math
@@ -24,7 +24,7 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 class Requests:
-    """The requests of one client. They return the output, or raise the error."""
+    """Sends one client's requests. Each returns the output or raises the error."""
 
     def __init__(self, engine: Engine, timeout_s: float) -> None:
         self._engine = engine
@@ -43,12 +43,12 @@ class Requests:
         call = yield partial(self._engine.write, self._session.next_command(request), self._timeout_s)
         expired = isinstance(call.error, RejectedError) and call.error.kind == "session_expired"
         if expired or isinstance(call.error, OutcomeUnknownError):
-            self._session = None  # the number of this write may never be acknowledged
+            self._session = None  # this write's sequence number may never be acknowledged
         return output_of_call(call)
 
 
 def output_of_call(call: Call) -> Any:
-    """Return the decoded output of an ended call, or raise its error."""
+    """Return the decoded output of a completed call, or raise its error."""
     if call.error is not None:
         raise call.error
     return output_of(call.body)
@@ -60,7 +60,7 @@ def is_permanent(error: RaftLabError) -> bool:
 
 
 class Loop:
-    """Runs clients until they end. An error that a client raises ends the run."""
+    """Runs clients until they finish. An error raised by a client aborts the run."""
 
     def __init__(self, engine: Engine, clients: Iterable[Steps[None]]) -> None:
         self._engine = engine
@@ -85,7 +85,7 @@ class Loop:
         resume()
 
     def run(self, seconds: float = math.inf) -> None:
-        """Run the clients until all have ended, or for this time."""
+        """Run the clients until all have finished, or for at most `seconds`."""
         ends_at = self._engine.host.now_s() + seconds
         try:
             while self._running and (now := self._engine.host.now_s()) < ends_at:
@@ -95,7 +95,7 @@ class Loop:
                 for resume in [resume for resume, due_at in self._paused.items() if due_at <= now]:
                     del self._paused[resume]
                     resume()
-        except BaseException:  # also Ctrl-C
+        except BaseException:  # including Ctrl-C
             for client in self._clients:
                 client.close()
             raise

@@ -1,7 +1,7 @@
 """Run one Maelstrom node as a server: maelstrom-bridge.py INDEX CLIENT_ADDRESS PEER,PEER,… COMMAND…
 
-The node reads and writes lines of JSON, as under Maelstrom. The bridge carries them to the other nodes over TCP. Each
-client connection has one request and its response, both as the body of a message.
+The node reads and writes JSON lines, as it does under Maelstrom, and the bridge carries them to the other nodes over
+TCP. Each client connection carries one request and its response, both as message bodies.
 """
 
 import asyncio
@@ -14,9 +14,9 @@ import sys
 from typing import Any, NoReturn
 
 LINE_BYTES_MAX = 64 << 20
-QUEUED_MAX = 1000  # messages to one peer; further ones are lost
+QUEUED_MAX = 1000  # messages per peer; any more are dropped
 RESPONSE_S = 10.0
-NODE_NOT_FOUND = 1  # an error code of Maelstrom
+NODE_NOT_FOUND = 1  # a Maelstrom error code
 
 Body = dict[str, Any]
 
@@ -42,8 +42,8 @@ class Bridge:
         self._me, self._node_input = self._names[index], node_input
         self._queues = {name: asyncio.Queue[bytes](QUEUED_MAX) for name in self._names if name != self._me}
         self._waiting: dict[str, asyncio.Future[Body]] = {}  # by client
-        # Any node may respond to a client, so a client's number tells at which bridge it waits. It starts at random,
-        # so that a response to a client from before a restart reaches no other client.
+        # Any node may respond to a client, so the client's number encodes the bridge where it is waiting. Numbering
+        # starts at random, so that a response from before a restart cannot reach the wrong client.
         self._clients = itertools.count(random.randrange(1 << 24) * len(peers) + index, len(peers))
 
     async def serve(self, client_address: str) -> None:
@@ -56,7 +56,7 @@ class Bridge:
         await asyncio.gather(server.serve_forever(), *map(self._send_to, self._queues))
 
     def route(self, line: bytes) -> None:
-        """Deliver a message of this node or of a peer."""
+        """Deliver a message from this node or from a peer."""
         try:
             message = json.loads(line)
             receiver, body = str(message["dest"]), dict(message["body"])

@@ -33,7 +33,7 @@ def read_values() -> bytes:
 
 
 def to_value(number: object) -> str | None:
-    """The value that ends at this offset. A number that no client wrote stays visible as it is."""
+    """The value that ends at this offset. A number that no client wrote is returned unchanged."""
     if number is None:
         return None
     before = read_values()[:number] if isinstance(number, int) else b""

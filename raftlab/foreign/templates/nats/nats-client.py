@@ -1,6 +1,6 @@
-"""The client of the lab for a key-value bucket of NATS JetStream, without a library: one line of JSON in, one line out.
+"""The lab's client for a NATS JetStream key-value bucket, with no dependencies: one JSON line in, one line out.
 
-Only the leader of the bucket executes operations, whatever server gets them.
+The bucket's leader executes all operations, regardless of which server receives them.
 """
 
 import base64
@@ -23,18 +23,19 @@ NO_KEY, NO_BUCKET = 10037, 10059
 
 
 def ask(node: str, subject: str, message: str, limit_s: float | None = None) -> dict[str, Any] | None:
-    """Return the answer to a request; None if certainly no server has executed it."""
+    """Return the response to a request; None if it definitely was not executed."""
     host, port = node.rsplit(":", 1)
     with socket.create_connection((host, int(port)), limit_s) as connection, connection.makefile("rb") as lines:
         options = json.dumps({"verbose": False, "headers": True, "no_responders": True})
-        inbox = f"_INBOX.{uuid.uuid4().hex}"  # all connections in the cluster would get an answer to the same subject
+        # With a shared subject, every connection in the cluster would get the response
+        inbox = f"_INBOX.{uuid.uuid4().hex}"
         begin = f"CONNECT {options}\r\nSUB {inbox} 1\r\nPUB {subject} {inbox} {len(message.encode())}\r\n"
         connection.sendall(f"{begin}{message}\r\n".encode())
         while words := lines.readline().split():
             if words[0] == b"MSG":
                 answer: dict[str, Any] = json.loads(lines.read(int(words[-1])))
                 return answer
-            if words[0] == b"HMSG":  # a header says that nobody listens to the subject
+            if words[0] == b"HMSG":  # a "no responders" header
                 return None
             if words[0] == b"PING":
                 connection.sendall(b"PONG\r\n")
@@ -44,7 +45,7 @@ def ask(node: str, subject: str, message: str, limit_s: float | None = None) -> 
 def put(node: str, subject: str, value: str) -> dict[str, object]:
     """Write, and create the bucket if there is none."""
     answer = ask(node, subject, value)
-    if answer is None:  # a cluster that has just started does not answer this until it has a leader
+    if answer is None:  # a newly started cluster does not respond to this until it has a leader
         created = ask(node, f"$JS.API.STREAM.CREATE.{BUCKET['name']}", json.dumps(BUCKET), limit_s=1.0)
         answer = ask(node, subject, value)
         if answer is None:
@@ -70,5 +71,5 @@ for request in map(json.loads, sys.stdin):
     except ConnectionRefusedError:
         result = {"ok": False, "refused": True}  # nothing was sent
     except (OSError, ValueError) as error:
-        result = {"error": str(error)}  # perhaps done
+        result = {"error": str(error)}  # outcome unknown
     print(json.dumps(result), flush=True)

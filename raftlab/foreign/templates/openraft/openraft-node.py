@@ -7,7 +7,7 @@ import time
 from pathlib import Path
 
 number, client, listen, members = sys.argv[1:]
-created = Path("created")  # in the folder for data
+created = Path("created")  # in the data directory
 
 if number == "1" and not created.exists() and os.fork() == 0:
     while not created.exists():
@@ -18,6 +18,6 @@ if number == "1" and not created.exists() and os.fork() == 0:
             connection.getresponse().read()
             created.touch()
         except OSError:
-            pass  # the node does not listen yet
+            pass  # the node is not listening yet
     os._exit(0)
 os.execlp("raft-key-value", "raft-key-value", "--id", number, "--api-addr", client, "--raft-addr", listen)

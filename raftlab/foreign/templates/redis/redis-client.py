@@ -1,11 +1,11 @@
-"""The client of the lab for Redis: one line of JSON in, one line out."""
+"""The lab's client for Redis: one JSON line in, one line out."""
 
 import json
 import socket
 import sys
 
-NOT_DONE = ("-READONLY", "-LOADING", "-MASTERDOWN", "-NOREPLICAS")  # another node must do it
-# A replica rejects GETEX, because this command can write. So only a master serves reads.
+NOT_DONE = ("-READONLY", "-LOADING", "-MASTERDOWN", "-NOREPLICAS")  # try another node
+# A replica rejects GETEX because it is a write command, so only a master serves reads.
 CAS = """local old = redis.call('GETEX', KEYS[1], 'PERSIST')
 if old == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0"""
 
@@ -20,7 +20,7 @@ def execute(node: str, *words: str) -> dict[str, object]:
     with connection, connection.makefile("r", newline="\r\n") as answers:
         connection.sendall("".join([f"*{len(words)}\r\n", *(f"${len(word)}\r\n{word}\r\n" for word in words)]).encode())
         line = answers.readline().strip()
-        if line.startswith(NOT_DONE) or "-READONLY " in line:  # before Redis 7, a script puts it in its own error
+        if line.startswith(NOT_DONE) or "-READONLY " in line:  # before Redis 7, a script wraps it in its own error
             return {"ok": False, "error": line}
         if line == "$-1":
             return {"ok": True, "value": None}
@@ -43,5 +43,5 @@ for request in map(json.loads, sys.stdin):
     try:
         answer = execute(request["node"], *command)
     except OSError as error:
-        answer = {"error": str(error)}  # perhaps done
+        answer = {"error": str(error)}  # outcome unknown
     print(json.dumps(answer), flush=True)

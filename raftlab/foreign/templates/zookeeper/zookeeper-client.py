@@ -1,6 +1,6 @@
-"""The client of the lab for ZooKeeper, without a library: one line of JSON in, one line out.
+"""The lab's client for ZooKeeper, with no dependencies: one JSON line in, one line out.
 
-Each key is a node below the root. A read begins with `sync`, as the documentation asks for current data.
+Each key is a znode under the root. Reads start with `sync`, as the documentation recommends for up-to-date data.
 """
 
 import json
@@ -14,11 +14,11 @@ TIMEOUT_MS = 4000
 
 
 def text(value: str) -> bytes:
-    """A text or a value, with its length."""
+    """Encode a length-prefixed string."""
     return struct.pack(">i", len(value.encode())) + value.encode()
 
 
-EVERYBODY = struct.pack(">ii", 1, 31) + text("world") + text("anyone")  # the access rights of a new node
+EVERYBODY = struct.pack(">ii", 1, 31) + text("world") + text("anyone")  # the ACL for new znodes
 
 
 class Session:
@@ -51,7 +51,7 @@ class Session:
 
 
 def execute(session: Session, op: str, path: str, value: str) -> dict[str, object]:
-    """Return the line for the lab."""
+    """Execute an operation, and return the result line for the lab."""
     if op == "put":
         change = text(path) + text(value) + struct.pack(">i", -1)
         error, _ = session.request(SET, change)
@@ -80,5 +80,5 @@ for request in map(json.loads, sys.stdin):
             answer = execute(session, request["op"], f"/{request['key']}", request.get("value", ""))
         except (OSError, struct.error) as problem:
             del sessions[node]
-            answer = {"error": str(problem)}  # perhaps done
+            answer = {"error": str(problem)}  # outcome unknown
     print(json.dumps(answer), flush=True)
