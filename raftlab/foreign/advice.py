@@ -59,7 +59,7 @@ def _places(answer: Answer) -> Iterator[str]:
 
 
 def _mark(answer: Answer, others: Sequence[Answer]) -> str:
-    """A string that the other responses do not contain, or the status code if it suffices or there is no such string."""
+    """A string that no other response contains, or the status code if that suffices or there is no such string."""
     if answer.status // 100 in (3, 4):
         return str(answer.status)
     texts = [found[0].strip() for found in ABOUT_LEADER.finditer(answer.text)]
