@@ -24,13 +24,13 @@ from raftlab.remote.process_group import run, send_signal
 REFUSED = "connection refused"
 ERRORS = "client.err"  # receives the client programs' stderr
 START_S_MIN, START_S_MAX = 1.0, 15.0  # startup allowance for a client program
-LATE_MAX = 3  # processes per client that may be waiting for unresponsive nodes
+TIMED_OUT_MAX = 3  # processes per client that may be waiting for unresponsive nodes
 CHECK_S = 5.0  # timeout of `ready` and `leader`
 STARTING = threading.Lock()  # held during shutdown, so that no thread starts another program
 FIELD = re.compile(r"\w+=")  # the start of a form-encoded body
 
 
-class Asker(Protocol):
+class Driver(Protocol):
     """Sends an operation to one node at a time, and never retries."""
 
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
@@ -49,7 +49,7 @@ class _Reply(msgspec.Struct):
     refused: bool = False
 
 
-class Running:
+class ClientProcess:
     """A running instance of the user's client program."""
 
     def __init__(self, command: Sequence[str], folder: Path) -> None:
@@ -98,8 +98,8 @@ class Program:
 
     def __init__(self, command: Sequence[str], folder: Path) -> None:
         self._command, self._folder = command, folder
-        self._idle: list[Running] = []
-        self._late: list[Running] = []  # processes that timed out
+        self._idle: list[ClientProcess] = []
+        self._timed_out: list[ClientProcess] = []
         self._start_s = START_S_MAX  # extra time allowed for the first response
 
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
@@ -107,16 +107,16 @@ class Program:
         request: dict[str, object] = {"node": node, "op": op, "key": key}
         request |= {"expected": expected} if op == "cas" else {}
         request |= {} if op == "get" else {"value": int(value) if op == "incr" else value}
-        self._welcome_late()
+        self._reclaim_timed_out()
         is_new = not self._idle
-        running = Running(self._command, self._folder) if is_new else self._idle.pop()
+        running = ClientProcess(self._command, self._folder) if is_new else self._idle.pop()
         began_s = time.monotonic()
         running.write(request)
         line = running.read(timeout_s + (self._start_s if is_new else 0.0))
         if line is None:
-            self._late.append(running)
-            if len(self._late) > LATE_MAX:
-                self._late.pop(0).kill()
+            self._timed_out.append(running)
+            if len(self._timed_out) > TIMED_OUT_MAX:
+                self._timed_out.pop(0).kill()
             return _no_answer("no response in time")
         if not line.endswith(b"\n"):
             running.kill()
@@ -126,11 +126,11 @@ class Program:
             self._start_s = min(START_S_MAX, max(START_S_MIN, 3 * (time.monotonic() - began_s)))
         return _answer_in(line, op)
 
-    def _welcome_late(self) -> None:
+    def _reclaim_timed_out(self) -> None:
         """Reuse timed-out processes that have since responded. Their late responses are discarded."""
-        for running in [*self._late]:
+        for running in [*self._timed_out]:
             if (line := running.read(0.0)) is not None:
-                self._late.remove(running)
+                self._timed_out.remove(running)
                 if line.endswith(b"\n"):
                     self._idle.append(running)
                 else:
@@ -138,7 +138,7 @@ class Program:
 
     def close(self) -> None:
         """Kill all processes."""
-        for running in (*self._idle, *self._late):
+        for running in (*self._idle, *self._timed_out):
             running.kill()
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.wire.invocations import Invocation, OperationName
-from raftlab.foreign.answers import REFUSED, Asker, Http, Program
+from raftlab.foreign.answers import REFUSED, Driver, Http, Program
 from raftlab.foreign.contract import Behavior, HttpClient, Request
 from raftlab.foreign.meaning import Answer
 from raftlab.history import Operation, Output, begin, to_line
@@ -36,7 +36,7 @@ class Setup(msgspec.Struct):
     rate: float = Behavior().rate
     checks: dict[str, list[str] | Request] = {}
 
-    def asker(self, folder: Path) -> Asker:
+    def new_driver(self, folder: Path) -> Driver:
         """Create a new driver. A client program runs in `folder`."""
         return Http(self.client) if isinstance(self.client, HttpClient) else Program(self.client, folder)
 
@@ -117,7 +117,7 @@ class Client:
     def __init__(self, name: str, home: str, setup: Setup, history: History, without: Sequence[str] = ()) -> None:
         self._name, self._home, self._history, self._without = name, home, history, without
         self._addresses = {home: setup.services[home]} if home in setup.services else setup.nodes
-        self._asker = setup.asker(history.folder)
+        self._driver = setup.new_driver(history.folder)
         self._number = 0
         self._accepting = home  # the node that executed the last operation
         self._avoided: str | None = None  # a node that did not respond is skipped for one turn
@@ -153,9 +153,9 @@ class Client:
         expected = self._history.values[key] if op == "cas" else None
         begun = begin(self._name, self._number, Invocation(op, key, value, expected), self._history.now_ns())
         timeout_s = HOME_S if node == self._home else AWAY_S
-        answer = self._asker.ask(self._addresses[node], op, key, str(value or ""), timeout_s, expected or "")
+        answer = self._driver.ask(self._addresses[node], op, key, str(value or ""), timeout_s, expected or "")
         self._history.add(begun, node, answer)
         return answer
 
     def close(self) -> None:
-        self._asker.close()
+        self._driver.close()

@@ -71,9 +71,9 @@ class Clients:
         self._end_work()  # after an error, leftover clients would write the new keys but record them in the old history
         self._open.close()
         self._history = History(Path(history), self._written)
-        self._asker = self._setup.asker(self._history.folder)  # for unrecorded operations
+        self._driver = self._setup.new_driver(self._history.folder)  # for unrecorded operations
         self._open.callback(self._history.close)
-        self._open.callback(self._asker.close)
+        self._open.callback(self._driver.close)
         self._tag = tag
         self._stop.clear()
         return ""
@@ -114,7 +114,7 @@ class Clients:
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> dict[str, Any]:
         """Send an operation to one node without recording it."""
         self._written.add(key)
-        return msgspec.structs.asdict(self._asker.ask(self._setup.nodes[node], op, key, value, timeout_s, expected))
+        return msgspec.structs.asdict(self._driver.ask(self._setup.nodes[node], op, key, value, timeout_s, expected))
 
     def check(self, name: str, node: str) -> str:
         """Run `ready` or `leader` of server.yaml for the node. Returns why it fails; "" if it succeeds."""
@@ -221,7 +221,7 @@ class Clients:
     def probe(self, nodes: Sequence[str]) -> str:
         """Check whether these nodes still respond, by reading a key that is never written."""
         for node in nodes:
-            self._history.note(node, self._asker.ask(self._setup.nodes[node], "get", f"{self._tag}none", "", HOME_S))
+            self._history.note(node, self._driver.ask(self._setup.nodes[node], "get", f"{self._tag}none", "", HOME_S))
         return ""
 
     def delete_all(self) -> None:
@@ -234,10 +234,10 @@ class Clients:
             self._stop_bulk.set()
             for thread in self._threads:
                 thread.join(HOME_S)
-            asker = Http(self._setup.client)
+            driver = Http(self._setup.client)
             for key in [*self._written]:
                 while not any(
-                    asker.ask(address, "delete", key, "", AWAY_S).result == "ok" for address in nodes.values()
+                    driver.ask(address, "delete", key, "", AWAY_S).result == "ok" for address in nodes.values()
                 ):
                     if time.monotonic() > until_s:
                         return

@@ -19,7 +19,7 @@ from raftlab.foreign.addresses import OUTSIDE, Link, Node
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import Server
-from raftlab.remote.connection import Calls, Everywhere, open_calls, start_process
+from raftlab.remote.connection import Broadcast, Calls, open_calls, start_process
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
 
@@ -50,7 +50,7 @@ class PodCluster(Cluster):
             served = {node.name: node.serves for node in nodes}
             setup = clients.setup_for(server, served, lambda words: _locate(control[names[0]], words))
             attach = [*release.command, "attach", "--stdin", "--quiet", CLIENTS]
-            super().__init__(nodes, Everywhere([*control.values()]), Everywhere(proxies), open_calls(attach, setup))
+            super().__init__(nodes, Broadcast([*control.values()]), Broadcast(proxies), open_calls(attach, setup))
         except BaseException:
             self._delete()
             raise

@@ -25,7 +25,7 @@ Ports = Mapping[str, Sequence[int]]  # each node's peer ports
 
 POD_DATA = "/raftlab-data"  # a pod's volume; the node's data is in a subdirectory
 POD_PORT, POD_CLIENT_PORT = 6000, 7000  # of the first node
-FURTHER = 10  # spacing between a pod's peer ports; must exceed the number of nodes
+PORT_SPACING = 10  # spacing between a pod's peer ports; must exceed the number of nodes
 
 
 def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node], list[Link]]:
@@ -52,7 +52,7 @@ def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node]
 def plan_pods(server: Server, names: Sequence[str]) -> list[Node]:
     """Plan nodes for the pods with these names. File paths are resolved later, inside each pod (`pod.py`)."""
     listens = {
-        name: [POD_PORT + FURTHER * further + number for further in range(server.peer_ports)]
+        name: [POD_PORT + PORT_SPACING * further + number for further in range(server.peer_ports)]
         for number, name in enumerate(names)
     }
     own = {name: POD_CLIENT_PORT + number for number, name in enumerate(names)}

@@ -7,7 +7,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_documents
 
-OF_POD = (
+POD_FIELDS = (
     "affinity",
     "imagePullSecrets",
     "nodeSelector",
@@ -16,7 +16,7 @@ OF_POD = (
     "tolerations",
     "volumes",
 )
-OF_CONTAINER = ("env", "envFrom", "imagePullPolicy", "resources", "securityContext", "volumeMounts")
+CONTAINER_FIELDS = ("env", "envFrom", "imagePullPolicy", "resources", "securityContext", "volumeMounts")
 
 
 def read_settings(path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -29,7 +29,7 @@ def read_settings(path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
         spec = one.get("spec") or {}
         pod = spec if one.get("kind") == "Pod" else (spec.get("template") or {}).get("spec") or {}
         if containers := pod.get("containers"):
-            return _chosen(pod, OF_POD), _chosen(containers[0], OF_CONTAINER)
+            return _chosen(pod, POD_FIELDS), _chosen(containers[0], CONTAINER_FIELDS)
     raise SettingsError(
         f"{path} does not define a pod. Specify the file that contains your server's StatefulSet, Deployment or Pod."
     )

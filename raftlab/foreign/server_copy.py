@@ -26,7 +26,7 @@ NOT_COPIED = (".*", "artifacts", "__pycache__")
 BYTES_MAX = 100 << 20  # for all files combined
 SECRET = b"PRIVATE KEY-----"
 VERSION_S = 5.0
-RUNS_OTHERS = re.compile(r"python[\d.]*|java|node|deno|bun|ruby|dotnet|(ba|da|z)?sh|env|nice")
+LAUNCHERS = re.compile(r"python[\d.]*|java|node|deno|bun|ruby|dotnet|(ba|da|z)?sh|env|nice")
 
 
 class ServerCopy(NamedTuple):
@@ -124,7 +124,7 @@ def _start(file: Path) -> list[str]:
 def _version(server: Server, home: Path) -> str:
     """The node program's --version output; "" if it lacks that option or is only an interpreter or wrapper."""
     _, (first, *_) = split_variables(shlex.split(server.node))
-    if RUNS_OTHERS.fullmatch(Path(first).name):
+    if LAUNCHERS.fullmatch(Path(first).name):
         return ""
     with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:  # the program may start a server instead
         output, code = run([program(fill_folder(first, home), home), "--version"], VERSION_S, cwd=folder)

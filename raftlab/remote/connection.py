@@ -27,7 +27,7 @@ def open_calls(command: Sequence[str], config: object) -> Calls:
     return Connection(command, text, {})
 
 
-class Everywhere:
+class Broadcast:
     """Broadcasts each call to several processes concurrently. Each handles the part that concerns it."""
 
     def __init__(self, connections: Sequence[Calls]) -> None:

@@ -33,7 +33,7 @@ T = TypeVar("T")
 
 SYNCS = ("fsync", "fdatasync", "sync_file_range", "msync", "sync", "syncfs")
 EACH_WRITE_SYNCS = 0x1000  # O_DSYNC, which is also part of O_SYNC
-ASKED = dict.fromkeys((*SYNCS, "rename", "renameat", "renameat2")) | {
+INTERCEPTED = dict.fromkeys((*SYNCS, "rename", "renameat", "renameat2")) | {
     "sync_file_range": Condition(3, 4),  # only when it waits for the write
     "msync": Condition(2, 4),  # MS_SYNC
     "open": Condition(1, EACH_WRITE_SYNCS),
@@ -42,7 +42,7 @@ ASKED = dict.fromkeys((*SYNCS, "rename", "renameat", "renameat2")) | {
     "io_setup": None,  # these two can sync invisibly. Most servers work without io_uring, but few without libaio.
     "io_uring_setup": None,
 }
-MISSING = ("openat2",)  # the filter cannot read its flags, so servers must fall back to `openat`
+UNIMPLEMENTED = ("openat2",)  # the filter cannot read its flags, so servers must fall back to `openat`
 USES_AIO = (
     "it uses Linux AIO (libaio), whose syncs the lab cannot see. Turn off asynchronous I/O in the server, for example "
     "with innodb_use_native_aio=0"
@@ -88,7 +88,7 @@ class Disk:
         """
         self.problem = ""
         try:
-            started, self._watcher = system_calls.watch(start, ASKED, MISSING, self._answer)
+            started, self._watcher = system_calls.watch(start, INTERCEPTED, UNIMPLEMENTED, self._answer)
         except NotAllowedError as error:
             self.problem = str(error)
             return start()

@@ -18,7 +18,7 @@ def text(value: str) -> bytes:
     return struct.pack(">i", len(value.encode())) + value.encode()
 
 
-EVERYBODY = struct.pack(">ii", 1, 31) + text("world") + text("anyone")  # the ACL for new znodes
+OPEN_ACL = struct.pack(">ii", 1, 31) + text("world") + text("anyone")  # the ACL for new znodes
 
 
 class Session:
@@ -56,7 +56,7 @@ def execute(session: Session, op: str, path: str, value: str) -> dict[str, objec
         change = text(path) + text(value) + struct.pack(">i", -1)
         error, _ = session.request(SET, change)
         if error == NO_NODE:
-            error, _ = session.request(CREATE, text(path) + text(value) + EVERYBODY + struct.pack(">i", 0))
+            error, _ = session.request(CREATE, text(path) + text(value) + OPEN_ACL + struct.pack(">i", 0))
             if error == NODE_EXISTS:
                 error, _ = session.request(SET, change)
         return {"error": error} if error else {"ok": True}
