@@ -22,6 +22,7 @@ from typing import Any, Self, TypeVar
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
+from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
 from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.interface import StateMachine
@@ -31,7 +32,7 @@ from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.invariants import Invariants
 from raftlab.node_simulator.network import Machine, Network
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.node_simulator.processes import Scheduler
+from raftlab.node_simulator.processes import Scheduler, Wakeup
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
 from raftlab.simulator.simulation import TooSlowError
 
@@ -77,9 +78,9 @@ class SimulatedCluster:
         self._client_machine = Machine(CLIENTS)
         self.client_hosts: list[SimulatedHost] = []
         self.client_errors: Counter[str] = Counter()  # workload errors, by class name
-        self._workloads: list[Workload] = []
-        self._working: list[SimulatedHost] = []
-        self._stopping = False
+        self.workloads: dict[Workload, list[SimulatedHost]] = {}  # with the processes of their clients
+        self._wakeups: dict[SimulatedHost, Wakeup] = {}  # of each client's latest pause between two steps
+        self._stopped: set[Workload] = set()
         initial = [self.add_node(f"n{number}") for number in range(1, nodes + 1)]
         self._settings = {"members": ",".join(node.member for node in initial), **settings}
         for node in initial:
@@ -191,11 +192,9 @@ class SimulatedCluster:
 
     def start_workload(self, workload: _W) -> _W:
         """Run the workload's clients in the background until `stop_workloads` or `check`."""
-        self._workloads.append(workload)
-        for number in range(1, workload.clients + 1):
-            host = self.client_host()
-            self._working.append(host)
-            host.start_thread("client", partial(self._work, workload, f"w{len(self._workloads)}c{number}", host))
+        self.workloads[workload] = [self.client_host() for _ in range(workload.clients)]
+        for number, host in enumerate(self.workloads[workload], 1):
+            host.start_thread("client", partial(self._work, workload, f"w{len(self.workloads)}c{number}", host))
         return workload
 
     def wait_for_steps(self, workload: Workload, count: int = 20, within_s: float = WAIT_S) -> None:
@@ -203,22 +202,35 @@ class SimulatedCluster:
         wanted = workload.steps + count
         self.run_until(lambda: workload.steps >= wanted, f"{count} more steps of {type(workload).__name__}", within_s)
 
-    def stop_workloads(self) -> None:
+    def wake_clients(self, within_s: float) -> None:
+        """Cut the clients' pauses short, and wait that long. Many requests are then in flight."""
+        for host, wakeup in self._wakeups.items():
+            host.process.wake(wakeup, host.uniform(0, within_s))
+        self.run_for(within_s)
+
+    def stop_workloads(self, after_steps: int = 0) -> None:
+        """Stop the workloads in the order of their start, each after at least this many more successful steps."""
+        for workload, wanted in [(workload, workload.steps + after_steps) for workload in self.workloads]:
+            self.wait_for_steps(workload, wanted - workload.steps)
+            self._stop(workload)
+
+    def _stop(self, workload: Workload) -> None:
         """Let each client finish its step."""
-        self._stopping = True
-        self.run_until(lambda: not any(host.process.threads for host in self._working), "idle clients", 6 * WAIT_S)
-        self._stopping = False
+        self._stopped.add(workload)
+        hosts = self.workloads[workload]
+        self.run_until(lambda: not any(host.process.threads for host in hosts), "idle clients", 6 * WAIT_S)
 
     def _work(self, workload: Workload, name: str, host: SimulatedHost) -> None:
         client = RaftClient(self.client_config(), timeout_s=workload.timeout_s, host=host)
-        while not self._stopping:
+        while workload not in self._stopped:
             try:
                 workload.step(client, name, host.rng)
                 workload.steps += 1
             except CLIENT_ERRORS as error:
                 self.client_errors[type(error).__name__] += 1
                 host.sleep(RETRY_S)
-            host.sleep(host.uniform(0, 2 * workload.pause_s))
+            self._wakeups[host] = Wakeup()
+            host.process.wait(self._wakeups[host], host.uniform(0, 2 * workload.pause_s))
         client.close()
 
     # -- the state of the cluster --------------------------------------------------------------------------------------
@@ -229,7 +241,8 @@ class SimulatedCluster:
 
     def current_leader(self) -> str:
         """The running leader with the highest term, or "" if there is none."""
-        leaders = [(status.term, name) for name, status in self.statuses().items() if status.role == "leader"]
+        cores = {node.name: node.core.status() for node in self if node.is_up and node.core is not None}
+        leaders = [(status.term, name) for name, status in cores.items() if status.role is Role.LEADER]
         return max(leaders, default=(0, ""))[1]
 
     def leader(self, within_s: float = WAIT_S) -> str:
@@ -253,16 +266,18 @@ class SimulatedCluster:
 
     def are_voters(self, *names: str) -> bool:
         """Whether exactly these nodes (default: all) are voters with their current disks, know it, and are ready."""
-        members, statuses = self.committed_members(), self.statuses()
-        wanted = sorted(names or self.nodes)
-        if members is None or self.current_leader() not in wanted or not statuses.keys() >= set(wanted):
+        members, leader, wanted = self.committed_members(), self.current_leader(), sorted(names or self.nodes)
+        if members is None or len(members.voters) != len(wanted) or leader not in wanted:
             return False
-        term = statuses[self.current_leader()].term
+        statuses = self.statuses()
+        if not statuses.keys() >= set(wanted):
+            return False
+        term = statuses[leader].term
         return {(member.node_id, member.incarnation) for member in members.voters} == {
             (name, status.incarnation)
             for name in wanted
             if (status := statuses[name]).ready and status.term == term and status.every_voter() == wanted
-        } and len(members.voters) == len(wanted)
+        }
 
     def wait_for_voters(self, *names: str, within_s: float = WAIT_S) -> None:
         self.run_until(partial(self.are_voters, *names), f"the voters {', '.join(names or self.nodes)}", within_s)
@@ -289,7 +304,7 @@ class SimulatedCluster:
         if len({b"".join(node.state_machine.snapshot()) for node in nodes}) > 1:
             raise InvariantError("the nodes have applied the same entries, but their states differ")
         with self.client() as client:
-            for workload in self._workloads:
+            for workload in self.workloads:
                 workload.check(client)
 
     def describe(self) -> str:

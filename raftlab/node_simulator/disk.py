@@ -48,7 +48,7 @@ class File:
 
     def sync(self) -> None:
         for start, end in self.dirty:
-            _write_at(self.durable, self.cached[start:end], start)
+            _write_at(self.durable, memoryview(self.cached)[start:end], start)
         self.dirty.clear()
         self.durable_size_bytes = self.size_bytes
 
@@ -67,8 +67,11 @@ class File:
 
 
 def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
-    content.extend(bytes(max(0, offset - len(content))))
-    content[offset : offset + len(data)] = data
+    """Assigning to a slice of the bytearray itself would copy the data twice."""
+    content += bytes(max(0, offset - len(content)))
+    inside = min(len(data), len(content) - offset)
+    memoryview(content)[offset : offset + inside] = memoryview(data)[:inside]
+    content += memoryview(data)[inside:]
 
 
 class SimulatedDisk:

@@ -93,6 +93,11 @@ class Faults:
             raise InvariantError(f"{node.name} has exited: {error}")
         node.start()
 
+    def _missed(self, kind: str, node: SimulatedNode) -> None:
+        """Do not count a fault that had no effect."""
+        self.cluster.scheduler.note(node.name, f"{kind} had no effect")
+        self.cluster.scheduler.counts[f"fault {kind}"] -= 1
+
     def _duration_s(self) -> float:
         return self.rng.uniform(*DURATION_S)
 
@@ -155,6 +160,8 @@ class Faults:
                 how(node)
 
         yield from self._watch_disk(node, count, lambda: calls >= calls_max)
+        if calls < calls_max:
+            self._missed("crash_at_disk_call", node)
         yield 0.3
         self._start(node)
 
@@ -185,6 +192,8 @@ class Faults:
     def lose_disk(self, node: SimulatedNode) -> Steps:
         if self._has_spare_disk():
             yield from self._crash([node], SimulatedNode.wipe)
+        else:
+            self._missed("lose_disk", node)
 
     @_fault
     def full_disk(self, node: SimulatedNode) -> Steps:
@@ -210,6 +219,8 @@ class Faults:
                 raise os_error(errno.EIO)
 
         yield from self._watch_disk(node, fail, lambda: bool(failed))
+        if not failed:
+            self._missed("failed_sync", node)
         yield self._duration_s() / 2
         yield from self.power_failure(node)
 
@@ -224,6 +235,8 @@ class Faults:
     def isolate(self, node: SimulatedNode) -> Steps:
         """Clients can still reach the node."""
         others = [name for name in self.cluster.nodes if name != node.name]
+        if not others:
+            self._missed("isolate", node)
         return self._block({(node.name, name) for name in others} | {(name, node.name) for name in others})
 
     @_fault
@@ -260,6 +273,7 @@ class Faults:
     def remove_member(self, node: SimulatedNode) -> Steps:
         """Remove the node, then add it back with its data intact."""
         if not self._has_spare_disk():
+            self._missed("remove_member", node)
             return
         self._removing = True
         yield from self._change(lambda client: client.change_members(remove=[node.name]), node, is_member=False)

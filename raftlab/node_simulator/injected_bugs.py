@@ -207,6 +207,13 @@ def failed_transaction_writes_a_key(original: Any, store: Any, transaction: Any)
     return outcome
 
 
+@_bug("state_machine.kv.KeyValueStore._transact", "kill", load="store")
+def transaction_is_lost(original: Any, store: Any, transaction: Any) -> Any:
+    """A transaction with several comparisons is acknowledged, but writes nothing."""
+    writes = () if len(transaction.expected) > 1 else transaction.writes
+    return original(store, msgspec.structs.replace(transaction, writes=writes))
+
+
 @_bug("client.store._update", "kill", load="store")
 def pages_of_different_revisions(*_: Any) -> None:
     """A prefix read ignores changes made between its pages."""
@@ -228,6 +235,20 @@ def watch_repeats_a_change(original: Any, feed: Any, revision: int) -> Any:
 def watch_reorders_changes(original: Any, feed: Any, revision: int) -> Any:
     """A watcher receives changes in reverse order."""
     return original(feed, revision)[::-1]
+
+
+@_bug("state_machine.history.History.record", "kill", load="store")
+def watch_omits_deletes(original: Any, history: Any, key: bytes, value: bytes | None) -> None:
+    """A watcher is not told about deleted keys."""
+    if value is not None:
+        original(history, key, value)
+
+
+@_bug("client.watch.WatchCursor.next_changes", "kill", load="store")
+def watch_is_always_compacted(original: Any, cursor: Any, *arguments: Any) -> Any:
+    """A watch reports a gap instead of delivering any change."""
+    cursor._bootstrap_id = "another cluster"
+    return original(cursor, *arguments)
 
 
 def row(bug: Bug) -> str:

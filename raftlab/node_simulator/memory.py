@@ -15,6 +15,7 @@ OBJECT_BYTES = 48  # overhead per byte string
 MEASURE_S = 1.0  # measuring is slow, so it is repeated only after this long …
 MEASURE_SHARE = 0.02  # … or after the node has received or read this fraction of its limit
 
+_STRINGS = (bytes, bytearray)
 _CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial)
 
 
@@ -69,11 +70,12 @@ def held_bytes(roots: Iterable[object]) -> int:
     total_bytes = 0
     found = list(roots)
     while found:
-        new = {id(item): item for item in found if id(item) not in seen}
-        seen |= new
+        by_id = dict(zip(map(id, found), found, strict=True))
+        new = [*map(by_id.get, by_id.keys() - seen.keys())]
+        seen |= by_id
         found = []
-        for item in new.values():
-            if isinstance(item, bytes | bytearray):
+        for item in new:
+            if isinstance(item, _STRINGS):
                 total_bytes += len(item) + OBJECT_BYTES
             elif _is_followed(type(item)):  # type: ignore[arg-type]  # a class is hashable
                 # The garbage collector does not see the fields of every struct.

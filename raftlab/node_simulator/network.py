@@ -3,7 +3,8 @@
 from collections import Counter, deque
 from collections.abc import Callable
 from random import Random
-from typing import NamedTuple
+
+import msgspec
 
 from raftlab.node_simulator.processes import Scheduler
 
@@ -60,7 +61,7 @@ class Network:
             stream.reset()
 
 
-class _Packet(NamedTuple):
+class _Packet(msgspec.Struct, gc=False):
     sent_s: float  # when its last byte has left the sender
     arrives_s: float
     size_bytes: int
@@ -131,10 +132,10 @@ class Stream:
             if is_blocked and -wait_s < GIVE_UP_S:
                 scheduler.at(RETRANSMIT_S, self._deliver)
                 return
-            _, _, size_bytes, message = queue.popleft()
-            self.queued_bytes -= size_bytes
-            if is_blocked or message is None:
+            packet = queue.popleft()
+            self.queued_bytes -= packet.size_bytes
+            if is_blocked or packet.message is None:
                 self.reset()
             elif self.reverse.is_open:
-                self.reverse.on_receive(message)
+                self.reverse.on_receive(packet.message)
         self._is_scheduled = False

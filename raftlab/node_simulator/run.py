@@ -11,13 +11,14 @@ from raft_zmq.errors import InvariantError
 from raftlab.node_simulator.cluster import WAIT_S, SimulatedCluster
 from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.situations import Situations
-from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
+from raftlab.node_simulator.store_workloads import STORE_WORKLOADS
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
 KIB, MIB = 1 << 10, 1 << 20
 FAULTS_S = 6.0  # duration of the faults
+BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
 CATCH_UP_S = 2 * WAIT_S  # after the faults; a node backs off up to 10 s when a snapshot runs out of space
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
@@ -102,10 +103,12 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         if node.memory_limit_bytes:
             node.core_constants["inflight_bytes_max"] = INFLIGHT_BYTES_MAX
     cluster.form()
-    workloads = [cluster.start_workload(workload) for workload in _workloads(plan)]
+    for workload in _workloads(plan):
+        cluster.start_workload(workload)
     until_s = cluster.now_s + FAULTS_S
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
+        cluster.wake_clients(BURST_S)
         faults.inject(faults.rng.choice(plan.faults))
     faults.end()
     _check_catch_up(cluster)
@@ -113,13 +116,12 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         faults.begin("lose_disk", cluster[cluster.followers()[0]])
         _check_catch_up(cluster)
     if plan.load != "filling":  # a node that is out of memory may reject all writes
-        for workload in workloads:
-            cluster.wait_for_steps(workload, 5)
+        cluster.stop_workloads(after_steps=5)
     cluster.check()
 
 
 def _workloads(plan: Plan) -> list[Workload]:
-    workloads = [new() for new in ((LockHolders, Transfers, Watchers) if plan.load == "store" else WORKLOADS)]
+    workloads = [new() for new in (STORE_WORKLOADS if plan.load == "store" else WORKLOADS)]
     for workload in workloads:
         workload.timeout_s = plan.client_timeout_s
     match plan.load:

@@ -5,6 +5,7 @@ from collections import Counter
 from raft_zmq import events
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.storage.storage import SENT_CHUNK_BYTES
+from raft_zmq.wire.commands import SessionCommand, decode_client_command
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.node import SimulatedNode
 
@@ -24,6 +25,11 @@ SITUATIONS = (
     FULL_MEMORY := "memory at its limit",
     REPEATED := "a retried write logged twice",
     UNKNOWN := "a write with an unknown outcome",
+    LOCK_EXPIRED := "a lock acquired after its holder's claim expired",
+    FENCED := "a write rejected for its fencing token",
+    CONFLICT := "a transaction rejected by a comparison",
+    WATCH_RESUMED := "a watch resumed at another leader",
+    WATCH_COMPACTED := "a watch that fell behind the retained changes",
 )
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,
@@ -44,7 +50,8 @@ class Situations:
             node.before_start.append(self._inspect_disk)
 
     def counts(self) -> Counter[str]:
-        return self._counts + Counter({UNKNOWN: self._cluster.client_errors["OutcomeUnknownError"]})
+        unknown = Counter({UNKNOWN: self._cluster.client_errors["OutcomeUnknownError"]})
+        return sum((workload.reached for workload in self._cluster.workloads), self._counts + unknown)
 
     def _inspect_disk(self, node: SimulatedNode) -> None:
         temporary = [path.name for path in node.disk.files if path.suffix == ".tmp"]
@@ -76,7 +83,9 @@ def _receives_snapshot(node: SimulatedNode) -> bool:
 
 
 def _has_repeated_write(node: SimulatedNode) -> bool:
+    """Only writes in a session count: the renewals of a lock, for example, are all equal."""
     assert node.core is not None
     log = node.core.log
-    commands = [entry.data for entry in log.entries(log.first_index, log.last_index) if entry.kind == EntryKind.COMMAND]
-    return len(set(commands)) < len(commands)
+    entries = log.entries(log.first_index, log.last_index)
+    commands = Counter(entry.data for entry in entries if entry.kind == EntryKind.COMMAND)
+    return any(isinstance(decode_client_command(data), SessionCommand) for data, count in commands.items() if count > 1)

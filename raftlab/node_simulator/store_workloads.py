@@ -13,15 +13,21 @@ from raft_zmq.client.watch import CompactedError, WatchCursor
 from raft_zmq.errors import InvariantError, LockBusyError
 from raft_zmq.state_machine.kv import PAGE_PAIRS_MAX
 from raft_zmq.wire.commands import Change, Transact
+from raftlab.node_simulator import situations
 from raftlab.node_simulator.workloads import Workload
 
 LOCK = b"job"
+LAST_WRITER = b"job/token"
 TTL_S = 1.0
+PAUSE_S = 0.3  # long, because steps count most during a fault, and all clients start one just before it
 
 BANK = b"bank/"
 ACCOUNTS = (b"bank/a", b"bank/b", b"bank/y", b"bank/z")
 SEQUENCE = b"bank/transfers"  # number of transfers
+RECEIPT = b"bank/c%d"  # each transfer creates the key with its number, and deletes the previous one
+MARKER = b"bank/marker"  # written only by the final check
 BALANCE = 100
+POLLS_MAX = 20  # for a watcher to catch up with a healthy cluster
 # Keys between the accounts, so that reading the whole bank takes two pages.
 PADDING = {b"bank/m%d" % number: b"" for number in range(PAGE_PAIRS_MAX)}
 
@@ -31,22 +37,27 @@ logging.getLogger("raft_zmq.client").addHandler(logging.NullHandler())  # outage
 class LockHolders(Workload):
     """Clients contend for a lock and write under it. Some stall just before writing, and some never release it."""
 
+    pause_s = PAUSE_S
+
     def __init__(self) -> None:
         self._newest: Lock | None = None
+        self._released: set[int] = set()  # tokens
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         store, lock = Store(client.engine), Lock(LOCK, TTL_S, client.host)
         try:
             run(store.engine, locking.acquire(lock, store, TTL_S, self.timeout_s))
             self._acquired(lock)
+            last_writer = client.get(LAST_WRITER)
             for _ in range(rng.choice((0, 0, 1, 3))):
                 run(store.engine, locking.renew(lock, store))
             if rng.random() < 0.3:
                 client.host.sleep(rng.uniform(0, 2 * TTL_S))
-            self._write(client, lock)
+            self._write(client, lock, last_writer)
         except LockBusyError:
             pass
         if rng.random() < 0.9:
+            self._released.add(lock.token)
             run(store.engine, locking.release(lock, store, self.timeout_s))
 
     def check(self, client: RaftClient) -> None:
@@ -63,86 +74,151 @@ class LockHolders(Workload):
             raise InvariantError(f"two clients hold the lock, with tokens {before.token} and {lock.token}")
         if before is not None and before.token >= lock.token:
             raise InvariantError(f"fencing token {lock.token} was issued after {before.token}")
+        self.reached[situations.LOCK_EXPIRED] += before is not None and before.token not in self._released
 
-    def _write(self, client: RaftClient, lock: Lock) -> None:
+    def _write(self, client: RaftClient, lock: Lock, last_writer: bytes | None) -> None:
         """Bypass the client-side check, like a process that stalls right after passing it."""
         has_passed_on = self._newest is not lock
-        output = client.write(Transact(((LOCK, lock.token),), (), ((b"job/token", b"%d" % lock.token),)))
-        if output is True and has_passed_on:
-            raise InvariantError(f"a write with token {lock.token} was applied after the lock changed hands")
+        writes = ((LAST_WRITER, b"%d" % lock.token),)
+        output = client.write(Transact(((LOCK, lock.token),), ((LAST_WRITER, last_writer),), writes))
+        if output == LOCK:
+            self.reached[situations.FENCED] += 1
+        elif has_passed_on:
+            raise InvariantError(f"a write with token {lock.token} was accepted after the lock changed hands")
+        elif output is not True:
+            raise InvariantError(f"another client wrote under the lock while token {lock.token} held it")
 
 
 class Transfers(Workload):
-    """Clients move money between accounts and count the transfers. Every read must show the same total."""
+    """Clients move money between accounts and number the transfers. Every read must be current and complete."""
 
-    pause_s = 0.1
+    pause_s = PAUSE_S
+
+    def __init__(self) -> None:
+        self._acknowledged = {-1}  # numbers of transfers; 0 opens the accounts
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
-        values = client.get_prefix(BANK) if rng.random() < 0.2 else client.get_many([*ACCOUNTS, SEQUENCE])
+        values = self._read(client, whole=rng.random() < 0.3)
         if SEQUENCE not in values:
-            client.transact(put=PADDING)
-            client.transact(expect={SEQUENCE: None}, put={SEQUENCE: b"0", **dict.fromkeys(ACCOUNTS, b"%d" % BALANCE)})
+            client.transact(expect={min(PADDING): None}, put=PADDING)
+            opening = {RECEIPT % 0: b"", **dict.fromkeys(ACCOUNTS, b"%d" % BALANCE)}
+            self._transact(client, 0, {SEQUENCE: None}, opening)
             return
-        _check_total(values, "a read")
         source, target = rng.sample(ACCOUNTS, 2)
-        amount = rng.randint(1, 9)
-        added = {source: -amount, target: amount, SEQUENCE: 1}
-        client.transact(
-            expect={key: values[key] for key in added},
-            put={key: b"%d" % (int(values[key]) + number) for key, number in added.items()},
-        )
+        amount, number = rng.randint(1, 9), int(values[SEQUENCE]) + 1
+        balances = {source: b"%d" % (int(values[source]) - amount), target: b"%d" % (int(values[target]) + amount)}
+        self._transact(client, number, {key: values[key] for key in (*balances, SEQUENCE)}, balances)
 
     def check(self, client: RaftClient) -> None:
-        _check_total(client.get_prefix(BANK), "the last read")
+        if SEQUENCE not in self._read(client, whole=True):
+            raise InvariantError("no transaction has succeeded")
+
+    def _read(self, client: RaftClient, *, whole: bool) -> Values:
+        newest = max(self._acknowledged)
+        values = client.get_prefix(BANK) if whole else client.get_many([*ACCOUNTS, SEQUENCE])
+        if int(values.get(SEQUENCE, -1)) < newest:
+            raise InvariantError(f"a read at revision {values.revision} lacks the acknowledged transfer {newest}")
+        if SEQUENCE in values:
+            (_check_bank if whole else _check_total)(values, "a read")
+        return values
+
+    def _transact(
+        self, client: RaftClient, number: int, expect: dict[bytes, bytes | None], put: dict[bytes, bytes]
+    ) -> None:
+        put = {**put, SEQUENCE: b"%d" % number, RECEIPT % number: b""}
+        if not client.transact(expect=expect, put=put, delete=[RECEIPT % (number - 1)]):
+            self.reached[situations.CONFLICT] += 1
+        elif number in self._acknowledged:
+            raise InvariantError(f"two transactions were acknowledged as transfer {number}")
+        else:
+            self._acknowledged.add(number)
 
 
 class Watchers(Workload):
     """Clients mirror the accounts of `Transfers`. Some are so slow that nodes compact changes they still need."""
 
     clients = 2
+    pause_s = PAUSE_S
 
     def __init__(self) -> None:
         self._copies: dict[str, tuple[WatchCursor, Values]] = {}
+        self._leaders: dict[str, str] = {}  # the node that last delivered changes, by client
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:
         if name in self._copies:
             self._follow(client, name)
         elif SEQUENCE in (values := client.get_prefix(BANK)):
-            self._copies[name] = WatchCursor(BANK, values.revision), values
-        if rng.random() < 0.1:
+            self._start(name, values)
+        if rng.random() < 0.2:
             client.host.sleep(rng.uniform(0, 1.5))
 
     def check(self, client: RaftClient) -> None:
+        """Every watcher must catch up. After that, it must receive a new change without a gap."""
+        if not self._copies:
+            self._start("reader", client.get_prefix(BANK))
+        self._catch_up(client, b"first")
+        gaps = self.reached[situations.WATCH_COMPACTED]
+        self._catch_up(client, b"second")
+        if self.reached[situations.WATCH_COMPACTED] > gaps:
+            raise InvariantError("a watcher that was up to date was told that its next change had been compacted")
+
+    def _catch_up(self, client: RaftClient, marker: bytes) -> None:
+        client.put(MARKER, marker)
         final = client.get_prefix(BANK)
         for name in self._copies:
-            while (self._copies[name][0].revision or 0) < final.revision:
-                self._follow(client, name)
+            for _ in range(POLLS_MAX):
+                if self._copies[name][1].get(MARKER) != marker:
+                    self._follow(client, name)
             if self._copies[name][1] != final:
-                raise InvariantError("a watcher has missed the last changes")
+                raise InvariantError("a watcher has missed changes")
+
+    def _start(self, name: str, values: Values) -> None:
+        _check_bank(values, "a watcher's first read")
+        self._copies[name] = WatchCursor(BANK, values.revision), values
 
     def _follow(self, client: RaftClient, name: str) -> None:
         cursor, values = self._copies[name]
         try:
             changes = run(client.engine, cursor.next_changes(Store(client.engine), self.timeout_s))
         except CompactedError as error:
-            self._copies[name] = WatchCursor(BANK, error.values.revision), error.values
+            self.reached[situations.WATCH_COMPACTED] += 1
+            self._start(name, error.values)
             return
         for revision, group in groupby(changes, lambda change: change.revision):
-            _apply_transfer(values, revision, list(group))
+            _apply_transaction(values, revision, list(group))
+        if changes and (leader := client.engine.view.leader):
+            self.reached[situations.WATCH_RESUMED] += self._leaders.get(name, leader.node_id) != leader.node_id
+            self._leaders[name] = leader.node_id
 
 
-def _apply_transfer(values: Values, revision: int, changes: list[Change]) -> None:
+def _apply_transaction(values: Values, revision: int, changes: list[Change]) -> None:
     if revision <= values.revision:
         raise InvariantError(f"a watcher got revision {revision} after revision {values.revision}")
     before = int(values[SEQUENCE])
-    values.update({change.key: change.value or b"" for change in changes})
+    for change in changes:
+        if change.value is None:
+            values.pop(change.key, None)
+        else:
+            values[change.key] = change.value
     values.revision = revision
-    if changes[0].key not in PADDING and int(values[SEQUENCE]) != before + 1:
+    if changes[0].key != MARKER and int(values[SEQUENCE]) != before + 1:
         raise InvariantError(f"a watcher got transfer {int(values[SEQUENCE])} after transfer {before}")
-    _check_total(values, "a watcher's copy")
+    _check_bank(values, "a watcher's copy")
+
+
+def _check_bank(values: Values, where: str) -> None:
+    """For values that contain the whole prefix."""
+    _check_total(values, where)
+    number = int(values[SEQUENCE])
+    keys = len(PADDING) + len(ACCOUNTS) + len((SEQUENCE, RECEIPT)) + (MARKER in values)
+    if RECEIPT % number not in values or len(values) != keys:
+        raise InvariantError(f"{where} shows a partial transaction: wrong keys after transfer {number}")
 
 
 def _check_total(values: Values, where: str) -> None:
     total = sum(int(values.get(account, 0)) for account in ACCOUNTS)
     if total != BALANCE * len(ACCOUNTS):
         raise InvariantError(f"{where} shows a partial transaction: a total of {total} at revision {values.revision}")
+
+
+STORE_WORKLOADS = (Watchers, Transfers, LockHolders)  # watchers stop first, because they wait for transfers

@@ -4,7 +4,9 @@ To add a workload, subclass `Workload` and add it to `WORKLOADS`. Every seed the
 """
 
 import itertools
+from collections import Counter
 from collections.abc import Callable
+from functools import cached_property
 from random import Random
 
 import msgspec
@@ -32,6 +34,11 @@ class Workload:
     pause_s = 0.1  # average time between two steps of a client
     timeout_s = 5.0
     steps = 0  # successful steps, across all clients
+
+    @cached_property
+    def reached(self) -> Counter[str]:
+        """How often the clients reached each situation (situations.py)."""
+        return Counter()
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:
         """Perform one operation. May raise client errors, or InvariantError for an incorrect result."""

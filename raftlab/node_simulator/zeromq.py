@@ -5,8 +5,10 @@ import math
 import struct
 from collections import deque
 from functools import partial
-from typing import Any, NamedTuple
+from operator import attrgetter
+from typing import Any
 
+import msgspec
 import zmq
 
 from raftlab.node_simulator.network import Machine, Message, Network, Stream
@@ -16,6 +18,7 @@ POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a bu
 RECONNECT_S = (0.02, 0.1)  # delay between connection attempts
 
 _EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
+_INBOX = attrgetter("inbox")
 _MONITOR_EVENT = struct.Struct("=Hi")
 
 
@@ -44,7 +47,7 @@ class Context:
             socket.close()
 
 
-class Frame(NamedTuple):
+class Frame(msgspec.Struct, gc=False):
     """A received frame."""
 
     buffer: bytes
@@ -63,8 +66,9 @@ class Pollable:
         self.poller: Poller | None = None
 
     def deliver(self, message: Message) -> None:
-        last = len(message) - 1
-        self.inbox.extend([Frame(data, number < last) for number, data in enumerate(message)])
+        for data in message:
+            self.inbox.append(Frame(data, True))
+        self.inbox[-1].more = False
         if self.poller is not None:
             self.poller.wake()
 
@@ -85,7 +89,7 @@ class Poller:
         del self._polled[polled]
 
     def poll(self, timeout_ms: float | None = None) -> list[tuple[object, int]]:
-        if timeout_ms == 0 or any(polled.inbox for polled in self._polled):
+        if timeout_ms == 0 or any(map(_INBOX, self._polled)):
             self._process.sleep(POLL_S)
         else:
             self._wakeup = Wakeup()

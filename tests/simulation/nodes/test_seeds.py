@@ -1,16 +1,18 @@
 """Random faults with a few fixed seeds. `make simulate` runs many others."""
 
+import functools
 import itertools
 import os
 import subprocess
 import sys
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 
 from raftlab.node_simulator import command
 from raftlab.node_simulator.injected_bugs import BUGS, HEADER, row
-from raftlab.node_simulator.run import draw, run_plan
+from raftlab.node_simulator.run import Plan, draw, run_plan
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 
@@ -30,12 +32,18 @@ def test_cluster_survives_random_faults(load):
     assert any(name.startswith("fault ") for name in result.counts)
 
 
+@functools.cache
+def failure_without_bug(encoded_plan):
+    """Several bugs are found with the same plan."""
+    return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
+
+
 @pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find()
     print(f"seed {seed}: {failure}")
     assert failure.startswith(("InvariantError", "TooSlowError")), "a check must find it, not a crash of the bug itself"
-    assert run_plan(bug.plan(seed))[0].failure == "", "the seed fails without the bug too"
+    assert failure_without_bug(msgspec.json.encode(bug.plan(seed))) == "", "the seed fails without the bug too"
 
 
 def test_the_document_lists_the_bugs():
