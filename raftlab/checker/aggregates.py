@@ -25,10 +25,18 @@ def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Fin
         reads = [read for read in operations if read.op == "get" and read.result == "ok"]
         additions = [addition for addition in operations if addition.is_write]
         key = (Set if histories.model == "set" else Sum)(additions, initial)
-        wrong = (finding for read in reads for finding in key.wrong(read, allows_stale_reads and read is not reads[-1]))
+        last = final_read(operations) if allows_stale_reads else next(reversed(reads), None)
+        wrong = (finding for read in reads for finding in key.wrong(read, allows_stale_reads and read is not last))
         found += filter(None, [next(wrong, None)])
-        found += key.lost(reads[-1]) if reads else ()
+        found += key.lost(last) if last else ()
     return found
+
+
+def final_read(operations: Sequence[Operation]) -> Operation | None:
+    """The last read of a key, unless clients were still writing. An earlier read may merely be stale."""
+    last = next((one for one in reversed(operations) if one.op == "get" and one.result == "ok"), None)
+    writes = (one for one in operations if one.is_write and one.result == "ok")
+    return last if last and all(one.end < last.call for one in writes) else None
 
 
 class Sum:

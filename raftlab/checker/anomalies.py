@@ -49,12 +49,18 @@ class Anomalies:
         is_register = self._histories.model == "register"
         return [] if is_register else check_aggregates(self._histories, self._allows_stale_reads)
 
+    def wrong_values(self) -> list[Finding]:
+        """The first read of each key that neither a stale node nor a lost write can explain."""
+        return [wrong for found in self._histories.explanations if (wrong := self._first_wrong_value(found.key))]
+
+    def _first_wrong_value(self, key: str) -> WrongValue | None:
+        first_reads = {read.output: read for read in reversed([*self._reads(key)])}
+        return next(filter(None, map(self._wrong_value, first_reads.values())), None)
+
     def _besides_staleness(self, key: str) -> Finding | None:
         """Find a value that no order of the writes produces, or write responses that are consistent with no order."""
-        first_reads = {read.output: read for read in reversed([*self._reads(key)])}
-        for read in first_reads.values():
-            if wrong := self._wrong_value(read):
-                return wrong
+        if wrong := self._first_wrong_value(key):
+            return wrong
         found = next((verdict.explanation for verdict in check_history(self._writes(key))), None)
         return findings.NotLinearizable(found.stuck, found.involved, found.value) if found else None
 
@@ -109,7 +115,8 @@ class Anomalies:
         writers = [write for write in writes if write.value == read.output]
         if not writers:
             return self._misrouted(read) or findings.UnwrittenValue(read)
-        return findings.AbortedRead(read, writers[0]) if all(write.result == "fail" for write in writers) else None
+        is_aborted = all(write.result == "fail" or write.changed_nothing for write in writers)
+        return findings.AbortedRead(read, writers[0]) if is_aborted else None
 
     def _misrouted(self, read: Operation) -> findings.MisroutedResponse | None:
         writers = self._writers.get(str(read.output), [])

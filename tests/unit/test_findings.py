@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from raftlab.checker import findings
 from raftlab.checker.check import check_run
 from raftlab.checker.command import verify
-from raftlab.checker.facts import Expectation, Fault, Histories, Run
+from raftlab.checker.facts import Expectation, Fault, Histories, Primary, Run
 from raftlab.checker.finding_text import KINDS, headline
 from raftlab.checker.lines import write_lines
 from raftlab.checker.verdict import Verdict
@@ -65,8 +65,8 @@ def everywhere(at, output):
     return [get(node, "k", at + 0.1 * number, output) for number, node in enumerate(NODES)]
 
 
-def ids(operations):
-    verdict = check_run(Run(histories=Histories(sorted(operations, key=lambda operation: operation.call))))
+def ids(operations, **promises):
+    verdict = check_run(Run(histories=Histories(sorted(operations, key=lambda operation: operation.call)), **promises))
     return {violation.finding.id for violation in verdict.violations}
 
 
@@ -93,6 +93,10 @@ HISTORIES = {
     ),
     "garbage": ([A, *everywhere(2, "?")], {"unwritten-value"}),
     "a failed write": ([put("n1", "k", 1, result="fail", value="a"), get("n2", "k", 2, "a")], {"aborted-read"}),
+    "a cas that did not swap": (
+        [A, operation("cas", "n1", "k", 2, 0.01, "ok", value="c", expected="b", output=False), *everywhere(3, "c")],
+        {"aborted-read"},
+    ),
     "an append twice": ([*APPENDS, *everywhere(4, "a;a;b;")], {"duplicate-write"}),
     "an append is lost": ([*APPENDS, *everywhere(4, "a;")], LOST),
     "an append is late": ([*APPENDS, get("n3", "k", 3, "a;"), *everywhere(4, "a;b;")], {"stale-read"}),
@@ -109,6 +113,14 @@ HISTORIES = {
 def test_history_gives_its_findings(name):
     operations, expected = HISTORIES[name]
     assert ids(operations) == expected
+
+
+@pytest.mark.parametrize("name", HISTORIES)
+def test_weaker_promise_does_not_excuse_a_wrong_value(name):
+    operations, expected = HISTORIES[name]
+    wrong = expected - {"stale-read", *LOST}
+    assert ids(operations, primary=Primary(asynchronous=True)) == wrong
+    assert ids(operations, allows_stale_reads=True) == wrong | (expected & {"lost-write"})
 
 
 def test_times_count_from_the_first_step_of_the_experiment(tmp_path):
@@ -130,6 +142,15 @@ def test_server_that_allows_stale_reads_must_still_keep_its_writes(tmp_path, fin
     write_lines(tmp_path / "history.jsonl", [A, get("n3", "k", 2, None), *everywhere(4, final)])
     write_lines(tmp_path / "promises.json", [{"stale_reads": True}])
     assert CliRunner().invoke(verify, [str(tmp_path)]).exit_code == exit_code
+
+
+@pytest.mark.parametrize(
+    ("later", "result"),
+    [([], "failed"), ([incr("n1", 3)], "inconclusive"), ([incr("n1", 3), get("n2", "k", 4, "2")], "passed")],
+)
+def test_only_a_final_read_of_a_stale_counter_proves_a_loss(later, result):
+    histories = Histories([incr("n1", 1), get("n2", "k", 2, "0"), *later], model="counter")
+    assert check_run(Run(histories=histories, allows_stale_reads=True)).result == result
 
 
 def test_value_that_several_keys_got_does_not_prove_a_misrouted_response():

@@ -6,6 +6,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raftlab.checker import coverage, primaries, times
+from raftlab.checker.aggregates import final_read
 from raftlab.checker.anomalies import Anomalies
 from raftlab.checker.client_words import Utc
 from raftlab.checker.facts import Histories, Run
@@ -50,6 +51,9 @@ def acknowledged_writes(run: Run) -> Checked:
     anomalies = Anomalies(histories, run.allows_stale_reads)
     lost = [_with_election(run, finding, to_utc) for finding in anomalies.lost_writes()]
     unclear = [_unclear(loss) for loss in anomalies.unconfirmed_losses()]
+    if run.allows_stale_reads and histories.model != "register":
+        unread = (key for key, own in histories.by_key.items() if not final_read(own))
+        unclear += [f"Key {key} was not read after its last write, so a loss would go unnoticed." for key in unread]
     if anomalies.misrouted:
         unclear = [f"Responses are misrouted, so no read proves a loss. {headline(anomalies.misrouted)}"]
     missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
@@ -63,7 +67,9 @@ def acknowledged_writes(run: Run) -> Checked:
 
 
 def _unclear(loss: Loss) -> str:
-    return f"{loss.read.name} misses {loss.writes[0].name}, but the later reads do not prove that the write is lost."
+    return (
+        f"{loss.read.name} contradicts {loss.writes[0].name}, but the later reads do not prove that the write is lost."
+    )
 
 
 def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
@@ -82,9 +88,9 @@ def linearizability(run: Run) -> Checked:
         return Checked(0, "no complete client history", missing=[run.histories.error])
     operations = run.histories.operations
     to_utc = times.to_utc(run)
-    violations = [render(finding, to_utc) for finding in Anomalies(run.histories, run.allows_stale_reads).of_keys()]
-    if run.primary and run.primary.asynchronous:  # a new primary may be behind
-        violations = []
+    anomalies = Anomalies(run.histories, run.allows_stale_reads)
+    may_lose_writes = run.primary and run.primary.asynchronous  # a new primary may be behind
+    violations = [render(one, to_utc) for one in (anomalies.wrong_values() if may_lose_writes else anomalies.of_keys())]
     clients = len({operation.client for operation in operations})
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
