@@ -34,6 +34,8 @@ IN_MEMORY = "The server keeps nothing on disk, so it cannot survive this fault."
 
 def lacked(behavior: Behavior, situation: str) -> str:
     """Why the server's description rules out the situation; "" if it does not."""
+    if behavior.asynchronous and situation == "write_without_quorum":
+        return "With asynchronous replication, writes need no quorum."
     return f"The server has no {NEEDS[situation]}." if NEEDS.get(situation) in behavior.lacks else ""
 
 

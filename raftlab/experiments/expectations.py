@@ -65,6 +65,7 @@ class Evidence(msgspec.Struct, kw_only=True):
     forwards: bool = False
     primary: Primary | None = None  # set for primary-replica servers
     allows_stale_reads: bool = False
+    formed_s: float | None = 0.0  # from when all `nodes` count as voters; None if unknown
 
 
 class Observed(msgspec.Struct):
@@ -104,7 +105,7 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     results = [*_check_all(experiment, observed, time_factor), *_check_reach(experiment, observed)]
     missed = reach.without_effect(observed.faults)
     doubts = [Result(reach.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
-    failed = [one for one in results if one.status == "failed" and one.expectation.partition(":")[0] not in SAFETY]
+    failed = [one for one in results if one.status == "failed" and not _is_certain(one)]
     is_foreign = observed.evidence.recovery is not None  # this project's nodes do not depend on the lab
     limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
     late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
@@ -113,9 +114,16 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
         doubts.insert(0, Result(LAB, "inconclusive", slow))
     elif is_foreign:
         results.append(Result(LAB, "passed", late))
-    for result in failed if doubts else ():
+    may_lack_voters = any(one.expectation == MAJORITY and one.status == "inconclusive" for one in results)
+    for result in failed if doubts or may_lack_voters else ():
         result.status = "inconclusive"
     return [*doubts, *results]
+
+
+def _is_certain(failure: Result) -> bool:
+    """Whether the failure stands even if the lab stalled or a fault had no effect."""
+    has_crashed = any(isinstance(one, checker.NodeCrashed) for one in failure.findings)
+    return has_crashed or failure.expectation.partition(":")[0] in SAFETY
 
 
 def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
@@ -123,7 +131,10 @@ def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
     found = [*reach.declared(experiment, observed.seen, observed.faults)]
     if observed.limits:
         times_s = observed.began_s, observed.ended_s
-        phases = reach.incomplete_phases(observed.seen, *times_s, observed.evidence.forwards)
+        evidence = observed.evidence
+        phases = [*reach.incomplete_phases(observed.seen, *times_s, evidence.forwards)]
+        if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
+            phases += reach.divergence(observed.seen, observed.ended_s)
         found += [(name, False, why) for name, why in phases]
     return [Result(f"{reach.REACH}: {name}", "passed" if met else "inconclusive", why) for name, met, why in found]
 
@@ -157,8 +168,8 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
 def _majority(observed: Observed) -> Result | None:
     """Check for writes acknowledged without a quorum. Ambiguous responses prove nothing."""
     evidence, weighed = observed.evidence, observed.evidence.histories.weighed
-    seen = check_majority(evidence.histories.operations, observed.faults, evidence.nodes)
-    found = check_majority(weighed.operations, observed.faults, evidence.nodes)
+    seen = check_majority(evidence.histories.operations, observed.faults, evidence.nodes, evidence.formed_s)
+    found = check_majority(weighed.operations, observed.faults, evidence.nodes, evidence.formed_s)
     if seen and found and seen[0] == "failed" != found[0]:
         return Result(MAJORITY, "inconclusive", [*weighed.questions, *weighed.other_questions][0])
     return found and Result(MAJORITY, found.status, found.detail, findings=found.findings)

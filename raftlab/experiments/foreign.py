@@ -90,6 +90,7 @@ class ServerPlatform(LivePlatform):
         self._is_intact = not self.starts_nodes  # an error can abort the experiment at any time
         trial = begin(cluster, folder)
         self._forwards, self._proxy = trial.forwards, cluster.proxy if trial.uses_proxy else None
+        self.formed_s = 0.0 if self.behavior.ready or self._deployment.primary else None  # replicas never vote
         self.limits = Limits(
             warm_up_writes=WARM_UP_WRITES,
             warm_up_s=self.behavior.start_timeout_s,
@@ -290,6 +291,7 @@ class ServerPlatform(LivePlatform):
             forwards=self._forwards,
             primary=run.primary,
             allows_stale_reads=self.behavior.stale_reads,
+            formed_s=self.formed_s,
         )
 
     def late_s(self) -> dict[str, float]:

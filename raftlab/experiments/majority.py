@@ -7,7 +7,7 @@ from raftlab.actions import STOPS
 from raftlab.checker.finding_text import headline
 from raftlab.checker.findings import WriteWithoutQuorum
 from raftlab.checker.linearizability import Operation
-from raftlab.checker.words import counted
+from raftlab.checker.words import counted, listed
 from raftlab.experiments.targets import Fault
 
 ALONE_MIN = 3  # a node may have forwarded one or two writes to another node, as a client would
@@ -16,41 +16,79 @@ ALONE_MIN = 3  # a node may have forwarded one or two writes to another node, as
 class Outcome(NamedTuple):
     """The result of the check, and its evidence if it failed."""
 
-    status: Literal["passed", "failed"]
+    status: Literal["passed", "failed", "inconclusive"]
     detail: str
     findings: tuple[WriteWithoutQuorum, ...] = ()
 
 
-def check_majority(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Outcome | None:
-    """Find acknowledged writes that cannot have reached a majority.
+class Separation(NamedTuple):
+    """A fault that cut nodes off from every majority, and the writes that these nodes acknowledged during it.
 
-    Returns None if no fault cut a node off from every majority, or if the writes reached the other nodes anyway, for
-    example because the client program contacts a different node.
+    `has_rival`: a node that they could not reach also acknowledged a write. Any two quorums intersect, so this proves a
+    violation no matter which nodes vote.
     """
-    is_apart = False
-    alone: list[Operation] = []
-    for fault in faults:
-        during = list(_during(fault, operations))
-        for node in nodes:
-            unreachable = _unreachable(node, fault)
-            if fault.effect.state != "installed" or 2 * (len(nodes) - len(unreachable)) > len(nodes):
-                continue
-            is_apart = True
-            writes = [one for one in during if one.node == node and not one.changed_nothing]
-            values = {one.value for one in writes if one.op != "incr"}
-            for read in during:
-                if read.op == "get" and read.node in unreachable and read.output in values:
-                    return None
-            alone += writes
-    if not is_apart:
+
+    fault: Fault
+    writes: list[Operation]
+    has_rival: bool
+
+
+def check_majority(
+    operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str], formed_s: float | None = 0.0
+) -> Outcome | None:
+    """Find writes that were acknowledged without a quorum. Returns None if no fault has tested this.
+
+    All nodes count as voters from `formed_s` on, or never if it is None. Until then, one node may be the only voter.
+    """
+    found = _separations(operations, faults, nodes)
+    if not found:
         return None
+    proven = [one for one in found if one.has_rival or (formed_s is not None and one.fault.at_s >= formed_s)]
+    alone = [write for one in proven for write in one.writes]
+    if len(alone) >= ALONE_MIN:
+        finding = WriteWithoutQuorum(_acknowledged_by(alone), len(alone), min(alone, key=lambda one: one.end))
+        return Outcome("failed", headline(finding), (finding,))
+    alone = [write for one in found for write in one.writes]
     if not alone:
         return Outcome("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
         return Outcome("passed", f"only {counted(len(alone), 'write')} without a quorum: too few to prove a violation")
-    names = tuple(sorted({one.node for one in alone}))
-    finding = WriteWithoutQuorum(names, len(alone), min(alone, key=lambda one: one.end))
-    return Outcome("failed", headline(finding), (finding,))
+    what = (
+        f"{listed(_acknowledged_by(alone))} acknowledged {counted(len(alone), 'write')} without a majority of the nodes"
+    )
+    if formed_s is not None and found[-1].fault.at_s >= formed_s:
+        return Outcome("passed", f"{what} at first, but no longer once the cluster had formed")
+    return Outcome("inconclusive", f"{what}, which may not have been voters yet. Set `ready` in server.yaml.")
+
+
+def unconfirmed(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Fault | None:
+    """The fault to repeat on the fully formed cluster, if the result depends on which nodes were voters."""
+    outcome = check_majority(operations, faults, nodes, None)
+    if not outcome or outcome.status != "inconclusive":
+        return None
+    return max(_separations(operations, faults, nodes), key=lambda one: len(one.writes)).fault
+
+
+def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
+    return tuple(sorted({one.node for one in writes}))
+
+
+def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
+    """Empty if writes reached the other side all the same, for example because the client program asks another node."""
+    found = []
+    for fault in (one for one in faults if one.effect.state == "installed"):
+        unreachable = {node: _unreachable(node, fault) for node in nodes}
+        cut_off = [node for node in nodes if 2 * len(unreachable[node]) >= len(nodes)]
+        during = [*_during(fault, operations)] if cut_off else []
+        writes = {node: [one for one in during if one.node == node and not one.changed_nothing] for node in nodes}
+        for node in cut_off:
+            values = {one.value for one in writes[node] if one.op != "incr"}
+            if any(one.op == "get" and one.node in unreachable[node] and one.output in values for one in during):
+                return []
+        if cut_off:
+            has_rival = any(writes[node] and writes.get(other) for node in cut_off for other in unreachable[node])
+            found.append(Separation(fault, [one for node in cut_off for one in writes[node]], has_rival))
+    return found
 
 
 def _unreachable(node: str, fault: Fault) -> set[str]:

@@ -58,6 +58,7 @@ class Platform(Cluster):
     clock_error_s = 0.0  # how far the clients' clock can be ahead of `now_s`
     utc_offset_s: float = 0.0  # from `now_s` to Unix time
     is_raft = True  # whether Raft's rules apply to the nodes
+    formed_s: float | None = 0.0  # from when all nodes count as voters; None if unknown
     histories: Histories | None = None  # the client history, if it has already been checked
 
     def __enter__(self) -> Self:
@@ -113,6 +114,10 @@ class Platform(Cluster):
 
     def can_hold(self, fault: Fault) -> bool:  # noqa: ARG002
         return True
+
+    def all_operations(self) -> Sequence[Operation]:
+        """The whole history so far."""
+        return self.seen().operations
 
     def _injector(self, fault: Fault) -> Injector:
         return next(one for one in self.injectors if fault.step.action in one.actions)
@@ -179,6 +184,9 @@ class LivePlatform(Platform):
         operations = (*self._recent, *map(decode, text.split("\n")[:-1]))
         self._recent = [one for one in operations if one.call / 1e9 >= since_s]
         return self._recent
+
+    def all_operations(self) -> Sequence[Operation]:
+        return [*map(decode, self.history_since(0).split("\n")[:-1])]
 
     def record(self, observed: Observed) -> None:
         record.write(self.folder, self.experiment, observed, self.time_factor)

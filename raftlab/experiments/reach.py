@@ -1,10 +1,12 @@
 """Check that a run could have failed: it must complete every phase and reach every declared situation."""
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
 from raftlab.actions import STOPS
+from raftlab.checker.weigh import STATUS
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.experiment import HOLDS, Experiment
 from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
@@ -12,6 +14,7 @@ from raftlab.experiments.targets import Effect, Fault
 
 REACH = "reach"
 FAULTS = "faults"
+CONVERGED_S = 8.0  # after the clients have stopped writing; the final reads wait a little longer for a lagging node
 
 
 def as_observed(fault: Fault, seen: Seen) -> Fault:
@@ -19,15 +22,15 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
     begin_s, end_s = fault.acted_s
     if fault.step.action not in STOPS:
         return fault
+    # A client program may also report a definite failure when it cannot connect, so only HTTP proves a rejection.
+    responses = (one for one in seen.operations if one.result == "ok" or STATUS.match(one.answer))
     executed = [
-        one
-        for one in seen.operations
-        if one.node in fault.nodes and one.result == "ok" and begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s
+        one for one in responses if one.node in fault.nodes and begin_s <= one.call / 1e9 <= one.end / 1e9 <= end_s
     ]
     if not executed:
         return fault
     what = (
-        f"{listed(sorted({one.node for one in executed}))} executed {counted(len(executed), 'operation')} during the "
+        f"{listed(sorted({one.node for one in executed}))} answered {counted(len(executed), 'request')} during the "
         "fault. The client program must contact only the given node, and the node's command must start all of its "
         "processes"
     )
@@ -44,7 +47,11 @@ def without_effect(faults: Sequence[Fault]) -> list[str]:
 def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
     """For each of the experiment's situations, yield its name, whether it was reached, and the proof or a fix."""
     for name in experiment.situations:
-        found = proof(name, seen, faults)
+        # Each kind of step that waits for the situation must reach it. Of several equal steps, one is enough.
+        kinds = dict.fromkeys((step.action, step.target) for step in experiment.steps if step.until == name)
+        groups = [[one for one in faults if (one.step.action, one.step.target) == kind] for kind in kinds]
+        proofs = [proof(name, seen, group) for group in groups or [[*faults]]]
+        found = proofs[0] if all(proofs) else ""
         yield name, bool(found), found or _why_not(name, experiment, seen, faults)
 
 
@@ -76,3 +83,15 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
     written = {one.key for one in seen.acknowledged()}
     if unread := written - {one.key for one in reads}:
         yield "final_reads", f"{len(unread):,} of {counted(len(written), 'written key')} could not be read at the end."
+
+
+def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
+    """The result if nodes still disagree long after the last write. Permitted stale reads would hide such a loss."""
+    since_ns = max([ended_s * 1e9, *(one.end for one in seen.acknowledged())]) + CONVERGED_S * 1e9
+    values: dict[str, dict[str, object]] = defaultdict(dict)
+    for one in seen.operations:
+        if one.op == "get" and one.result == "ok" and one.call > since_ns:
+            values[one.key][one.node] = one.output
+    if key := next((key for key, found in values.items() if len({*found.values()}) > 1), None):
+        what = f"{listed(sorted(values[key]))} still disagree on key {key}, {CONVERGED_S:g} s after the last write"
+        yield "convergence", f"{what}. A node has lost data, or is far behind."

@@ -5,14 +5,19 @@ out, and reach.py reports the timeouts.
 """
 
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
+
+from msgspec import UNSET
+from msgspec.structs import replace
 
 from raft_zmq.errors import InvariantError
 from raftlab.experiments.expectations import RULES, Observed, Result, check, expected_values
-from raftlab.experiments.experiment import Experiment, length_s
+from raftlab.experiments.experiment import Experiment, Step, length_s
+from raftlab.experiments.majority import unconfirmed
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.situations import SITUATIONS, proof
+from raftlab.experiments.reach import as_observed
+from raftlab.experiments.situations import SITUATIONS, Seen, proof
 from raftlab.experiments.steps import POLL_S, play
 from raftlab.experiments.targets import Fault
 from raftlab.simulator.checker import ViolationError
@@ -50,9 +55,20 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
         effect = f": {fault.effect}" if fault.effect.what else ""
         say(f"{fault.end_s - began_s:5.1f} s  {fault.step.action} ended{effect}")
 
-    for wait_s in play(experiment.steps, platform, began_s, rng, begin, end):
-        platform.wait_until(platform.now_s() + wait_s)
-    platform.wait_until(max(began_s + length_s(experiment.steps), platform.now_s()) + COOL_DOWN_S)
+    def inject(steps: Sequence[Step], from_s: float) -> None:
+        for wait_s in play(steps, platform, from_s, rng, begin, end):
+            platform.wait_until(platform.now_s() + wait_s)
+        platform.wait_until(max(from_s + length_s(steps), platform.now_s()) + COOL_DOWN_S)
+
+    inject(experiment.steps, began_s)
+    if step := _step_to_confirm(platform):
+        say(
+            f"{platform.now_s() - began_s:5.1f} s  writes without a majority: The other nodes "
+            f"may not be voters yet. Repeating the step in {platform.limits.warm_up_s:g} s; `ready` avoids this wait."
+        )
+        platform.wait_until(platform.now_s() + platform.limits.warm_up_s)
+        platform.formed_s = platform.now_s()
+        inject([step], platform.formed_s)
     _wait(platform, lambda: _has_reached_the_rest(experiment, platform), platform.limits.hold_s)
     ended_s = platform.now_s()
     platform.stop_clients()
@@ -72,6 +88,15 @@ def _warm_up(platform: Platform) -> float:
     platform.wait_until(began_s)
     _wait(platform, lambda: sum(1 for _ in platform.seen().acknowledged()) >= limits.warm_up_writes, limits.warm_up_s)
     return max(began_s, platform.now_s())
+
+
+def _step_to_confirm(platform: Platform) -> Step | None:
+    """The step during which a node acknowledged writes on its own, if it may have been the only voter then."""
+    if platform.formed_s is not None:
+        return None
+    seen = Seen(platform.all_operations(), None)
+    fault = unconfirmed(seen.operations, [as_observed(one, seen) for one in platform.faults], platform.node_ids())
+    return fault and replace(fault.step, at=UNSET)
 
 
 def _has_reached_the_rest(experiment: Experiment, platform: Platform) -> bool:

@@ -13,6 +13,7 @@ import msgspec
 
 from raftlab.actions import ENDS_PROCESS, STOPS
 from raftlab.checker.words import counted, listed
+from raftlab.experiments.experiment import SHAPES
 from raftlab.experiments.targets import Fault
 from raftlab.history import SERVICE, Operation
 
@@ -78,7 +79,8 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
             return None
         writes = (one for one in seen.acknowledged(begin_s) if one.end / 1e9 >= won.at_s)
         return min(((one, won.node_id) for one in writes), key=lambda found: found[0].end, default=None)
-    windows = [(begin_s, end_s), *(_outage(seen, fault) if has_ended else ())]
+    # After the fault, another node may merely forward writes to the old leader.
+    windows = [*_outage(seen, fault)] if has_ended and begin_s == end_s else [(begin_s, end_s)]
     writes = (one for window in windows for one in seen.acknowledged(*window) if one.node not in fault.nodes)
     first = min((one for one in writes if not one.node.startswith(SERVICE)), key=lambda one: one.end, default=None)
     return (first, first.node) if first else None
@@ -128,25 +130,35 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     """A write that started just before the fault counts if the fault blocked it."""
     begin_s, end_s = fault.window_s
-    isolates_leader = fault.step.action == "partition" and fault.can_cause_failover
-    if not isolates_leader and not (fault.stops_majority and fault.step.action in (*STOPS, "partition")):
+    action, target = fault.step.action, fault.step.target
+    isolates_leader = action == "partition" and fault.can_cause_failover
+    if not isolates_leader and not (fault.stops_majority and action in (*STOPS, "partition") and target not in SHAPES):
         return ""
+    hits_minority = isolates_leader or (action, target) == ("partition", "all")
     # Clients that record no node send their writes to the leader.
     writes = (
-        one for one in seen.operations if one.is_write and (not isolates_leader or one.node in ("", *fault.nodes))
+        one for one in seen.operations if one.is_write and (not one.node or (one.node in fault.nodes) == hits_minority)
     )
     count = sum(begin_s - PENDING_S < one.call / 1e9 < end_s and one.end / 1e9 > begin_s for one in writes)
     return f"{counted(count, 'write')} attempted" if count else ""
 
 
-def _rollback(_: Seen, fault: Fault) -> str:
-    """If nothing was unsynced, recent syncs must show that the lab was watching the files that the nodes use."""
+def _rollback(seen: Seen, fault: Fault) -> str:
+    """Recent syncs or lost writes must show that the lab has watched the files in which the nodes keep their data."""
     if fault.step.action != "power_failure" or fault.effect.state != "installed":
         return ""
-    if fault.unsynced:
-        return f"{listed(sorted(fault.unsynced))} lost unsynced data"
     is_watched = any(at_s > fault.at_s - SYNCED_S for at_s in fault.synced_s.values())
+    if fault.unsynced and (is_watched or not _all_writes_survived(seen, fault)):
+        return f"{listed(sorted(fault.unsynced))} lost unsynced data"
     return f"{listed(fault.nodes)} had synced everything" if is_watched else ""
+
+
+def _all_writes_survived(seen: Seen, fault: Fault) -> bool:
+    """Whether reads found every earlier key, although the fault hit a majority."""
+    written = {one.key for one in seen.acknowledged(end_s=fault.at_s)}
+    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok" and one.key in written)
+    found = [one.output is not None for one in reads if one.call / 1e9 > fault.window_s[1]]
+    return fault.stops_majority and bool(found) and all(found)
 
 
 def _backlog(seen: Seen, fault: Fault) -> str:
@@ -193,7 +205,7 @@ class Situation(NamedTuple):
 
 _FAILOVER = (
     "If the server needs more time, increase `failover_timeout_s` in server.yaml. If it never fails over, add "
-    "`lacks: [failover]`."
+    "`lacks: [failover]`. If its nodes join as non-voters, set `ready`."
 )
 _SLOW = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
 
@@ -211,7 +223,7 @@ SITUATIONS = {
     "rollback": Situation(
         _rollback,
         "A power failure discards all unsynced data.",
-        "The lab saw neither unsynced data nor a sync. Configure the server to store its data in {data}, or add "
+        "The lab saw no sync, and no write was lost. Configure the server to store its data in {data}, or add "
         "`in_memory: true` to server.yaml.",
     ),
     "snapshot_catch_up": Situation(
@@ -237,6 +249,6 @@ def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
 
 def primaries(seen: Seen, since_s: float) -> list[str]:
     """The nodes that acknowledged their most recent write, among writes sent since `since_s`."""
-    writes = (one for one in seen.operations if one.is_write and one.call / 1e9 >= since_s)
+    writes = (one for one in seen.operations if not one.changed_nothing and one.call / 1e9 >= since_s)
     last = {one.node: one for one in sorted(writes, key=lambda one: one.call) if not one.node.startswith(SERVICE)}
     return sorted(node for node, one in last.items() if one.result == "ok")

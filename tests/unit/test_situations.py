@@ -7,6 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.facts import Histories
+from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.expectations import Evidence, Observed, check
 from raftlab.experiments.experiment import SITUATION_NAMES, Expectations, Experiment, Step
 from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, proof
@@ -41,7 +42,8 @@ def fault(action="pause", nodes=("n1",), target="leader", **fields):
     return Fault(Step(action=action, target=target), nodes, **({"unseats": True} | times | fields))
 
 
-MAJORITY = fault("kill", ("n2", "n3"), "majority", stops_majority=True)
+SPLIT = ("n2", "n3"), "majority"
+MAJORITY = fault("kill", *SPLIT, stops_majority=True)
 DELETED = fault("restart", acted_s=(10.0, 10.0))  # a pod, which Kubernetes starts again
 DOWN = get("n1", 11, result="fail")
 FOLLOWER = fault(target="follower", unseats=False)
@@ -53,7 +55,8 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("failover", fault(), [put("n2", 12)], [put("n2", 9.999), put("n2", 21), put("n2", 12, result="unknown")]),
         ("failover", fault("partition"), [put("n2", 12)], [put("n1", 12), put("service/db", 12), get("n2", 12)]),
         ("failover", fault(), [put("n2", 12)], [operation("cas", "n2", 12, output=False)]),
-        ("failover", fault("kill"), [DOWN, put("n2", 22)], [DOWN, get("n1", 21), put("n2", 22)]),
+        ("failover", fault("kill"), [DOWN, put("n2", 12)], [DOWN, put("n2", 22)]),  # n2 may forward it to n1
+        ("failover", DELETED, [DOWN, put("n2", 22)], [DOWN, get("n1", 21), put("n2", 22)]),
         ("failover", DELETED, [get("n1", 10.5), DOWN, put("n2", 12)], [get("n1", 10.5), put("n2", 10.6)]),
         (
             "old_leader_read",
@@ -77,6 +80,8 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("write_after_fault", fault(), [put("n1", 21)], [put("n1", 19, took_s=2)]),
         ("write_without_quorum", MAJORITY, [put("n1", 11, result="unknown")], [get("n1", 11), put("n1", 9.5)]),
         ("write_without_quorum", fault("partition"), [put("n1", 11, result="unknown")], [put("n2", 11)]),
+        ("write_without_quorum", MAJORITY, [put("n1", 11, result="fail")], [put("n2", 11, result="fail")]),
+        ("write_without_quorum", fault("partition", *SPLIT, stops_majority=True), [put("n1", 11)], [put("n2", 11)]),
         ("backlog", FOLLOWER, [put("n2", 15)] * 60, [put("n2", 15)] * 59),
         ("concurrent_writes", None, [put("n1", 1), put("n1", 1.005)], [put("n1", 1), put("n1", 1, key="other")]),
         ("read_after_write", None, [put("n1", 1), get("n1", 2)], [get("n1", 1), put("n1", 2)]),
@@ -96,6 +101,20 @@ def test_no_failover_unless_the_fault_hit_the_leader(injected):
 def test_failover_of_nodes_with_logs_needs_an_election(election, is_reached):
     seen = Seen([put("", 12), put("", 22)], [Election(*election, term=2)])
     assert bool(proof("failover", seen, [fault()])) == is_reached
+
+
+@pytest.mark.parametrize(("target", "is_reached"), [("all", True), ("ring", False), ("bridge", False)])
+def test_ring_and_bridge_leave_a_quorum(target, is_reached):
+    injected = fault("partition", NODES, target, stops_majority=True)
+    assert bool(proof("write_without_quorum", Seen([put("n1", 11)], None), [injected])) == is_reached
+
+
+@pytest.mark.parametrize(("output", "synced_s", "is_reached"), [("a", -60, False), (None, -60, True), ("a", 9, True)])
+def test_writes_that_survive_without_a_sync_are_stored_elsewhere(output, synced_s, is_reached):
+    """The data directory contains only an unsynced log of messages, for example."""
+    injected = fault("power_failure", NODES, "all", unsynced={"n1": synced_s}, synced_s={"n1": synced_s})
+    seen = Seen([put("n1", 5, value="a"), get("n1", 31, output=output)], None)
+    assert bool(proof("rollback", seen, [replace(injected, stops_majority=True)])) == is_reached
 
 
 def test_election_may_follow_the_restart_of_a_killed_leader():
@@ -146,11 +165,11 @@ def test_file_format_knows_each_situation():
     assert {*SITUATION_NAMES} == {*SITUATIONS}
 
 
-def judge(operations, faults=(), forwards=False, **fields):
+def judge(operations, faults=(), evidence=(), **fields):
     """What did not pass. The first step began at 10 s, and the final reads at 30 s."""
     steps = tuple(one.step for one in faults)
     experiment = Experiment(**({"name": "mine", "lesson": "-", "steps": steps, "expect": Expectations()} | fields))
-    evidence = Evidence(histories=Histories(operations), recovery=("passed", ""), nodes=NODES, forwards=forwards)
+    evidence = Evidence(histories=Histories(operations), nodes=NODES, **({"recovery": ("passed", "")} | dict(evidence)))
     results = check(experiment, Observed(evidence, faults, 10.0, 30.0, limits=Limits()))
     return {one.expectation: (one.status, one.detail) for one in results if one.status != "passed"}
 
@@ -166,6 +185,7 @@ COMPLETE = [put("n1", 5), get("n1", 31)]
         ([put("n1", 5), get("n1", 29), get("n1", 31, result="unknown")], ["reach: final_reads"]),
         ([*COMPLETE, put("n1", 30.1), put("n2", 30.2)], ["reach: one_primary"]),
         ([*COMPLETE, put("n1", 30.1), put("n2", 30.2), put("n1", 30.3, result="fail")], []),
+        ([*COMPLETE, put("n1", 30.1), operation("cas", "n2", 30.2, output=False)], []),  # a replica can compare
     ],
 )
 def test_each_phase_must_complete(operations, missed):
@@ -173,7 +193,7 @@ def test_each_phase_must_complete(operations, missed):
 
 
 def test_nodes_that_forward_writes_are_no_split_brain():
-    assert not judge([*COMPLETE, put("n1", 30.1), put("n2", 30.2)], forwards=True)
+    assert not judge([*COMPLETE, put("n1", 30.1), put("n2", 30.2)], evidence={"forwards": True})
 
 
 @pytest.mark.parametrize(
@@ -196,7 +216,41 @@ def test_paused_node_that_responds_was_not_paused():
     assert judge(writes, [paused])["writes_need_majority"][0] == "failed"
     ((name, (status, detail)),) = judge([*writes, get("n2", 15, key="other")], [paused]).items()
     assert (name, status) == ("faults", "inconclusive")
-    assert detail.startswith("pause: n2 executed 1 operation during the fault.")
+    assert detail.startswith("pause: n2 answered 1 request during the fault.")
+
+
+@pytest.mark.parametrize(
+    ("answer", "missed"), [("status 421", "faults"), ("connection refused", "writes_need_majority")]
+)
+def test_paused_node_that_rejects_a_request_was_not_paused(answer, missed):
+    writes = [*COMPLETE, *(put("n1", at_s) for at_s in (11, 12, 13)), get("n2", 15, result="fail", answer=answer)]
+    assert [*judge(writes, [fault("pause", *SPLIT, stops_majority=True)])] == [missed]
+
+
+def test_step_must_reach_its_own_situation():
+    first = replace(FOLLOWER, step=Step(action="pause", target="follower"))
+    second = Fault(Step(action="delay", until="write_during_fault"), ("n2",), at_s=21.0, acted_s=(21.0, 25.0))
+    assert [*judge([*COMPLETE, put("n2", 15)], [first, second])] == ["reach: write_during_fault"]
+    assert not judge([*COMPLETE, put("n2", 22)], [first, second])
+
+
+def test_crash_fails_even_if_it_left_the_fault_without_effect():
+    crashed = {"recovery": ("failed", "n1 exited with code 2"), "findings": (NodeCrashed("n1", 2),)}
+    found = judge(COMPLETE, [fault(effect=Effect("skipped", "n1 did not run"))], crashed)
+    assert found["works_again"][0] == "failed"
+
+
+@pytest.mark.parametrize(
+    ("reads", "missed"),
+    [
+        ([get("n2", 31, output=None)], []),  # it may only lag
+        ([get("n2", 31, output=None), get("n2", 40, output="a")], []),
+        ([get("n2", 31, output=None), get("n2", 40, output=None)], ["reach: convergence"]),
+    ],
+)
+def test_replica_that_never_catches_up_does_not_pass_as_stale(reads, missed):
+    operations = [put("n1", 5, value="a"), *reads, get("n1", 40, output="a")]
+    assert [*judge(operations, evidence={"allows_stale_reads": True})] == missed
 
 
 def test_one_of_several_equal_steps_is_enough():
