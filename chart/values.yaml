@@ -1,58 +1,60 @@
-# All values of the chart. Helm rejects unknown names and invalid values (values.schema.json).
+# Default values for the chart. Helm rejects unknown names and invalid values (see values.schema.json).
 
-# Replacements for the chart's name, and for the common start of all object names
+# Override the chart's name, and the prefix of all object names
 nameOverride: ""
 fullnameOverride: ""
 
 # Number of nodes. Three nodes tolerate one failure, and five nodes tolerate two.
 replicas: 3
 
-# Whether to run `raftctl init` and the test client after the installation. Set this to false to restore a backup. With
-# GitOps or `helm template`, set it to false once the cluster runs, so that losing all disks cannot start a new one.
+# Whether to run `raftctl init` and the test client after installation. Set this to false to restore a backup. With
+# GitOps or `helm template`, set it to false once the cluster is running, so that losing all disks cannot bootstrap a
+# new one.
 startCluster: true
 
 image:
-  # The registry of a cluster that `make lab` created. For other clusters, `make publish REGISTRY=…` pushes the images
-  # to your registry and packages a chart that uses it. May be empty.
+  # The default is the registry in a cluster created by `make lab`. For other clusters, `make publish REGISTRY=…` pushes
+  # the images to your registry and packages a chart that uses it. May be empty.
   registry: localhost:5001
-  # Tag of both images (default: the appVersion of the chart)
+  # Tag of both images (default: the chart's appVersion)
   tag: ""
-  # Always, because each build of the lab reuses the tag. A published chart has IfNotPresent.
+  # Always, because each lab build reuses the tag. A published chart uses IfNotPresent.
   pullPolicy: Always
-  # Names of the Secrets with the registry's password
+  # Names of the Secrets that hold the registry credentials
   pullSecrets: []
   server:
     repository: raft-zmq-server
-    # Digest that pins the image, for example sha256:4bc4… A digest after the tag (1.2.3@sha256:…) means the same.
+    # Digest that pins the image, for example sha256:4bc4… A digest after the tag (1.2.3@sha256:…) is equivalent.
     digest: ""
   client:
     repository: raft-zmq-client
     digest: ""
 
-# Settings of the nodes, for example `log_level: debug`. `raft-node --help` lists them with their defaults.
+# Node settings, for example `log_level: debug`. `raft-node --help` lists them with their defaults.
 raft: {}
 
 auth:
-  # curve: nodes encrypt all connections and accept only known keys. none: no encryption and no keys, for experiments.
+  # curve: nodes encrypt all connections and accept only known keys. none: no encryption or authentication, for
+  # experiments only.
   mode: curve
   # Name of a Secret with the key `cluster.secret`, a random string of at least 32 characters (default: the chart
   # creates one)
   existingSecret: ""
-  # Accepted clients by name. The role is admin, read-write, read-only, or none to revoke the client. Running nodes
+  # Authorized clients, by name. The role is admin, read-write, read-only, or none to revoke the client. Running nodes
   # apply changes within two minutes.
   clients:
     lab:
       role: admin
 
-# Volume of each node
+# Each node's persistent volume
 storage:
   size: 2Gi
-  # Storage class, or "-" for volumes without a class (default: the default class of the Kubernetes cluster)
+  # Storage class, or "-" for volumes without a class (default: the cluster's default class)
   className: ""
 
-# Regular backups to a volume of their own, which stays after `helm uninstall`
+# Scheduled backups to a separate volume, which survives `helm uninstall`
 backup:
-  # When to save the data, as a cron schedule in UTC, for example "0 3 * * *" (default: never)
+  # Cron schedule in UTC, for example "0 3 * * *" (default: no backups)
   schedule: ""
   # Number of backups to keep
   keep: 7
@@ -64,8 +66,8 @@ service:
   type: ClusterIP
   annotations: {}
 
-# CPU and memory of each node. A quota can require all four values. A node uses less than two CPUs. With a lower limit,
-# the leader can send heartbeats late and lose its leadership, even if it has only a few clients.
+# CPU and memory for each node. A ResourceQuota may require all four values. A node uses less than two CPUs. With a
+# lower limit, throttling can delay heartbeats and cost the leader its leadership, even with only a few clients.
 resources:
   requests:
     cpu: 100m
@@ -78,8 +80,8 @@ resources:
 securityContext:
   userId: 10001
 
-# An upgrade is rejected while a node is missing that it would replace after a ready one. To repair that node by the
-# upgrade, name its pod here, for example raft-1.
+# An upgrade is rejected if it would replace a ready node while another node is still down. If that node needs the
+# upgrade to become ready, name its pod here, for example raft-1.
 upgradeWithout: ""
 
 # Metadata and scheduling of all pods: nodes, jobs, backups, the test client and `helm test`
@@ -89,7 +91,7 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# Only for the pods of the nodes, each as in the Kubernetes API
+# For the node pods only; each is passed through to the Kubernetes API
 affinity: {}
 terminationGracePeriodSeconds: 15
 minReadySeconds: 2
@@ -101,20 +103,20 @@ extraInitContainers: []
 extraContainers: []  # a node's memory limit counts only its own container
 
 # Timing of the nodes' probes, for example `livenessProbe: {failureThreshold: 12}`. By default, a node has 10 minutes to
-# start, is restarted after 30 s without a response, and leaves the Service after 4 s without being ready.
+# start, is restarted after 30 s without a response, and is removed from the Service after being unready for 4 s.
 startupProbe: {}
 livenessProbe: {}
 readinessProbe: {}
 
 networkPolicy:
   enabled: true
-  # NetworkPolicy peers that may connect to the client port. The client pod, and pods of this namespace with the label
+  # NetworkPolicy peers that may connect to the client port. The client pod, and pods in this namespace with the label
   # `raft-client: "true"` (`<name>-client` for another release name), may always connect.
   clients: []
   # NetworkPolicy peers that may connect to the HTTP port (default: all)
   http: []
 
-# For the Prometheus Operator: a ServiceMonitor, alert rules, and a dashboard for Grafana
+# For the Prometheus Operator: a ServiceMonitor, alerting rules, and a Grafana dashboard
 monitoring:
   enabled: false
   # Labels by which your Prometheus selects them, for example `release: prometheus`
@@ -128,7 +130,7 @@ client:
   name: ""
   # Name of the client in auth.clients
   keyName: lab
-  # HTTP port for the progress of the run
+  # HTTP port that reports the run's progress
   port: 8081
   # Arguments of `python -m client`. With this history file, a second container prints the history.
   args: [run, --config, /etc/raft-client/client.yaml, --history, /history/history.jsonl]

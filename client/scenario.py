@@ -179,7 +179,7 @@ class Scenario:
         if not plan.kill_leader:
             return
         before = self.client.status()
-        title = f"kill the leader {before.node_id} while {plan.burst_clients} clients are running"
+        title = f"kill the leader {before.node_id} while {plan.burst_clients} clients run"
         with self.log.step(title, f"a leader in a term after {before.term}, and continued operations") as step:
             counts = self._run_clients_during(plan.kill_leader, before.node_id)
             after = self.client.status()

@@ -1,6 +1,6 @@
 ---
-# `-e backup=monday.backup` names the file.
-- name: Save the data
+# Specify the file with `-e backup=monday.backup`.
+- name: Back up the data
   hosts: localhost
   gather_facts: false
   strategy: linear
@@ -15,7 +15,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined and kube_context is not defined
 
-    - name: Save the data
+    - name: Back up the data
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/operations"
         tasks_from: backup

@@ -30,7 +30,7 @@
         tasks_from: push
       when: lab_platform_used != "local"
 
-    - name: Explain the empty step
+    - name: Explain why the step is skipped
       ansible.builtin.debug:
-        msg: Local nodes need no images.
+        msg: Local nodes do not need images.
       when: lab_platform_used == "local" and "build" in ansible_run_tags

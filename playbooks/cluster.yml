@@ -24,13 +24,13 @@
         name: "{{ lab_roles }}/kind_cluster"
       when: lab_platform_used == "kind"
 
-    - name: Create the namespace of the lab  # the default of the context, so `helm install` needs it
+    - name: Create the lab's namespace  # the context's default, which `helm install` needs
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/raft_release"
         tasks_from: namespace
       when: raft_release_new_cluster and not ansible_check_mode
 
-    - name: Explain the empty step
+    - name: Explain why the step is skipped
       ansible.builtin.debug:
-        msg: The platform {{ lab_platform_used }} needs no kind cluster.
+        msg: The {{ lab_platform_used }} platform does not need a kind cluster.
       when: lab_platform_used != "kind" and "cluster" in ansible_run_tags

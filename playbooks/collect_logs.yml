@@ -14,13 +14,13 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Collect the logs and the state of the cluster
+    - name: Collect the logs and the cluster state
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/logs"
       when: not ansible_check_mode
 
     - name: Describe the change
       ansible.builtin.debug:
-        msg: "Would copy the logs to a new folder in {{ lab_artifacts_dir }}."
+        msg: "Would copy the logs to a new directory in {{ lab_artifacts_dir }}."
       changed_when: true
       when: ansible_check_mode

@@ -30,15 +30,15 @@
         name: "{{ lab_roles }}/local_cluster"
       when: lab_platform_used == "local"
 
-    - name: Forget the pass of an earlier run
+    - name: Discard the previous run's pass
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/validate"
         tasks_from: forget
       when: not lab_is_up_to_date
 
-    - name: Explain why the client does not run
+    - name: Explain why the client is skipped
       ansible.builtin.debug:
         msg: >-
-          The nodes are up to date and have passed. To test them again, add
-          `--tags scenario,collect_logs,validate`.
+          The nodes are up to date and have already passed the tests. To test them again, add `--tags
+          scenario,collect_logs,validate`.
       when: lab_has_passed

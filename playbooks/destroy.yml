@@ -15,7 +15,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Check that the lab is no cluster of a stopped Docker
+    - name: Check that the lab is not a kind cluster in a stopped Docker
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/kind_cluster"
         tasks_from: check_absent
@@ -50,19 +50,19 @@
         tasks_from: remove
       when: lab_platform_used == "kind"
 
-    - name: Remove the registry  # after the cluster, because its label names the owner of the lab
+    - name: Remove the registry  # after the cluster, because its label identifies the lab's owner
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/registry"
         tasks_from: remove
       when: lab_platform_used == "kind"
 
-    - name: Remove the network of kind
+    - name: Remove kind's network
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/kind_cluster"
         tasks_from: remove_network
       when: lab_platform_used == "kind"
 
-    - name: Name the labs whose folder is not visible
+    - name: List the labs whose directory is not visible
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/lab_platform"
         tasks_from: name_abandoned
@@ -70,6 +70,6 @@
 
     - name: Describe the change
       ansible.builtin.debug:
-        msg: "Would remove the nodes, data and images of the lab on {{ lab_platform_used }}."
+        msg: "Would remove the lab's nodes, data and images on {{ lab_platform_used }}."
       changed_when: true
       when: ansible_check_mode

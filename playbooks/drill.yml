@@ -14,7 +14,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Prepare the situation, and show what an operator sees
+    - name: Set up the problem, and show what an operator sees
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/drill"
       when: not ansible_check_mode

@@ -13,7 +13,7 @@
       ansible.builtin.assert:
         that: lab_unknown_tags | length == 0
         fail_msg: >-
-          No step has the tag {{ lab_unknown_tags | join(' or ') }}. The tags are {{ lab_steps | join(', ') }}.
+          Unknown tag: {{ lab_unknown_tags | join(' or ') }}. The valid tags are {{ lab_steps | join(', ') }}.
         quiet: true
       vars:
         lab_unknown_tags: "{{ ansible_run_tags | reject('in', lab_steps + ['all', 'always', 'tagged', 'untagged']) }}"
@@ -24,7 +24,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Check that the folder for the logs is free
+    - name: Check that the log directory is unused
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/logs"
         tasks_from: check.yml

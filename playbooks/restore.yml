@@ -1,5 +1,5 @@
 ---
-# `-e backup=monday.backup -e lab_namespace=restored` creates a cluster with this data in that namespace.
+# `-e backup=monday.backup -e lab_namespace=restored` restores the backup into a new cluster in that namespace.
 - name: Restore a backup
   hosts: localhost
   gather_facts: false

@@ -14,7 +14,7 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Forget the pass of an earlier run
+    - name: Discard the previous run's pass
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/validate"
         tasks_from: forget

@@ -1,5 +1,5 @@
 ---
-# Uses the chart and the newest images of this checkout, and the values in `lab_chart_values`.
+# Uses this checkout's chart and latest images, and the values in `lab_chart_values`.
 - name: Upgrade the release
   hosts: localhost
   gather_facts: false

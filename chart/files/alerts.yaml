@@ -1,9 +1,9 @@
-# Alert rules for Prometheus, for a scrape job named raft. The chart uses them with the names of its release.
-# If one Prometheus watches several clusters, each needs a label of its own, `cluster` or `namespace`.
+# Prometheus alerting rules for a scrape job named raft. The chart adapts them to its release. If one Prometheus
+# monitors several clusters, give each a distinct `cluster` or `namespace` label.
 groups:
   - name: raft
     rules:
-      # These two series remember a cluster that Prometheus no longer finds: Kubernetes lists no pods that are gone.
+      # These two series remember a cluster that Prometheus can no longer discover because its pods are gone.
       - record: raft:seen_timestamp_seconds:max
         expr: >-
           max by (cluster, namespace, job)
@@ -13,7 +13,7 @@ groups:
           max by (cluster, namespace, job)
           (raft_backup_timestamp_seconds{job="raft"}
           or last_over_time(raft:backup_timestamp_seconds:max{job="raft"}[1d]))
-      # A cluster that is gone for 30 days counts as removed.
+      # A cluster that has been gone for 30 days counts as removed.
       - alert: RaftNoLeader
         expr: >-
           max by (cluster, namespace)
@@ -32,14 +32,14 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: If one more voter fails, the cluster loses its quorum.
+          summary: If one more voter fails, the cluster loses quorum.
       - alert: RaftVoterMissing
         expr: max by (cluster, namespace) (raft_voters_silent{job="raft"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "Voters that do not respond to the leader: {{ $value }}."
+          summary: "Voters not responding to the leader: {{ $value }}."
       - alert: RaftNodeBehind
         expr: >-
           raft_ready{job="raft"} == 0
@@ -56,35 +56,35 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "A sync on {{ $labels.instance }} takes {{ $value | humanizeDuration }}. Each write waits for one."
+          summary: "Syncs on {{ $labels.instance }} take {{ $value | humanizeDuration }}. Every write waits for a sync."
       - alert: RaftDataDeleted
         expr: raft_disk{job="raft", raft_disk="deleted"} == 1
         labels: {severity: critical}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "The data directory of {{ $labels.instance }} was deleted. Its data is only in memory."
+          summary: "The data directory of {{ $labels.instance }} was deleted. Its data exists only in memory."
       - alert: RaftDiskNearlyFull
         expr: raft_disk_free_bytes{job="raft"} / raft_disk_bytes{job="raft"} < 0.1
         for: 1m
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free space."
+          summary: "The disk on {{ $labels.instance }} has {{ $value | humanizePercentage }} free space."
       - alert: RaftMemoryNearlyFull
         expr: raft_memory_bytes{job="raft"} / (raft_memory_limit_bytes{job="raft"} > 0) > 0.65
         for: 1m
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its memory limit."
       - alert: RaftFrequentElections
         expr: sum by (cluster, namespace) (increase(raft_elections_total{job="raft"}[10m])) > 5
         labels: {severity: warning}
         annotations:
           runbook: docs/operations.md#react-to-an-alert
           summary: "{{ $value | humanize }} elections in ten minutes. Each one briefly blocks writes."
-      # Weekly backups need eight days. The chart sets the number of days that fits its schedule, and
-      # expects this rule at the end.
+      # Eight days suits weekly backups. The chart adjusts the number to its schedule, and expects this rule to come
+      # last.
       - alert: RaftBackupTooOld
         expr: >-
           time() - max by (cluster, namespace) (raft:backup_timestamp_seconds:max{job="raft"}) > 8 * 86400

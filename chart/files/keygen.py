@@ -1,4 +1,4 @@
-"""Give the Secret named in the argument a random cluster secret, unless it has one. Runs in a pod."""
+"""Populate the Secret named in the argument with a random cluster secret, unless it has one. Runs in a pod."""
 
 import json
 import os

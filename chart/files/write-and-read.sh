@@ -1,4 +1,4 @@
-# The test of `helm test`. The write waits for a leader, because `helm template` starts this pod together with the nodes.
+# Run by `helm test`. The write waits for a leader, because `helm template` starts this pod together with the nodes.
 value=$(cat /proc/sys/kernel/random/uuid)
 raftctl --timeout-s 60 put helm-test "$value" || { raftctl status; exit 1; }
 raftctl status

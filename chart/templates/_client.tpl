@@ -1,8 +1,8 @@
 {{/*
 Whether the release contains the client pod. Kubernetes cannot change or restart a finished pod, and `helm upgrade --wait`
 would wait forever for it to become ready. An upgrade therefore removes a pod that has finished or would change. It creates
-the pod only together with its Service, so that the client does not run again with every second upgrade. A release that is
-installed for a backup gets the Service alone, because the client would write its own keys to the restored data.
+the pod only together with its Service, so that the client does not run again on every other upgrade. A release that is
+installed to restore a backup gets only the Service, because the client would write its own keys to the restored data.
 */}}
 {{- define "raft.clientRuns" -}}
 {{- $live := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) | default dict -}}
@@ -13,7 +13,7 @@ installed for a backup gets the Service alone, because the client would write it
 {{- if and .Values.client.enabled (or $first (and $same $active)) }}yes{{ end -}}
 {{- end -}}
 
-{{/* Changes with the spec of the client pod. Its labels and annotations can change in place. */}}
+{{/* Changes whenever the client pod's spec does. Its labels and annotations can be updated in place. */}}
 {{- define "raft.clientChecksum" -}}
 {{- $shared := include "raft.pod" (dict "root" . "component" "client") | fromYaml -}}
 {{- print (toJson $shared.spec) (include "raft.clientSpec" .) | sha256sum -}}
@@ -23,9 +23,9 @@ installed for a backup gets the Service alone, because the client would write it
 {{- define "raft.clientSpec" -}}
 {{- $container := dict "root" . "image" "client" "resources" .Values.client.resources -}}
 restartPolicy: Never
-terminationGracePeriodSeconds: 0  # the name is free at once for another installation
+terminationGracePeriodSeconds: 0  # frees the name immediately for a reinstall
 {{- if eq .Values.auth.mode "curve" }}
-# Only this container sees the cluster secret. It writes client.yaml with the addresses of the nodes and the client's keys.
+# Only this container sees the cluster secret. It writes client.yaml with the node addresses and the client's keys.
 {{- end }}
 initContainers:
   - {{- include "raft.container" (set $container "name" "config") | nindent 4 }}

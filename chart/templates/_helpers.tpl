@@ -1,11 +1,11 @@
-{{/* Short name of the chart, at most 63 characters as a label allows. */}}
+{{/* Short name of the chart, truncated to the 63 characters that a label allows. */}}
 {{- define "raft.name" -}}
 {{- default .Chart.Name .Values.nameOverride | trunc 63 | trimSuffix "-" -}}
 {{- end -}}
 
 {{/*
-Name of the StatefulSet and start of all other names: the release name, followed by the chart name unless it contains it.
-The limit of 40 characters leaves space for "-headless" and the pod number in a DNS label.
+Name of the StatefulSet and prefix of all other names: the release name, plus the chart name unless it already contains it.
+The limit of 40 characters leaves room for "-headless" and the pod ordinal in a DNS label.
 */}}
 {{- define "raft.fullname" -}}
 {{- if .Values.fullnameOverride -}}
@@ -31,7 +31,7 @@ The limit of 40 characters leaves space for "-headless" and the pod number in a 
 {{- default (ternary "client" (printf "%s-client" $name) (eq $name "raft")) .Values.client.name -}}
 {{- end -}}
 
-{{/* Accepted clients. Values of an older release (--reuse-values) have no list; then only the test client is accepted. */}}
+{{/* Authorized clients. An older release's values (--reuse-values) have no list, which authorizes only the test client. */}}
 {{- define "raft.clients" -}}
 {{- if hasKey .Values.auth "clients" -}}
 {{- .Values.auth.clients | default dict | toYaml -}}
@@ -40,7 +40,7 @@ The limit of 40 characters leaves space for "-headless" and the pod number in a 
 {{- end -}}
 {{- end -}}
 
-{{/* Labels for selectors, the same in all chart versions because selectors cannot change. Takes (list root component). */}}
+{{/* Selector labels, identical in all chart versions because selectors are immutable. Takes (list root component). */}}
 {{- define "raft.selectorLabels" -}}
 {{- $root := index . 0 -}}
 app.kubernetes.io/name: {{ include "raft.name" $root | quote }}
@@ -64,7 +64,7 @@ namespace: {{ quote (index . 0).Release.Namespace }}
 labels: {{- include "raft.labels" . | nindent 2 }}
 {{- end -}}
 
-{{/* A size such as 2Gi, or a number of bytes, as a string. int64 prevents an exponent. */}}
+{{/* A size such as 2Gi, or a number of bytes, as a string. int64 avoids scientific notation. */}}
 {{- define "raft.quantity" -}}{{ ternary . (int64 .) (kindIs "string" .) | quote }}{{- end -}}
 
 {{/* Storage class of a volume claim. As in other charts, "-" selects volumes that have no class. */}}
@@ -75,16 +75,16 @@ labels: {{- include "raft.labels" . | nindent 2 }}
 {{/* Label of the pods that the NetworkPolicy allows to connect to the client port. */}}
 {{- define "raft.clientLabel" -}}{{ include "raft.fullname" . }}-client{{- end -}}
 
-{{/* Rule of a NetworkPolicy that allows connections to the DNS. */}}
+{{/* NetworkPolicy rule that allows DNS lookups. */}}
 {{- define "raft.dnsRule" -}}
 - ports:
     - {port: 53, protocol: UDP}
     - {port: 53, protocol: TCP}
-    - {port: 5353, protocol: UDP}  # of the DNS pods of OpenShift
+    - {port: 5353, protocol: UDP}  # OpenShift's DNS pods
     - {port: 5353, protocol: TCP}
 {{- end -}}
 
-{{/* Domain of the Services. The DNS search path of each pod adds the domain of the Kubernetes cluster. */}}
+{{/* Domain of the Services. Each pod's DNS search path appends the cluster domain. */}}
 {{- define "raft.domain" -}}{{ .Release.Namespace }}.svc{{- end -}}
 
 {{/*
@@ -110,7 +110,7 @@ Whether `lookup` works. Without a connection, as in `helm template` and Argo CD,
 {{- lookup "apps/v1" "StatefulSet" .Release.Namespace (include "raft.fullname" .) | default dict | toJson -}}
 {{- end -}}
 
-{{/* Number of nodes. The number set by `kubectl scale` stays until an upgrade changes the value `replicas`. */}}
+{{/* Number of nodes. A count set by `kubectl scale` persists until an upgrade changes `replicas`. */}}
 {{- define "raft.replicas" -}}
 {{- $live := include "raft.live" . | fromJson -}}
 {{- $asked := toString (int .Values.replicas) -}}
@@ -121,7 +121,7 @@ Whether `lookup` works. Without a connection, as in `helm template` and Argo CD,
 {{/*
 Path of the readiness probe. A rolling update replaces the next pod when the previous one is ready, and a ready node needs a
 leader. Without a ready majority, or with the other protocol of releases without the annotation, there is no leader until all
-pods are replaced. Then nodes are ready without a leader for ten minutes. The next upgrade ends this.
+pods are replaced. In that case, nodes count as ready without a leader for ten minutes, or until the next upgrade.
 */}}
 {{- define "raft.readiness" -}}
 /readyz
@@ -134,7 +134,7 @@ pods are replaced. Then nodes are ready without a leader for ten minutes. The ne
 {{- end -}}
 {{- end -}}
 
-{{/* Value of the setting `members`: id=host:peer_port:client_port,… Stopped nodes (0 pods) need it when they start again. */}}
+{{/* Value of the `members` setting: id=host:peer_port:client_port,… A release scaled to 0 still needs it in order to restart. */}}
 {{- define "raft.members" -}}
 {{- $members := list -}}
 {{- range $i := until (int (include "raft.replicas" . | int | default .Values.replicas)) -}}
@@ -174,13 +174,13 @@ can still contain them. null means the default. toJson keeps the format of numbe
 {{- end }}
 {{- end -}}
 
-{{/* Whether the chart may start the Raft cluster. Values of older releases do not say it. */}}
+{{/* Whether the chart may bootstrap the Raft cluster. Older releases' values lack this setting. */}}
 {{- define "raft.startsCluster" -}}
 {{- if ne (toString .Values.startCluster) "false" }}yes{{ end -}}
 {{- end -}}
 
 {{/*
-Whether the Raft cluster has been started. An upgrade must never start another one, because this would hide the loss of
+Whether the Raft cluster has been bootstrapped. An upgrade must never bootstrap again, because this would hide the loss of
 a majority of the disks.
 */}}
 {{- define "raft.formed" -}}
@@ -195,7 +195,7 @@ a majority of the disks.
 {{- end -}}
 
 {{/*
-Numbers of the nodes that have a volume, as a JSON list. `helm uninstall` and `kubectl scale` keep the volumes. Always [] for
+Ordinals of the nodes that have a volume, as a JSON list. `helm uninstall` and `kubectl scale` keep the volumes. Always [] for
 `helm template`.
 */}}
 {{- define "raft.volumes" -}}

@@ -6,7 +6,7 @@ name (of a pod that is not a template).
 {{- define "raft.pod" -}}
 {{- $root := .root -}}
 {{- $values := $root.Values -}}
-{{- /* The labels of a template have no chart version, which would replace the pods in every upgrade. */ -}}
+{{- /* Pod templates omit the chart version label, which would otherwise replace the pods on every upgrade. */ -}}
 {{- $labels := include (ternary "raft.labels" "raft.selectorLabels" (hasKey . "name")) (list $root .component) | fromYaml -}}
 metadata:
   {{- with .name }}
@@ -21,7 +21,7 @@ spec:
   serviceAccountName: {{ include (ternary "raft.keygen" "raft.fullname" (hasKey . "token")) $root | quote }}
   automountServiceAccountToken: {{ hasKey . "token" }}
   enableServiceLinks: false
-  # The level `restricted` of the Pod Security Standards. int64 prevents an exponent in large IDs.
+  # Meets the `restricted` Pod Security Standard. int64 avoids scientific notation in large IDs.
   securityContext:
     runAsNonRoot: true
     {{- with $values.securityContext.userId }}
@@ -53,7 +53,7 @@ imagePullPolicy: {{ quote .root.Values.image.pullPolicy }}
 {{- if hasKey . "resources" }}
 resources: {{- toYaml .resources | nindent 2 }}
 {{- else }}
-resources:  # requests and limits, so that every quota accepts the pod
+resources:  # both requests and limits, to satisfy any ResourceQuota
   requests: {cpu: 50m, memory: 64Mi}
   limits: {cpu: "1", memory: 128Mi}
 {{- end }}
@@ -65,8 +65,8 @@ securityContext:
 {{- end -}}
 
 {{/*
-Reference of an image. Takes (list root "server") or (list root "client"). Two images cannot have the same digest, so a
-digest in the shared tag is that of the server.
+Image reference. Takes (list root "server") or (list root "client"). Two images cannot have the same digest, so a
+digest in the shared tag applies to the server image.
 */}}
 {{- define "raft.image" -}}
 {{- $root := index . 0 -}}

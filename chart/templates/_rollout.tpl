@@ -1,4 +1,4 @@
-{{/* Changes if and only if an upgrade replaces the pods of the nodes. */}}
+{{/* Changes if and only if an upgrade replaces the node pods. */}}
 {{- define "raft.podsHash" -}}
 {{- $statefulSet := include (print .Template.BasePath "/statefulset.yaml") . | fromYaml -}}
 {{- toJson $statefulSet.spec.template | sha256sum -}}
@@ -18,7 +18,7 @@
 {{- end -}}
 
 {{/*
-Fails if an upgrade would stop a ready node while a lower one is missing, because Kubernetes replaces the highest pod first.
+Fails if an upgrade would stop a ready node while one with a lower ordinal is down, as Kubernetes starts with the highest.
 Without a ready majority, an upgrade is a repair and replaces all pods.
 */}}
 {{- define "raft.checkRollout" -}}
@@ -32,7 +32,7 @@ Without a ready majority, an upgrade is a repair and replaces all pods.
 {{- if hasKey $ready $pod -}}
 {{- $next = default $pod $next -}}
 {{- else if and $next (ne $pod (default "" $.Values.upgradeWithout)) -}}
-{{- fail (printf "%s is not ready, and this upgrade would stop %s first. Wait until `kubectl -n %s rollout status statefulset/%s` ends. If %s needs this upgrade to get ready, add `--set upgradeWithout=%s`: clients may then wait until %s is back." $pod $next $.Release.Namespace (include "raft.fullname" $) $pod $pod $next) -}}
+{{- fail (printf "%s is not ready, and this upgrade would stop %s first. Wait until `kubectl -n %s rollout status statefulset/%s` completes. If %s needs this upgrade to become ready, add `--set upgradeWithout=%s`; clients may then be blocked until %s is back." $pod $next $.Release.Namespace (include "raft.fullname" $) $pod $pod $next) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -1,5 +1,5 @@
 {{/*
-A pod that runs a command with the settings and keys of the nodes. Parameters: those of raft.pod, command, and optionally
+A pod that runs a command with the nodes' settings and keys. Parameters: those of raft.pod, command, and optionally
 the name of a volume claim, which is mounted at /backups.
 */}}
 {{- define "raft.toolPod" -}}
@@ -26,8 +26,8 @@ the name of a volume claim, which is mounted at /backups.
 {{- end -}}
 
 {{/*
-The pod that runs `raftctl init`. If there may be volumes with the data of an earlier installation, all nodes must respond.
-A mere majority could have lost its disks, and a new cluster would hide the data of the others.
+The pod that runs `raftctl init`. If volumes from an earlier installation may exist, all nodes must respond.
+A mere majority could have lost its disks, and a new cluster would hide the other nodes' data.
 */}}
 {{- define "raft.initPod" -}}
 {{- $command := list "raftctl" "--timeout-s" "3600" "init" "--yes" -}}
@@ -37,7 +37,7 @@ A mere majority could have lost its disks, and a new cluster would hide the data
 {{- include "raft.toolPod" (dict "root" . "component" "init" "command" $command) -}}
 {{- end -}}
 
-{{/* The pod that saves a backup. It waits for a leader. */}}
+{{/* The pod that takes a backup. It waits for a leader. */}}
 {{- define "raft.backupPod" -}}
 {{- $command := list "raftctl" "--timeout-s" "600" "backup" "--keep" (toString (int .Values.backup.keep)) "/backups" -}}
 {{- $claim := printf "%s-backups" (include "raft.fullname" .) -}}

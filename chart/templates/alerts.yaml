@@ -5,14 +5,14 @@
 {{- $text := $.Files.Get "files/alerts.yaml" | replace `job="raft"` $job }}
 {{- $rules := (first ($text | replace "> 8 * 86400" (printf "> %s * 86400" $days) | fromYaml).groups).rules }}
 {{- if ($.Values.backup | default dict).schedule }}
-{{- /* The age of a backup that never was saved is unknown. Only with a schedule is that a fault. */}}
+{{- /* A backup that was never taken has no age. That is a problem only if there is a schedule. */}}
 {{- $never := deepCopy (last $rules) }}
 {{- $_ := set $never "expr" (printf "absent(raft:backup_timestamp_seconds:max{%s})" $job) }}
 {{- $_ := set $never "for" (printf "%sd" $days) }}
-{{- $_ := set $never.annotations "summary" "The schedule has not saved any backup." }}
+{{- $_ := set $never.annotations "summary" "No scheduled backup has succeeded yet." }}
 {{- $rules = append $rules $never }}
 {{- end }}
-{{- /* Alertmanager takes alerts with the same labels for one, and a namespace can have several releases. */}}
+{{- /* Alertmanager merges alerts with identical labels, and a namespace can contain several releases. */}}
 {{- range $rules }}
 {{- if .alert }}
 {{- $_ := merge .labels (dict "namespace" $.Release.Namespace "statefulset" (include "raft.fullname" $)) }}

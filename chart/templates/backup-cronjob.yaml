@@ -11,7 +11,7 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      activeDeadlineSeconds: 3600  # the next backup waits for this one, even if its pod never starts
+      activeDeadlineSeconds: 3600  # a Job that never starts would otherwise block the next backup
       template: {{- include "raft.backupPod" $ | nindent 8 }}
 {{- end }}
 {{- end }}

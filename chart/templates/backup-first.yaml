@@ -2,8 +2,8 @@
 {{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-backups" (include "raft.fullname" .)) }}
 {{- if and .Values.backup.schedule (ne (dig "status" "phase" "" ($claim | default dict)) "Bound") }}
 {{- $pod := include "raft.backupPod" . }}
-# Saves the data once, as soon as there is a leader. Many volumes are created only when a pod uses them, and `helm --wait`
-# waits for the volume. Jobs cannot change, so a changed pod has a new name.
+# Takes one backup as soon as there is a leader. Many volumes are provisioned only when a pod uses them, and
+# `helm --wait` waits for the volume. Jobs are immutable, so a changed pod spec gets a new name.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -13,7 +13,7 @@ metadata:
     {{- include "raft.labels" (list $ "monitoring") | nindent 4 }}
     grafana_dashboard: "1"  # Grafana's sidecar loads ConfigMaps with this label
 data:
-  # Grafana loads no dashboard of its folder if two have the same title or uid, and the sidecar keeps one file of each name.
+  # Grafana skips a whole folder if two dashboards share a title or uid, and the sidecar keeps one file per name.
   "{{ replace "/" "-" $release }}.json": |
     {{- $.Files.Get "files/dashboard.json" | replace `job=\"raft\"` $job | replace `"title": "Raft"` $title
           | replace `"uid": "raft-zmq"` $uid | nindent 4 }}

@@ -1,6 +1,6 @@
 {{- if and (include "raft.startsCluster" .) (or .Release.IsInstall (not (include "raft.formed" .))) }}
 {{- $pod := include "raft.initPod" . }}
-# Starts the Raft cluster once. Jobs cannot change, so an upgrade before this has succeeded creates a new Job.
+# Bootstraps the Raft cluster once. Jobs are immutable, so an upgrade before it succeeds creates a new Job.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,6 +1,6 @@
 {{- if include "raft.needsKeygen" . }}
 {{- $pod := include "raft.keygenPod" . }}
-# Fills the Secret if it is empty. Jobs cannot change, so a changed pod has a new name.
+# Populates the Secret if it is empty. Jobs are immutable, so a changed pod spec gets a new name.
 apiVersion: batch/v1
 kind: Job
 metadata:

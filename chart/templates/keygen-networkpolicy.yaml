@@ -1,6 +1,6 @@
 {{- if and (include "raft.needsKeygen" .) .Values.networkPolicy.enabled }}
-# Lets the Job reach the Kubernetes API in a namespace that denies all connections by default. A policy cannot select the
-# API server, so this one names its usual ports.
+# Lets the Job reach the Kubernetes API in a default-deny namespace. A policy cannot select the API server, so this one
+# lists its usual ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,6 +1,6 @@
 {{- if .Values.networkPolicy.enabled }}
-# The other pods of the chart connect to the nodes and to the DNS only. In a namespace that denies all connections by
-# default, `raftctl init` could not start the cluster without this policy.
+# The chart's other pods may connect only to the nodes and to DNS. In a default-deny namespace, `raftctl init` could not
+# bootstrap the cluster without this policy.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# Gives each pod a DNS name. Nodes need it before they are ready, because the first election comes first.
+# Gives each pod a DNS name. Nodes need it before they are ready, in order to hold the first election.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 {{- $readiness := include "raft.readiness" . -}}
-{{- /* The checksum replaces the pods when the settings change. */ -}}
+{{- /* The checksum triggers a rollout when the settings change. */ -}}
 {{- $annotations := dict "checksum/config" (include "raft.settings" . | sha256sum) "kubectl.kubernetes.io/default-container" "raft" -}}
 {{- /* The defaults are here, because `helm upgrade --reuse-values` does not see new defaults in values.yaml. */ -}}
 {{- $live := dict "path" "/livez" "port" "http" -}}
@@ -18,13 +18,13 @@ metadata:
 spec:
   serviceName: {{ include "raft.headless" . | quote }}
   replicas: {{ include "raft.replicas" . }}
-  # Pods must start together, because none is ready without a majority.
+  # Pods must start together, because none becomes ready without a quorum.
   podManagementPolicy: Parallel
   minReadySeconds: {{ int64 .Values.minReadySeconds }}
   updateStrategy:
     type: RollingUpdate
     {{- if and (contains "repair" $readiness) (semverCompare ">=1.35.0-0 <1.35.4-0" .Capabilities.KubeVersion.Version) }}
-    # These versions replace no pod while others are not ready, unless the limit is higher than their number.
+    # These versions do not replace a pod while others are not ready, unless the limit exceeds their number.
     rollingUpdate:
       maxUnavailable: {{ mul 2 (include "raft.replicas" .) }}
     {{- end }}
@@ -35,7 +35,7 @@ spec:
     matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 6 }}
   template:
     {{- include "raft.pod" (dict "root" . "component" "server" "annotations" $annotations) | nindent 4 }}
-      # A preStop hook is not needed: on SIGTERM, a leader transfers its leadership and stops within two seconds.
+      # A preStop hook is not needed: on SIGTERM, a leader transfers leadership and exits within two seconds.
       terminationGracePeriodSeconds: {{ int64 .Values.terminationGracePeriodSeconds }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
@@ -56,7 +56,7 @@ spec:
         - {{- include "raft.container" (dict "root" . "name" "raft" "image" "server" "resources" .Values.resources) | nindent 10 }}
           env:
             - {{ include "raft.configEnv" . }}
-            # A pod that is added later joins the cluster by itself, because it knows its address.
+            # A pod that is added later joins the cluster automatically, because it knows its own address.
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: RAFT_ADDRESS
@@ -71,7 +71,7 @@ spec:
             - {name: client, containerPort: 6000}
             - {name: peer, containerPort: 6001}
             - {name: http, containerPort: 8080}
-          # /livez: the main loop runs. /readyz: the node knows a leader and has caught up.
+          # /livez: the main loop is running. /readyz: the node knows the leader and has caught up.
           {{- range $name, $probe := $probes }}
           {{ $name }}: {{- mergeOverwrite $probe (get $.Values $name | default dict) | toYaml | nindent 12 }}
           {{- end }}

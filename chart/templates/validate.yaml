@@ -1,18 +1,18 @@
 {{- /* Checks that values.schema.json cannot express, because they involve several values or the cluster. Renders nothing. */ -}}
 {{- if not (regexMatch "^[a-z][a-z0-9-]*$" (include "raft.fullname" .)) -}}
-{{- fail (printf "Kubernetes allows no Service with the name %s. Choose a name for the release that starts with a letter and has only lowercase letters, digits and '-'." (include "raft.fullname" .)) -}}
+{{- fail (printf "%s is not a valid name for a Kubernetes Service. Choose a release name that starts with a letter and contains only lowercase letters, digits and '-'." (include "raft.fullname" .)) -}}
 {{- end -}}
 {{- if eq (include "raft.clientName" .) (include "raft.fullname" .) -}}
-{{- fail (printf "client.name: the StatefulSet of the nodes is also named %s. Choose another name." .Values.client.name) -}}
+{{- fail (printf "client.name: the nodes' StatefulSet is already named %s. Choose another name." .Values.client.name) -}}
 {{- end -}}
 {{- if and .Values.raft.state_machine .Values.client.enabled -}}
-{{- fail "raft.state_machine: the client pod would send operations of the key-value store to your state machine. Set client.enabled=false." -}}
+{{- fail "raft.state_machine: the client pod would send key-value operations to your state machine. Set client.enabled=false." -}}
 {{- end -}}
 {{- /* Values that cannot change while the cluster has data. */ -}}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
 {{- $name := include "raft.fullname" $ -}}
 {{- $labels := default dict .metadata.labels -}}
-{{- $is_ours := eq (dig "app.kubernetes.io/part-of" "" $labels) $.Chart.Name -}}{{- /* and not of another chart in the release */ -}}
+{{- $is_ours := eq (dig "app.kubernetes.io/part-of" "" $labels) $.Chart.Name -}}{{- /* not another chart's StatefulSet in the same release */ -}}
 {{- if and $is_ours (eq (dig "app.kubernetes.io/instance" "" $labels) $.Release.Name) (ne .metadata.name $name) -}}
 {{- fail (printf "fullnameOverride: expected %s, the name of the existing nodes and volumes, found %s. To use another name, install a new release." .metadata.name $name) -}}
 {{- end -}}
@@ -33,14 +33,14 @@
 {{- $before := get (fromYaml (get .data "raft.yaml" | default (get .data "founder.yaml"))) "cluster_id" -}}
 {{- $after := get (include "raft.settings" $ | fromYaml) "cluster_id" -}}
 {{- if ne (default "raft" $before) (default "raft" $after) -}}
-{{- fail (printf "raft.cluster_id: expected %s, the ID in the data of the nodes, found %s. To use another ID, install a new release." (default "raft" $before) (default "raft" $after)) -}}
+{{- fail (printf "raft.cluster_id: expected %s, the ID stored in the nodes' data, found %s. To use another ID, install a new release." (default "raft" $before) (default "raft" $after)) -}}
 {{- end -}}
 {{- end -}}
 {{- $settings := include "raft.settings" . | fromYaml -}}
 {{- range $name, $port := dict "client_port" 6000 "peer_port" 6001 "http_port" 8080 -}}
 {{- $found := toString (default $port (get $settings $name)) -}}
 {{- if ne $found (toString $port) -}}
-{{- fail (printf "raft.%s: expected %d, the port in the Services and addresses of the chart, found %s. Remove the value, or set it to %d." $name $port $found $port) -}}
+{{- fail (printf "raft.%s: expected %d, the port that the chart's Services and addresses use, found %s. Remove the value, or set it to %d." $name $port $found $port) -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.auth.existingSecret (ne .Values.auth.mode "curve") -}}
@@ -49,7 +49,7 @@
 {{- if and .Values.client.enabled (eq .Values.auth.mode "curve") -}}
 {{- $client := get (include "raft.clients" . | fromYaml) .Values.client.keyName -}}
 {{- if or (not $client) (eq (dig "role" "" $client) "none") -}}
-{{- fail (printf "client.keyName: %s is not an accepted client in auth.clients. Choose another client or set client.enabled=false." .Values.client.keyName) -}}
+{{- fail (printf "client.keyName: %s is not an authorized client in auth.clients. Choose another client or set client.enabled=false." .Values.client.keyName) -}}
 {{- end -}}
 {{- end -}}
 {{- include "raft.checkRollout" . -}}

@@ -1,4 +1,4 @@
-"""Ansible's output for people: one line per step (a play), messages, and errors.
+"""Concise Ansible output: one line per step (a play), plus messages and errors.
 
 Ansible's own output goes to build/ansible.log. With `ansible-playbook -v`, it goes to the screen instead.
 """
@@ -35,15 +35,15 @@ extends_documentation_fragment: [default_callback, result_format_callback]
 """
 
 LOG = Path("build/ansible.log")
-OUTPUT = Path("build/output.log")  # the screen shows at once what a long task writes here
+OUTPUT = Path("build/output.log")  # what a long task writes here is streamed to the screen
 POLL_S = 0.2
-COLUMNS = 80  # without a terminal and the variable COLUMNS
+COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
-EVIDENCE_LINES = 20  # at the end of a failed command's output
+EVIDENCE_LINES = 20  # lines shown from the end of a failed command's output
 
 
 class CallbackModule(AnsibleOutput):
-    """Passes each event to the base class, which writes to the log file, and shows on the screen what matters."""
+    """Passes each event to the base class, which writes to the log file, and prints a summary."""
 
     CALLBACK_NAME = "lab"
 
@@ -66,7 +66,7 @@ class CallbackModule(AnsibleOutput):
             self._screen.start_step(play.get_name())
 
     def v2_playbook_on_task_start(self, task: Task, is_conditional: bool) -> None:
-        """Show what the step does now."""
+        """Show the step's current task."""
         super().v2_playbook_on_task_start(task, is_conditional)
         if self._screen:
             self._screen.show_task(task.name)
@@ -87,7 +87,7 @@ class CallbackModule(AnsibleOutput):
         super().v2_runner_on_failed(result, ignore_errors)
 
     def v2_runner_on_unreachable(self, result: CallbackTaskResult) -> None:
-        """Keep the error. Ansible also calls this machine unreachable if it cannot write temporary files."""
+        """Keep the error. Ansible also reports localhost as unreachable if it cannot write temporary files."""
         self._error = describe_failure(result.task, result.result)
         super().v2_runner_on_unreachable(result)
 
@@ -107,7 +107,7 @@ class CallbackModule(AnsibleOutput):
 
 
 class LogFile(Display):
-    """Writes to a file what Ansible would print."""
+    """Redirects Ansible's normal output to a file."""
 
     def __init__(self, path: Path) -> None:
         super().__init__()
@@ -116,7 +116,7 @@ class LogFile(Display):
             self._file = path.open("w", encoding="utf-8", buffering=1)
         except OSError as error:
             raise AnsibleError(
-                f"Cannot write {path.absolute()}: {error.strerror}. Run the lab in a folder of your own."
+                f"Cannot write {path.absolute()}: {error.strerror}. Run the lab in a directory that you can write to."
             ) from None
 
     def display(self, msg: str, *_: object, screen_only: bool = False, **__: object) -> None:
@@ -126,7 +126,7 @@ class LogFile(Display):
 
 
 class Screen:
-    """Prints the steps. On a terminal, a moving line shows the current task and its duration."""
+    """Prints the steps. On a terminal, a spinner shows the current task and its duration."""
 
     def __init__(self, is_check: bool) -> None:
         self._mark = ("~", "yellow") if is_check else ("✓", "green")
@@ -139,7 +139,7 @@ class Screen:
         self.messages: list[str] = []
 
     def start_step(self, name: str) -> None:
-        """Show a step that begins."""
+        """Show that a step has started."""
         self._name, self._started_s = name, time.monotonic()
         self.has_work, self.messages = False, []
         columns = (
@@ -156,12 +156,12 @@ class Screen:
         self._follower = Follower(self.print)
 
     def show_task(self, name: str) -> None:
-        """Show the present task of the step."""
+        """Show the step's current task."""
         if self._progress:
             self._progress.update(self._progress.task_ids[0], now=name)
 
     def end_step(self, error: str = "") -> None:
-        """Print the line of a step, its messages, and its error. A step without work leaves no line."""
+        """Print a step's line, messages and error. A step that did nothing prints nothing."""
         if not self._progress or not self._follower:
             return
         self._follower.stop()
@@ -178,9 +178,9 @@ class Screen:
             self._console.print(f"\nThe output of all tasks is in {LOG}.")
 
     def interrupt(self) -> None:
-        """Report a step that did not end."""
+        """Report a step that did not finish."""
         if self._progress:
-            self.end_step("Interrupted. `make lab` starts again, and `make destroy` removes the lab.")
+            self.end_step("Interrupted. Run `make lab` to start over, or `make destroy` to remove the lab.")
 
     def print(self, text: str, style: str = "", indent: str = "  ") -> None:
         """Print text within the width of the terminal."""
@@ -199,7 +199,7 @@ def wrap(line: str, width: int) -> str:
 
 
 class Follower:
-    """Passes on the lines that a task writes to OUTPUT, until `stop`."""
+    """Streams the lines that a task writes to OUTPUT, until `stop`."""
 
     def __init__(self, show: Callable[[str], None]) -> None:
         self._show = show
@@ -209,7 +209,7 @@ class Follower:
         self._thread.start()
 
     def stop(self) -> None:
-        """Pass on the rest."""
+        """Flush the remaining lines."""
         self._ended.set()
         self._thread.join()
 
@@ -228,7 +228,7 @@ class Follower:
 
 
 def describe_failure(task: Task, result: dict[str, Any]) -> str:
-    """Return the message of a task that explains itself, or the evidence that a failed module left."""
+    """Return a self-explanatory task's message, or the output of a failed module."""
     failed = next((item for item in result.get("results", []) if item.get("failed")), result)
     message = str(failed.get("msg", "")).strip()
     if task.action in ("ansible.builtin.assert", "ansible.builtin.fail"):

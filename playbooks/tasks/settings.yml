@@ -1,10 +1,10 @@
 ---
-# The user's ANSIBLE_INVENTORY, ANSIBLE_CONFIG or `-i` can replace the inventory of the lab, which has its settings.
-- name: Load the settings of the lab
+# The user's ANSIBLE_INVENTORY, ANSIBLE_CONFIG or `-i` can replace the lab's inventory, which holds its settings.
+- name: Load the lab's settings
   when: lab_roles is not defined
   tags: always
   block:
-    - name: Find the project folder
+    - name: Find the project directory
       ansible.builtin.set_fact:
         lab_root: "{{ playbook_dir | dirname }}"
 

@@ -73,7 +73,7 @@ def test_cluster_of_another_owner_is_left_unchanged(
     container = stand_in("raft-test-foreign", kind="node-labels: tier=web", kubernetes="in use")
     done = remove_cluster("raft-test-foreign")
     assert done.returncode == 2
-    assert "expected a cluster of the lab or none, found another one. The lab does not change it." in done.error()
+    assert "it already exists but does not belong to the lab, so it was left unchanged." in done.error()
     assert container in run("docker", "ps", "--all", "--format={{.Names}}").split()
 
 
@@ -175,13 +175,13 @@ def test_a_namespace_with_another_owner_is_left_alone(play: Run) -> None:
     try:
         done = play("playbooks/deploy.yml", lab_platform="kind", lab_namespace="raft-test-foreign", images_tag="any")
         assert done.returncode == 2
-        assert "expected a namespace of the lab or none, found another one." in done.error()
+        assert "it already exists but does not belong to the lab." in done.error()
         assert kubectl("get", "namespace", "raft-test-foreign", "--output=name").strip()
         image = kubectl("get", "pod", "raft-0", "--namespace=raft", "--output=jsonpath={.spec.containers[0].image}")
         kubectl("run", "client", "--namespace=raft-test-foreign", f"--image={image}", "--command", "sleep", "600")
         done = play("playbooks/scenario.yml", lab_platform="kind", lab_namespace="raft-test-foreign")
         assert done.returncode == 2
-        assert "expected a namespace of the lab or none, found another one." in done.error()
+        assert "it already exists but does not belong to the lab." in done.error()
         assert kubectl("get", "pod", "client", "--namespace=raft-test-foreign", "--output=name").strip()
     finally:
         kubectl("delete", "namespace", "raft-test-foreign")
@@ -300,7 +300,7 @@ def test_release_of_another_checkout_is_left_alone(play: Run) -> None:
                 f"playbooks/{playbook}.yml", lab_platform="kind", lab_namespace="raft-test-ann", images_tag="any"
             )
             assert done.returncode == 2
-            assert f"Namespace raft-test-ann holds the lab of {owner}. Choose another one with" in done.error()
+            assert f"Namespace raft-test-ann holds the lab of {owner}. Choose another namespace with" in done.error()
         assert kubectl("get", "namespace", "raft-test-ann", "--output=name").strip()
     finally:
         kubectl("delete", "namespace", "raft-test-ann")

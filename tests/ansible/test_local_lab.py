@@ -53,7 +53,7 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     first = gathered.readlink()
     for playbook in ("site.yml", "playbooks/collect_logs.yml"):
         mixed = play(playbook, lab_run_id=first.name, **lab)
-        assert "lab_run_id: expected a name that no earlier run has, found" in mixed.error()
+        assert "already exists from an earlier run. Choose another name, or omit lab_run_id." in mixed.error()
         assert "changed=0" in mixed.output
 
     again = play("playbooks/collect_logs.yml", lab_run_id="later", **lab)
@@ -129,7 +129,7 @@ def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[
         assert raftctl("get", "key") == "kept"
         assert not (tmp_path / "artifacts" / ".passed").exists()  # the pass was for the earlier processes
         fresh = play("playbooks/deploy.yml", "--check", **lab)
-        assert "Would delete the data of the nodes in" in fresh.output
+        assert "Would delete the nodes' data in" in fresh.output
         assert raftctl("get", "key") == "kept"
     finally:
         raftctl("local", "down", f"--dir={folder}")

@@ -45,7 +45,7 @@ def test_run_without_a_task_says_so(verbose: list[str]) -> None:
 def test_unknown_tag_is_rejected() -> None:
     shown = run("--tags=deploy,clutser", playbook=SITE)
     assert shown.startswith("✗")
-    assert "No step has the tag clutser. The tags are preflight, cluster, build, deploy," in shown
+    assert "Unknown tag: clutser. The valid tags are preflight, cluster, build, deploy," in shown
 
 
 def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None:
@@ -120,7 +120,7 @@ def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: 
 
 def test_restart_that_kubernetes_does_not_count_is_explained(capsys: pytest.CaptureFixture[str]) -> None:
     """A killed node starts again in its container, so `kubectl get pods` shows no restart."""
-    with ScenarioLog("client", "", "").step("kill the leader raft-0 while 2 clients are running", ""):
+    with ScenarioLog("client", "", "").step("kill the leader raft-0 while 2 clients run", ""):
         pass
     tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "main.yml").read_text())
     steps = next(task["vars"]["scenario_steps"] for task in tasks if "scenario_steps" in task.get("vars", {}))

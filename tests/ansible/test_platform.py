@@ -77,10 +77,8 @@ def test_labs_of_moved_folders_are_named(play: Run, tmp_path: Path) -> None:
     ]
     playbook = write_playbook(tmp_path, [{**task, "vars": {"lab_platform_listed": {"stdout_lines": listed}}}])
     done = play(playbook, environment={"ANSIBLE_CALLBACK_RESULT_FORMAT": "json"})
-    assert (
-        "These labs belong to folders that you cannot see: raft-lab (/moved). They may be another user's" in done.output
-    )
-    assert "If you moved or deleted the folder of a lab, remove the lab with `kind delete cluster" in done.output
+    assert "These labs belong to directories that you cannot see: raft-lab (/moved). They may belong to" in done.output
+    assert "If you moved or deleted a lab's directory, remove the lab with `kind delete cluster" in done.output
 
 
 def test_client_with_another_name_is_rejected(play: Run) -> None:
@@ -107,7 +105,7 @@ def test_auto_without_an_engine_uses_local_processes(play: Run, no_engine: dict[
     done = play(PREFLIGHT, environment={**no_engine, "LAB_PLATFORM": "auto"})
     assert done.returncode == 0
     said = " ".join(done.output.split())
-    assert "Docker is not running. The lab uses local processes instead of kind." in said
+    assert "Docker is not running, so the lab uses local processes instead of kind." in said
 
 
 def test_kubernetes_needs_a_context_and_a_registry(play: Run) -> None:
@@ -182,6 +180,6 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     done = play("site.yml", "--check", lab_platform="kind", **folders)
     assert done.returncode == 0, done.output
     said = " ".join(done.output.split())
-    assert "Would delete the cluster raft-lab with all its data. Helm releases: demo/shop, raft/raft. To keep" in said
+    assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
     assert re.findall(r"Would (\w+)", said) == ["delete", "create", "build", "push", "install", "run", "copy", "check"]
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]

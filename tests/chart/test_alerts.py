@@ -14,7 +14,7 @@ from tests.chart.conftest import CHART, NAMESPACE, ROOT
 RULES = CHART / "files" / "alerts.yaml"
 ALERTS = {rule["alert"]: rule for rule in yaml.safe_load(RULES.read_text())["groups"][0]["rules"] if "alert" in rule}
 NO_LEADER = "The cluster has no leader, so it cannot serve reads or writes."
-ONE_MORE = "If one more voter fails, the cluster loses its quorum."
+ONE_MORE = "If one more voter fails, the cluster loses quorum."
 BEHIND = "raft-1 is running, but is not catching up with the leader."
 DAY_S = 86400
 
@@ -81,7 +81,7 @@ CASES = {
         "50m",
         [
             Alert("RaftNoFailureTolerated", ONE_MORE, {"cluster": "a"}),
-            Alert("RaftVoterMissing", "Voters that do not respond to the leader: 1.", {"cluster": "a"}),
+            Alert("RaftVoterMissing", "Voters not responding to the leader: 1.", {"cluster": "a"}),
             Alert("RaftNodeBehind", BEHIND, {"cluster": "b", "instance": "raft-1"}),
         ],
     ),
@@ -110,7 +110,7 @@ CASES = {
         [
             Alert(
                 "RaftDataDeleted",
-                "The data directory of raft-0 was deleted. Its data is only in memory.",
+                "The data directory of raft-0 was deleted. Its data exists only in memory.",
                 {"instance": "raft-0", "raft_disk": "deleted"},
             )
         ],

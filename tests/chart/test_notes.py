@@ -64,9 +64,9 @@ def test_notes_depend_on_the_values(notes, values, text):
 @pytest.mark.parametrize(
     ("replicas", "text"),
     [
-        (3, "no pod runs raft-3, raft-4, whose data is still on a volume"),
+        (3, "there is no pod for raft-3, raft-4, whose data is still on a volume"),
         (3, "the cluster tolerates fewer failures."),
-        (1, "the cluster has no quorum and cannot serve reads or writes. Start them again with replicas=5."),
+        (1, "the cluster has no quorum and cannot serve reads or writes. Restart them with replicas=5."),
     ],
 )
 def test_notes_name_voters_without_a_pod(notes, replicas, text):
@@ -82,5 +82,5 @@ def test_notes_say_how_to_start_stopped_nodes(notes):
     stopped = {"kind": "StatefulSet", "metadata": metadata, "spec": {"replicas": 0}, "status": {}}
     with serving([stopped]) as server:
         text = notes({}, *READING, f"--kube-apiserver={server}")
-    assert "The nodes are stopped. Start them:\n\n  kubectl scale statefulset/raft -n lab --replicas=3\n" in text
+    assert "The nodes are stopped. To start them:\n\n  kubectl scale statefulset/raft -n lab --replicas=3\n" in text
     assert "WARNING" not in text

@@ -178,8 +178,8 @@ def test_repair_replaces_unready_pods_on_kubernetes_1_35(live, upgrade, monkeypa
 @pytest.mark.parametrize(
     ("option", "error"),
     [
-        ("raft.cluster_id=other", "raft.cluster_id: expected raft, the ID in the data of the nodes, found other"),
-        ("raft.peer_port=7001", "raft.peer_port: expected 6001, the port in the Services and addresses of the chart"),
+        ("raft.cluster_id=other", "raft.cluster_id: expected raft, the ID stored in the nodes' data, found other"),
+        ("raft.peer_port=7001", "raft.peer_port: expected 6001, the port that the chart's Services and addresses use"),
         ("raft.http_port=80", "raft.http_port: expected 8080, "),
         ("fullnameOverride=other", "fullnameOverride: expected raft, the name of the existing nodes"),
         ("replicas=1", "-- raftctl members remove raft-1 raft-2`, then `kubectl -n lab scale"),

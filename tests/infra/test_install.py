@@ -183,13 +183,13 @@ def test_scaled_pods_join_and_stay(releases: Releases) -> None:
 def test_voters_without_a_pod_are_shown(releases: Releases) -> None:
     """The release has five voters now. First two pods run, and then three."""
     releases.kubectl("scale", "statefulset/raft", "--replicas=2")
-    releases.wait_for_status("No majority: 2 of 5 voters respond, 1 more must respond")
+    releases.wait_for_status("No majority: 2 of 5 voters responding; 1 more must respond")
     status = releases.in_pod("raftctl", "status").stdout
     assert "Start raft-2 or raft-3 or raft-4" in status
     assert re.findall(r"^(raft-\d) +(?:follower|pre_candidate|candidate)", status, re.MULTILINE) == ["raft-0", "raft-1"]
     releases.kubectl("scale", "statefulset/raft", "--replicas=3")
-    releases.wait_for_status("3 of 5 voters respond. The cluster tolerates no failures. Start raft-3 and raft-4")
-    assert "no pod runs raft-3, raft-4" in releases.upgrade("raft")
+    releases.wait_for_status("3 of 5 voters responding. The cluster tolerates no failures. Start raft-3 and raft-4")
+    assert "there is no pod for raft-3, raft-4" in releases.upgrade("raft")
     pages = [f"/api/v1/namespaces/{releases.namespace}/pods/{pod}:8080/proxy/metrics" for pod in releases.pods("raft")]
     wait_for(lambda: any("raft_voters_silent 2.0" in releases.kubectl("get", "--raw", page) for page in pages), 30, "2")
     releases.in_pod("raftctl", "members", "remove", "raft-3", "raft-4")  # on a busy machine, the leader may change
@@ -200,7 +200,7 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     """A pod joins by itself with an empty volume only."""
     releases.in_pod("raftctl", "members", "remove", "raft-2")
     releases.kubectl("delete", "pod", "raft-2")
-    waits = "waits for `raftctl init` or `raftctl members add`"
+    waits = "waiting for `raftctl init` or `raftctl members add`"
     page = "import http.client as h; c = h.HTTPConnection('localhost', 8080); c.request('GET', '/readyz')"
     read = ("python", "-c", f"{page}; print(c.getresponse().read())")
     wait_for(lambda: waits in releases.in_pod(*read, pod="raft-2").stdout, 60, waits)
@@ -371,7 +371,7 @@ def test_a_revoked_client_is_rejected_without_a_restart(releases: Releases) -> N
 
 def test_status_without_a_majority_names_the_missing_nodes(releases: Releases) -> None:
     releases.kubectl("scale", "statefulset/raft", "--replicas=1")
-    releases.wait_for_status("No majority: 1 of 3 voters respond, 1 more must respond")
+    releases.wait_for_status("No majority: 1 of 3 voters responding; 1 more must respond")
     assert "Start raft-1 or raft-2" in releases.in_pod("raftctl", "status").stdout
     releases.kubectl("scale", "statefulset/raft", "--replicas=3")
     releases.wait_until_ready()

@@ -51,7 +51,7 @@ def test_leader_that_survives_fails_the_step(node, tmp_path, command, problem):
     Leader(node)
     _, steps = run_scenario(tmp_path, node, kill_leader=command)
     (failed,) = (step for step in steps if not step.passed)
-    assert failed.title == "kill the leader a while 2 clients are running"
+    assert failed.title == "kill the leader a while 2 clients run"
     assert failed.got.startswith(problem)
 
 

@@ -144,7 +144,7 @@ def test_engine_accepts_lanes(node):
     while len(ended) < 2:
         engine.turn()
     assert [call.error for call in ended] == [None, None]
-    assert "leader of term 1" in warns_once(lambda: engine.belief, "Use Engine.view").account()
+    assert "leader in term 1" in warns_once(lambda: engine.belief, "Use Engine.view").account()
     engine.close()
 
 

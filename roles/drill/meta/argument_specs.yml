@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Prepare a problem in a cluster of its own, and show what an operator sees.
+    short_description: Set up a problem in a separate cluster, and show what an operator sees.
     options:
       drill_name:
         type: str
@@ -9,7 +9,7 @@ argument_specs:
       drill_platform:
         type: str
         choices: [kind, kubernetes, local]
-        description: Platform of the lab. On C(kubernetes), drills are not available.
+        description: Lab platform. On C(kubernetes), drills are not available.
       drill_source_dir:
         type: path
-        description: Project folder.
+        description: Project directory.

@@ -3,8 +3,8 @@
   ansible.builtin.assert:
     that: drill_platform != "kubernetes"
     fail_msg: >-
-      lab_platform kubernetes: drills delete volumes, so they run only in the lab's own cluster on kind, or on this
-      machine. Use LAB_PLATFORM=kind or LAB_PLATFORM=local.
+      lab_platform kubernetes: drills delete volumes, so they run only in the lab's own cluster on kind, or as local
+      processes. Use LAB_PLATFORM=kind or LAB_PLATFORM=local.
     quiet: true
 
 - name: Start the drill
@@ -22,7 +22,7 @@
   changed_when: true
   failed_when: false
 
-- name: Check that the situation is prepared
+- name: Check that the drill was set up
   ansible.builtin.assert:
     that: drill_start.rc == 0
     fail_msg: "{{ drill_start.stderr | trim }}"

@@ -1,9 +1,9 @@
 ---
 argument_specs:
   main:
-    short_description: Run an experiment on the nodes of the lab, and check what Raft promises.
+    short_description: Run an experiment on the lab's nodes, and check Raft's guarantees.
     description:
-      - For the platform C(local), the experiment starts nodes of its own.
+      - On the C(local) platform, the experiment starts its own nodes.
     options:
       experiment_name:
         type: str
@@ -11,29 +11,29 @@ argument_specs:
       experiment_server:
         type: str
         description: >-
-          Description of a server that is not part of this project. If it is empty, the nodes of the lab are tested.
+          File that describes a third-party server to test. If it is empty, the lab's own nodes are tested.
       experiment_registry:
         type: str
-        description: Registry for the image of this server. If it is empty, C(raftlab) uses that of the lab on kind.
+        description: Registry for that server's image. If it is empty, C(raftlab) uses the lab's kind registry.
       experiment_time_limit:
         type: str
-        description: Time after which the tests of a server begin no more experiments, such as C(90s) or C(20m).
+        description: Time after which a server's test run starts no more experiments, such as C(90s) or C(20m).
       experiment_platform:
         type: str
         choices: [kind, kubernetes, local]
-        description: Platform of the lab.
+        description: Lab platform.
       experiment_context:
         type: str
-        description: Context of the kubeconfig.
+        description: Kubeconfig context.
       experiment_namespace:
         type: str
-        description: Namespace of the release.
+        description: Release namespace.
       experiment_source_dir:
         type: path
-        description: Project folder.
+        description: Project directory.
       experiment_path_command:
         type: str
-        description: Command that puts the commands of the lab on PATH, for the next steps.
+        description: Command that puts the lab's commands on PATH, shown in the next steps.
       experiment_destroy_command:
         type: str
-        description: Command that removes the lab, for the next steps.
+        description: Command that removes the lab, shown in the next steps.

@@ -1,2 +1,2 @@
 ---
-experiment_output: build/output.log  # the callback plugin `lab` shows each line at once
+experiment_output: build/output.log  # the `lab` callback plugin streams each line

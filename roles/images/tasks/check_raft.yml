@@ -5,6 +5,6 @@
            --raft, "{{ images_raft | realpath }}"]
   register: images_raft_check
   changed_when: false
-  failed_when: images_raft_check.rc == 2  # the class is not complete
+  failed_when: images_raft_check.rc == 2  # the class is incomplete
   check_mode: false
   when: images_raft is match('.*[.]py$')

@@ -9,7 +9,7 @@
   ansible.builtin.assert:
     that: images_found.rc == 0
     fail_msg: >-
-      images: expected {{ images_names | product(images_tags) | length }} of the current sources, found
-      {{ images_found.stdout_lines | length }}. {{ images_found.stderr_lines | join('. ') }}. Build them with
+      images: expected {{ images_names | product(images_tags) | length }} for the current sources, found {{
+      images_found.stdout_lines | length }}. {{ images_found.stderr_lines | join('. ') }}. Build them with
       `ansible-playbook playbooks/build.yml`.
     quiet: true

@@ -9,14 +9,14 @@
 - name: Prepare the wheelhouse
   ansible.builtin.include_tasks: wheelhouse.yml
 
-- name: Create the folder for a Raft of your own
+- name: Create the directory for your own Raft
   ansible.builtin.file:
     path: "{{ images_source_dir }}/build/raft"
     state: directory
     mode: "0755"
   when: images_raft != ""
 
-- name: Copy it
+- name: Copy your own Raft
   ansible.builtin.copy:
     src: "{{ images_raft | realpath }}"
     dest: "{{ images_source_dir }}/build/raft/"
@@ -30,7 +30,7 @@
   ansible.builtin.command:
     argv:
       - env
-      - -uBUILDX_BUILDER  # another builder would not pass the images on to Docker
+      - -uBUILDX_BUILDER  # another builder would not load the images into Docker
       - docker
       - build
       - --tag={{ item.1[1] }}:{{ item.0 }}

@@ -1,5 +1,5 @@
 ---
-# A source tag never changes its content. The version tag is the chart's default, so it never has the user's own Raft.
+# A source tag is immutable. The version tag is the chart's default, so it never includes the user's own Raft.
 - name: Check whether the registry has the images
   ansible.builtin.shell:
     cmd: |

@@ -1,5 +1,5 @@
 ---
-- name: List the images of the lab
+- name: List the lab's images
   ansible.builtin.command:
     argv:
       - docker
@@ -17,9 +17,9 @@
   changed_when: true
   when: images_tagged | length > 0
   vars:
-    images_tagged: "{{ images_built.stdout_lines | reject('search', '<none>') }}"  # another image has got their tag
+    images_tagged: "{{ images_built.stdout_lines | reject('search', '<none>') }}"  # their tag was reassigned
 
-- name: Remove the images of the build stages  # BuildKit has none, but a cache that it limits itself
+- name: Remove the build stage images  # BuildKit has none, and manages its own cache
   ansible.builtin.command:
     argv: [docker, image, prune, --force, --filter=label=org.opencontainers.image.title=raft-zmq-build]
   register: images_pruned

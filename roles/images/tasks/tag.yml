@@ -3,7 +3,7 @@
   ansible.builtin.find:
     paths: "{{ ['raft_zmq', 'raftlab', 'experiments', 'client'] | map('regex_replace', '^', images_source_dir ~ '/') }}"
     recurse: true
-    excludes: ["*.pyc", "*.pyc.*"]  # the second name exists while Python writes one
+    excludes: ["*.pyc", "*.pyc.*"]  # the second pattern matches a .pyc that Python is still writing
     get_checksum: true
     checksum_algorithm: sha256
   register: images_code

@@ -1,7 +1,7 @@
 ---
-# The wheelhouse holds the wheels of the project and its dependencies, for the Python and the processor of the images.
-# The file made-from holds the tag of its sources, so that an unchanged wheelhouse is not rebuilt.
-- name: Build the wheel and download its dependencies  # pip keeps those that exist
+# The wheelhouse holds the wheels of the project and its dependencies, for the images' Python version and architecture.
+# The made-from file holds the tag of its sources, so that an unchanged wheelhouse is not rebuilt.
+- name: Build the wheel and download its dependencies  # pip skips existing wheels
   ansible.builtin.shell:
     cmd: |
       set -e

@@ -2,5 +2,5 @@
 # Names without a tag, in the order of images_targets
 images_names: "{{ images_targets | map('regex_replace', '^', images_registry ~ '/' ~ images_name_prefix) }}"
 
-# The images without a Raft of the user always exist, too.
+# The images without the user's Raft are always built too.
 images_tags: "{{ [images_source_tag, images_tag] | unique }}"

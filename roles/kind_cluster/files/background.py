@@ -3,7 +3,7 @@
     background.py start LOG COMMAND…
     background.py wait LOG
 
-The command holds a lock on LOG until it exits. So a later run can also wait for the command of an interrupted run.
+The command holds a lock on LOG until it exits, so a later run can also wait for a command left by an interrupted run.
 """
 
 import fcntl
@@ -15,7 +15,7 @@ SUCCESS = "exit code 0"
 
 
 def start(log: Path, command: list[str]) -> None:
-    """Start the command, and return at once."""
+    """Start the command and return immediately."""
     with log.open("wb") as file:
         fcntl.flock(file, fcntl.LOCK_EX)
         shell = ["sh", "-c", '"$@"; printf "\\nexit code $?"', "sh", *command]

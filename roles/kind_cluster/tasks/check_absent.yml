@@ -1,5 +1,5 @@
 ---
-- name: Check that this folder has no kind cluster
+- name: Check that this checkout has no kind cluster
   ansible.builtin.assert:
     that: not (kind_cluster_build_dir ~ "/kind.yaml") is exists
     fail_msg: "The lab is a kind cluster, and Docker is not running. Start Docker, then run `make destroy` again."

@@ -31,13 +31,12 @@
   failed_when: false
   check_mode: false
 
-- name: Name what is deleted
+- name: Report what will be deleted
   ansible.builtin.debug:
     msg: >-
-      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the cluster {{ kind_cluster_name }} with all its data.
-      Helm releases: {{ 'unknown, because the cluster does not respond' if kind_cluster_releases.rc != 0
-                        else kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}.
-      {{- kind_cluster_hint | default('') }}
+      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the cluster {{ kind_cluster_name }} and all its data.
+      Helm releases: {{ 'unknown, because the cluster is not responding' if kind_cluster_releases.rc != 0 else
+      kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}. {{- kind_cluster_hint | default('') }}
   changed_when: ansible_check_mode
 
 - name: Remove the cluster

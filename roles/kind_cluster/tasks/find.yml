@@ -6,7 +6,7 @@
   failed_when: false
   when: kind_cluster_log is exists
 
-- name: List the nodes of the cluster  # by the label of kind
+- name: List the cluster's nodes  # by kind's label
   ansible.builtin.command:
     argv:
       - docker
@@ -21,7 +21,7 @@
 - name: Check the owner of the cluster
   when: kind_cluster_older.stdout_lines | length > 0
   block:
-    # kind writes the labels of a node to this file before Kubernetes starts. It is readable on a stopped node too.
+    # kind writes a node's labels to this file before Kubernetes starts. It is readable on a stopped node too.
     - name: Read the owner of the cluster
       ansible.builtin.command:
         argv: [docker, cp, "{{ kind_cluster_name }}-control-plane:/kind/kubeadm.conf", "-"]
@@ -34,7 +34,7 @@
       ansible.builtin.command:
         argv: [docker, cp, "{{ kind_cluster_name }}-control-plane:/etc/kubernetes/admin.conf", "-"]
       register: kind_cluster_admin
-      no_log: true  # the file has the administrator's key
+      no_log: true  # the file contains the admin key
       changed_when: false
       failed_when: false
       check_mode: false
@@ -43,7 +43,7 @@
       ansible.builtin.assert:
         that: ('managed-by=' ~ kind_cluster_owner) in kind_cluster_mark.stdout or kind_cluster_never_started
         fail_msg: >-
-          kind cluster {{ kind_cluster_name }}: expected a cluster of the lab or none, found another
-          one. The lab does not change it. Choose another lab_cluster_name, or remove the cluster with
-          `kind delete cluster --name {{ kind_cluster_name }}`.
+          kind cluster {{ kind_cluster_name }}: it already exists but does not belong to the lab, so it was left
+          unchanged. Choose another lab_cluster_name, or remove the cluster with `kind delete cluster --name {{
+          kind_cluster_name }}`.
         quiet: true

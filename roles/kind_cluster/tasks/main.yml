@@ -21,7 +21,7 @@
       changed_when: kind_cluster_exported.stderr is search('Set kubectl context')
       when: not kind_cluster_is_new
 
-    - name: Select the namespace of the lab in kubectl
+    - name: Select the lab's namespace in kubectl
       ansible.builtin.command:
         argv: [kubectl, config, set-context, "kind-{{ kind_cluster_name }}", "--namespace={{ kind_cluster_namespace }}"]
       changed_when: true

@@ -1,7 +1,7 @@
 ---
-# Follows https://kind.sigs.k8s.io/docs/user/local-registry/. The registry joins the network of kind, and each node maps
+# Follows https://kind.sigs.k8s.io/docs/user/local-registry/. The registry joins kind's network, and each node maps
 # localhost:PORT to the registry.
-- name: Connect the registry to the network of kind
+- name: Connect the registry to kind's network
   ansible.builtin.command:
     argv: [docker, network, connect, "{{ kind_cluster_network }}", "{{ kind_cluster_registry }}"]
   register: kind_cluster_connected
@@ -14,7 +14,7 @@
   register: kind_cluster_nodes
   changed_when: false
 
-- name: Set the address of the registry on each node
+- name: Set the registry address on each node
   ansible.builtin.command:
     argv:
       - docker

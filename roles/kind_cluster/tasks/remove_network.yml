@@ -1,12 +1,12 @@
 ---
-- name: List the containers on the network of kind  # also stopped ones, which may start again
+- name: List the containers on kind's network  # including stopped ones, which may restart
   ansible.builtin.command:
     argv: [docker, ps, --all, --quiet, "--filter=network={{ kind_cluster_network }}"]
   register: kind_cluster_network_users
   changed_when: false
   check_mode: false
 
-- name: Remove the unused network  # kind creates it again when necessary
+- name: Remove the unused network  # kind recreates it when necessary
   ansible.builtin.command:
     argv: [docker, network, rm, "{{ kind_cluster_network }}"]
   register: kind_cluster_network_removed

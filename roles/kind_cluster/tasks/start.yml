@@ -1,5 +1,5 @@
 ---
-- name: Find the cluster of an earlier run
+- name: Find the previous run's cluster
   ansible.builtin.include_tasks: find.yml
 
 - name: Decide whether to create a cluster
@@ -17,20 +17,20 @@
     quiet: true
   when: not kind_cluster_is_new
 
-- name: Delete the cluster of an earlier run
+- name: Delete the previous run's cluster
   ansible.builtin.include_tasks: delete.yml
   when: kind_cluster_is_new and kind_cluster_older.stdout_lines | length > 0
   vars:
     kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."
 
-- name: Create the folder for the configuration
+- name: Create the configuration directory
   ansible.builtin.file:
     path: "{{ kind_cluster_build_dir }}"
     state: directory
     mode: "0755"
   when: kind_cluster_build_dir is not directory
 
-- name: Write the configuration of kind
+- name: Write kind's configuration
   ansible.builtin.template:
     src: cluster.yaml.j2
     dest: "{{ kind_cluster_build_dir }}/kind.yaml"

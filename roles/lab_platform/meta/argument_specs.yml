@@ -1,27 +1,27 @@
 ---
 argument_specs:
   main:
-    short_description: Select the platform of the lab.
+    short_description: Select the lab's platform.
     description:
       - Checks the settings and this machine. Sets the facts C(lab_platform_used), C(lab_platform_cluster),
         C(lab_platform_context), C(lab_platform_port), C(lab_platform_registry), C(lab_platform_registry_inside)
         and C(lab_platform_architecture).
-      - Every playbook starts with this role, so you can run each one alone.
+      - Every playbook starts with this role, so you can run each one on its own.
     options:
       lab_platform_asked:
         type: str
         description:
           - One of auto, kind, kubernetes and local. auto selects kind if Docker is running, and local otherwise.
-          - The first task checks the value, because its message can name the solution.
+          - The first task checks the value, so that the error can suggest a fix.
       lab_platform_kube_context:
         type: str
-        description: Context in the kubeconfig. Required for the platform kubernetes.
+        description: Context in the kubeconfig. Required for the kubernetes platform.
       lab_platform_kube_registry:
         type: str
         description: Registry that the cluster can pull from, host:port or host/path. Required for kubernetes.
       lab_platform_checkout:
         type: str
-        description: Project folder that owns the lab.
+        description: Project directory that owns the lab.
       lab_platform_cluster_name:
         type: str
         description: Name of the kind cluster. If it is taken, the role adds a number.
@@ -30,19 +30,19 @@ argument_specs:
         description: Number of Raft nodes. The tasks check it, because `-e` passes a string.
       lab_platform_workers:
         type: raw
-        description: Number of workers of the kind cluster. The tasks check it.
+        description: Number of workers in the kind cluster. The tasks check it.
       lab_platform_run_id:
         type: str
-        description: Name of the folder for the logs of a run. The tasks check it.
+        description: Name of the directory for a run's logs. The tasks check it.
       lab_platform_chart_values:
         type: raw
         description: Values for the chart. The tasks check them.
       lab_platform_raft:
         type: str
-        description: File with a Raft of your own. The tasks check that it exists.
+        description: File with your own Raft implementation. The tasks check that it exists.
       lab_platform_server:
         type: str
-        description: Description of a server that is not part of this project. The tasks check that it exists.
+        description: File that describes a third-party server. The tasks check that it exists.
       lab_platform_registry_port:
         type: int
         description: First port to try for the registry. Other checkouts use the next ones.

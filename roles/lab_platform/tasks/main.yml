@@ -30,8 +30,8 @@
       - lab_platform_run_id is match('^[A-Za-z0-9][A-Za-z0-9._-]*$')
       - lab_platform_run_id != 'latest'
     fail_msg: >-
-      lab_run_id: expected letters, digits, '.', '_' and '-', and not 'latest', which names the newest run, found
-      '{{ lab_platform_run_id }}'. Without lab_run_id, the time is the name.
+      lab_run_id: expected letters, digits, '.', '_' and '-', and not 'latest', which refers to the most recent run,
+      found '{{ lab_platform_run_id }}'. If you omit lab_run_id, the current time is used.
     quiet: true
 
 - name: Check the values for the chart
@@ -58,10 +58,9 @@
       - lab_platform_kube_context | length > 0
       - lab_platform_kube_registry | length > 0
     fail_msg: >-
-      lab_platform kubernetes: expected lab_kube_context and lab_registry, found
-      '{{ lab_platform_kube_context }}' and '{{ lab_platform_kube_registry }}'. Set them in
-      inventory/group_vars/lab/lab.yml: a context of `kubectl config get-contexts`, and a registry that the cluster can
-      pull from.
+      lab_platform kubernetes: expected lab_kube_context and lab_registry, found '{{ lab_platform_kube_context }}' and
+      '{{ lab_platform_kube_registry }}'. Set them in inventory/group_vars/lab/lab.yml: a context from `kubectl config
+      get-contexts`, and a registry that the cluster can pull from.
     quiet: true
   when: lab_platform_asked == "kubernetes"
 
@@ -78,8 +77,8 @@
   ansible.builtin.assert:
     that: lab_platform_engine.rc == 0
     fail_msg: >-
-      lab_platform {{ lab_platform_asked }}: expected a container engine, but `docker version` fails.
-      Install and start Docker, or use LAB_PLATFORM=local.
+      lab_platform {{ lab_platform_asked }}: expected a container engine, but `docker version` failed. Install and start
+      Docker, or use LAB_PLATFORM=local.
     quiet: true
   when: lab_platform_asked in ["kind", "kubernetes"]
 
@@ -89,10 +88,10 @@
       {{ lab_platform_asked if lab_platform_asked != 'auto' else 'kind' if lab_platform_engine.rc == 0 else 'local' }}
     lab_platform_architecture: "{{ lab_platform_engine.stdout | default('') | trim }}"
 
-- name: Check the file with a Raft of your own
+- name: Check the file with your own Raft
   ansible.builtin.assert:
     that: lab_platform_raft is file
-    fail_msg: "RAFT: expected a Python file or a program, found no file '{{ lab_platform_raft }}'."
+    fail_msg: "RAFT: expected a Python file or a program, but there is no file '{{ lab_platform_raft }}'."
     quiet: true
   when: lab_platform_raft != ""
 
@@ -100,12 +99,12 @@
   ansible.builtin.assert:
     that: lab_platform_server is file
     fail_msg: >-
-      SERVER: expected a file that `raftlab server new` has written, found no file '{{ lab_platform_server }}'.
+      SERVER: expected a file created by `raftlab server new`, but there is no file '{{ lab_platform_server }}'.
     quiet: true
   when: lab_platform_server != ""
 
 # Each checkout has its own lab. The first one on a machine has the plain name, the second one the suffix -2, and so on.
-# Each registry has its own port. Labels of its container store the checkout and the port.
+# Each registry has its own port. Labels on its container store the checkout and the port.
 - name: List the labs and kind clusters on this machine
   ansible.builtin.command:
     argv: [docker, ps, --all, "--format={{ lab_platform_columns }}"]
@@ -145,7 +144,7 @@
       local: ""
     lab_platform_registries:
       kind: localhost:{{ lab_platform_port }}
-      kind_inside: localhost:5001  # the default of the chart, valid in every cluster of the lab
+      kind_inside: localhost:5001  # the chart's default, valid in every lab cluster
       kubernetes: "{{ lab_platform_kube_registry }}"
       kubernetes_inside: "{{ lab_platform_kube_registry }}"
       local: ""
@@ -153,5 +152,5 @@
 
 - name: Explain the platform
   ansible.builtin.debug:
-    msg: Docker is not running. The lab uses local processes instead of kind.
+    msg: Docker is not running, so the lab uses local processes instead of kind.
   when: lab_platform_asked == "auto" and lab_platform_used == "local"

@@ -1,12 +1,12 @@
 ---
-# A lab belongs to the path of its checkout, so a renamed folder does not own its lab any more. From here, the private
-# folder of another user looks the same.
-- name: Name the labs whose folder is not visible
+# A lab is tied to its checkout's path, so a renamed checkout no longer owns its lab. That is indistinguishable from
+# another user's private directory.
+- name: List the labs whose directory is not visible
   ansible.builtin.debug:
     msg: >-
-      These labs belong to folders that you cannot see: {{ lab_platform_abandoned | join(', ') }}. They may be another
-      user's. If you moved or deleted the folder of a lab, remove the lab with `kind delete cluster --name LAB` and
-      `docker rm --force --volumes LAB-registry`.
+      These labs belong to directories that you cannot see: {{ lab_platform_abandoned | join(', ') }}. They may belong
+      to another user. If you moved or deleted a lab's directory, remove the lab with `kind delete cluster --name LAB`
+      and `docker rm --force --volumes LAB-registry`.
   when: lab_platform_abandoned | length > 0
   vars:
     lab_platform_abandoned: >-

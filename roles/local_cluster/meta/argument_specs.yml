@@ -5,19 +5,19 @@ argument_specs:
     options: &options
       local_cluster_dir:
         type: path
-        description: Folder for the data and the logs of the nodes.
+        description: Directory for the nodes' data and logs.
       local_cluster_nodes:
         type: int
         description: Number of Raft nodes.
       local_cluster_implementation:
         type: str
-        description: Python file with a Raft of your own, which the nodes run.
+        description: Python file with your own Raft implementation, which the nodes run.
       local_cluster_source_dir:
         type: path
-        description: Project folder.
+        description: Project directory.
       local_cluster_converge:
         type: bool
-        description: Whether to keep the data, and running nodes that are up to date.
+        description: Whether to keep the data, and to leave up-to-date nodes running.
   stop:
     short_description: Stop the nodes.
     options: *options

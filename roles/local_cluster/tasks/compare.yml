@@ -1,5 +1,5 @@
 ---
-- name: Read the version of this checkout, and the status of the nodes
+- name: Read this checkout's version and the nodes' status
   ansible.builtin.command:
     argv: "{{ local_cluster_raftctl + item }}"
     chdir: "{{ local_cluster_source_dir }}"

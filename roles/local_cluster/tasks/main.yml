@@ -9,11 +9,11 @@
   ansible.builtin.include_tasks: compare.yml
   when: local_cluster_converge
 
-- name: Name what is deleted
+- name: Report what will be deleted
   ansible.builtin.debug:
     msg: >-
-      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the data of the nodes in {{ local_cluster_dir }}. To
-      keep it, add `-e lab_converge=true`.
+      {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the nodes' data in {{ local_cluster_dir }}. To keep it,
+      add `-e lab_converge=true`.
   changed_when: ansible_check_mode
   when: not local_cluster_converge and local_cluster_exists
 

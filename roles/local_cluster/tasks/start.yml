@@ -1,8 +1,8 @@
 ---
-- name: Stop the nodes of an earlier run
+- name: Stop the previous run's nodes
   ansible.builtin.include_tasks: stop.yml
 
-- name: Delete the data of an earlier run
+- name: Delete the previous run's data
   ansible.builtin.file:
     path: "{{ local_cluster_dir }}"
     state: absent

@@ -1,8 +1,8 @@
 ---
-# pip does not always put `raftctl` beside Python.
+# pip does not always install `raftctl` in the same directory as Python.
 local_cluster_raftctl: ["{{ ansible_playbook_python }}", -m, raft_zmq.cli.ctl]
 local_cluster_exists: "{{ (local_cluster_dir ~ '/cluster.yaml') is exists }}"
 
-# Identifies the user's own Raft, which the version of the nodes does not cover.
+# Identifies the user's own Raft, which the nodes' version does not cover.
 local_cluster_raft_file: "{{ local_cluster_dir }}/own-raft"
 local_cluster_raft_hash: "{{ local_cluster_raft.stat.checksum | default('') }}"

@@ -3,33 +3,33 @@ argument_specs:
   main:
     short_description: Collect the logs of all nodes and the client, and the state of the cluster.
     description:
-      - Sets the fact C(logs_dir) to the folder of this run.
+      - Sets the fact C(logs_dir) to this run's directory.
     options:
       logs_platform:
         type: str
         choices: [kind, kubernetes, local]
-        description: Platform of the lab.
+        description: Lab platform.
       logs_context:
         type: str
-        description: Context of the kubeconfig.
+        description: Kubeconfig context.
       logs_namespace:
         type: str
-        description: Namespace of the release.
+        description: Release namespace.
       logs_release:
         type: str
-        description: Name of the release.
+        description: Release name.
       logs_local_dir:
         type: path
-        description: Folder of the local nodes.
+        description: Directory of the local nodes.
       logs_artifacts_dir:
         type: path
-        description: Folder with one subfolder for each run, and the link C(latest) to the newest.
+        description: Directory with one subdirectory per run, and a C(latest) link to the most recent.
       logs_removed_dir:
         type: path
-        description: Folder where C(raftlab experiment run) saves the logs of the pods that it removes.
+        description: Directory where C(raftlab experiment run) saves the logs of the pods that it removes.
       logs_run_id:
         type: str
-        description: Name of the folder for this run. The default is the current time in UTC.
+        description: Name of the directory for this run. The default is the current time in UTC.
       logs_repeat:
         type: str
-        description: Command that did the whole run and can repeat it. Empty if only the logs are collected.
+        description: Command that reproduces the whole run. Empty if only the logs are collected.

@@ -1,5 +1,5 @@
 ---
-- name: Copy the logs of the pods that experiments removed  # the checks need the log of every member
+- name: Copy the logs of the pods that experiments removed  # the checks need every member's log
   ansible.builtin.copy:
     remote_src: true
     src: "{{ item }}"
@@ -14,8 +14,8 @@
       {{ logs_pods | map(attribute='metadata.ownerReferences', default=[]) | flatten
          | selectattr('kind', 'eq', 'StatefulSet') | map(attribute='uid') | unique }}
 
-# Servers and clients have their files in the folder of the run, other pods in cluster/. The main container of a pod
-# writes POD.log. Of a restarted container, the log before the restart comes first; an empty line separates them.
+# Server and client logs go in the run's directory, and other pods' logs in cluster/. A pod's main container is written
+# to POD.log. For a restarted container, the previous log comes first, followed by an empty line.
 - name: Collect the log of each container
   ansible.builtin.shell:
     cmd: |
@@ -36,7 +36,7 @@
     chdir: "{{ logs_dir }}"
   changed_when: true
 
-- name: Write the state of the cluster  # an error message is also a part of it
+- name: Record the cluster state  # including any error messages
   ansible.builtin.shell:
     cmd: |
       {{ logs_kubectl }} describe statefulsets,pods,services,pvc,poddisruptionbudgets > describe.txt 2>&1

@@ -1,17 +1,17 @@
 ---
-- name: Set the folder of this run  # once, because its name is the current time
+- name: Set this run's directory  # once, because its name is the current time
   ansible.builtin.set_fact:
     logs_dir: "{{ logs_artifacts_dir }}/{{ logs_run_id }}"
 
-- name: Check that the folder is free
+- name: Check that the directory is unused
   ansible.builtin.include_tasks:
     file: check.yml
 
-- name: Check that there are logs  # before the folder exists, so that an error leaves no empty folder
+- name: Check that there are logs  # first, so that an error does not leave an empty directory
   ansible.builtin.include_tasks:
     file: "check_{{ 'local' if logs_platform == 'local' else 'kubernetes' }}.yml"
 
-- name: Create the folder, with the command that repeats the run
+- name: Create the directory, and record the command that repeats the run
   ansible.builtin.shell:
     cmd: |
       mkdir -p {{ logs_dir | quote }}/cluster &&
@@ -28,6 +28,6 @@
     dest: "{{ logs_artifacts_dir }}/latest"
     state: link
 
-- name: Show the folder
+- name: Show the directory
   ansible.builtin.debug:
     msg: "{{ logs_dir | relpath }}"

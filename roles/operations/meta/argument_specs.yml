@@ -7,16 +7,16 @@ argument_specs:
     options:
       operations_context: &context
         type: str
-        description: Context of the kubeconfig.
+        description: Kubeconfig context.
       operations_namespace: &namespace
         type: str
-        description: Namespace of the release.
+        description: Release namespace.
       operations_release: &release_name
         type: str
-        description: Name of the release.
+        description: Release name.
       operations_chart: &chart
         type: path
-        description: Chart for upgrades and for the release of a restored backup.
+        description: Chart to use for upgrades and restores.
       operations_values: &values
         type: dict
         description: Values that the upgrade changes, or that the new release gets.
@@ -25,22 +25,22 @@ argument_specs:
         description: Number of nodes after scaling, and of a restored cluster. The tasks check it.
       operations_backup: &backup
         type: path
-        description: File of the backup.
+        description: Backup file.
       operations_healthy_timeout_s: &healthy
         type: int
-        description: Time limit in seconds until all voters are ready before a change.
+        description: Timeout in seconds for all voters to be ready before a change.
       operations_ready_timeout_s: &ready
         type: int
-        description: Time limit in seconds until all nodes are ready after a change.
+        description: Timeout in seconds for all nodes to become ready after a change.
   backup:
-    short_description: Save the data to a file on this machine.
+    short_description: Back up the data to a file on this machine.
     options: &release
       operations_context: *context
       operations_namespace: *namespace
       operations_release: *release_name
       operations_backup: *backup
   restore:
-    short_description: Create a cluster with the data of a backup. Installs the release if there is none.
+    short_description: Create a cluster from a backup. Installs the release if there is none.
     options:
       <<: *release
       operations_chart: *chart
@@ -48,7 +48,7 @@ argument_specs:
       operations_nodes: *nodes
       operations_ready_timeout_s: *ready
   scale:
-    short_description: Change the number of nodes of a healthy cluster. Deletes the data of removed nodes.
+    short_description: Change the number of nodes in a healthy cluster. Deletes the data of removed nodes.
     options: &change
       operations_context: *context
       operations_namespace: *namespace
@@ -57,7 +57,7 @@ argument_specs:
       operations_healthy_timeout_s: *healthy
       operations_ready_timeout_s: *ready
   upgrade:
-    short_description: Upgrade the release with the chart and other values, one pod after the other.
+    short_description: Upgrade the release with the chart and new values, one pod at a time.
     options:
       <<: *change
       operations_chart: *chart

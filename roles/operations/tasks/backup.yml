@@ -2,7 +2,7 @@
 - name: Find the release
   ansible.builtin.include_tasks: check_exists.yml
 
-- name: Save the data, and check that it can be restored
+- name: Take a backup, and check that it can be restored
   ansible.builtin.shell:
     cmd: |
       set -e
@@ -23,6 +23,6 @@
 
 - name: Describe the change
   ansible.builtin.debug:
-    msg: "Would save the data to {{ operations_backup }}."
+    msg: "Would back up the data to {{ operations_backup }}."
   changed_when: true
   when: ansible_check_mode

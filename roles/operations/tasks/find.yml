@@ -3,8 +3,8 @@
   ansible.builtin.assert:
     that: operations_context | length > 0
     fail_msg: >-
-      Expected a release on Kubernetes, found a lab with local processes. Use `raftctl` for them, or select a context of
-      `kubectl config get-contexts` with -e kube_context=NAME.
+      Expected a release on Kubernetes, found a lab with local processes. Use `raftctl` for those, or select a context
+      from `kubectl config get-contexts` with -e kube_context=NAME.
     quiet: true
 
 - name: Read the release

@@ -8,7 +8,7 @@
 - name: Look for a release
   ansible.builtin.include_tasks: find.yml
 
-- name: Install a release without data
+- name: Install an empty release
   ansible.builtin.command:
     argv: "{{ operations_helm + ['install', operations_release, operations_chart] + operations_options }}"
     stdin: "{{ operations_empty | combine(operations_values, recursive=true) | to_json }}"
@@ -24,7 +24,7 @@
 - name: Restore the backup
   when: not ansible_check_mode
   block:
-    - name: Wait until the nodes run
+    - name: Wait until the nodes are running
       ansible.builtin.command:
         argv: "{{ operations_exec + ['raftctl', 'status', '--json'] }}"
       register: operations_status

@@ -8,7 +8,7 @@
 - name: Find the release
   ansible.builtin.include_tasks: check_exists.yml
 
-- name: Wait until all voters are ready  # those that have just started need a moment
+- name: Wait until all voters are ready  # recently started voters need a moment
   ansible.builtin.command:
     argv: "{{ operations_exec + ['raftctl', 'status', '--json'] }}"
   register: operations_status
@@ -23,13 +23,12 @@
   ansible.builtin.assert:
     that: operations_healthy
     fail_msg: >-
-      The cluster is not healthy:
-      {{ operations_missing | join(', ') ~ ' did not get ready' if operations_voters else 'it has no leader' }}
-      within {{ operations_healthy_timeout_s }} s. Nothing was changed. Repair it first:
-      `{{ operations_exec | reject('eq', '--stdin') | join(' ') }} raftctl status` names the next step.
+      The cluster is not healthy: {{ operations_missing | join(', ') ~ ' did not become ready' if operations_voters else
+      'it has no leader' }} within {{ operations_healthy_timeout_s }} s. Nothing was changed. Repair it first: `{{
+      operations_exec | reject('eq', '--stdin') | join(' ') }} raftctl status` suggests the next step.
     quiet: true
 
-# The rest can be repeated after an interruption at any point. `raftctl` rejects a change that costs the majority.
+# The remaining tasks are safe to rerun after an interruption. `raftctl` rejects a change that would lose quorum.
 - name: Change the number of nodes
   when: not ansible_check_mode
   vars:
@@ -39,7 +38,7 @@
       ansible.builtin.command:
         argv: "{{ operations_exec + ['raftctl', '--timeout-s=60', 'members', 'remove'] + operations_surplus }}"
       register: operations_removed
-      until: operations_removed.rc != 1  # the leader is busy with another change, or waits for a reply of a node
+      until: operations_removed.rc != 1  # the leader is busy with another change, or waiting for a node
       retries: 30
       delay: 2
       changed_when: true
@@ -60,7 +59,7 @@
       register: operations_volumes
       changed_when: false
 
-    - name: Delete the volumes of removed nodes  # with its old data, a node would not join again
+    - name: Delete the volumes of removed nodes  # a node with its old data would not rejoin
       ansible.builtin.command:
         argv: "{{ operations_kubectl + ['delete', '--timeout=120s'] + operations_unused }}"
       changed_when: true
@@ -71,7 +70,7 @@
              | map('regex_replace', '^', 'persistentvolumeclaim/data-') }}
         operations_unused: "{{ operations_volumes.stdout_lines | difference(operations_used) | sort }}"
 
-    - name: Add pods  # they join the cluster by themselves
+    - name: Add pods  # they join the cluster automatically
       ansible.builtin.command:
         argv: "{{ operations_scale }}"
       changed_when: true

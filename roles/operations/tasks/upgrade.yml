@@ -2,22 +2,22 @@
 - name: Find the release
   ansible.builtin.include_tasks: check_exists.yml
 
-- name: Read the version of Helm
+- name: Read Helm's version
   ansible.builtin.command:
     argv: [helm, version, --short]
   register: operations_helm_version
   changed_when: false
   check_mode: false
 
-- name: Replace one pod after the other  # the chart rejects this while another node is missing
+- name: Replace the pods one at a time  # the chart rejects this while another node is missing
   ansible.builtin.command:
     argv: "{{ operations_helm + ['upgrade', operations_release, operations_chart] + operations_options }}"
     stdin: "{{ operations_values | to_json }}"
   changed_when: true
   when: not ansible_check_mode
   vars:
-    # Helm 4 does not change what `kubectl scale` has changed, unless it may. For a release that Helm 3 installed, it
-    # must also apply changes on the server.
+    # Helm 4 overrides changes made by `kubectl scale` only with --force-conflicts. For a release installed by Helm 3,
+    # it must also be told to use server-side apply.
     operations_options: >-
       {{ ['--reset-then-reuse-values', '--values=-', '--wait', '--timeout=' ~ operations_ready_timeout_s ~ 's']
          + (['--server-side=true', '--force-conflicts'] if operations_helm_version.stdout is match('v4')

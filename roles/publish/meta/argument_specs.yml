@@ -8,16 +8,16 @@ argument_specs:
         description: Address of the registry, with an optional path.
       publish_platform:
         type: str
-        description: Platform of the lab. local means that no container engine is available.
+        description: Lab platform. local means that no container engine is available.
       publish_tag:
         type: str
         description: Tag of the images. If it is empty, the chart uses its version.
       publish_chart:
         type: path
-        description: Folder of the chart.
+        description: Chart directory.
       publish_build_dir:
         type: path
-        description: Folder for the changed copy of the chart and for the package.
+        description: Directory for the modified copy of the chart and for the package.
   check:
     short_description: Check the address of the registry and the container engine.
     options: *options

@@ -11,6 +11,6 @@
   ansible.builtin.assert:
     that: publish_platform != "local"
     fail_msg: >-
-      publish: expected a running container engine to build images, but `docker version` fails. Install and start
+      publish: expected a running container engine to build images, but `docker version` failed. Install and start
       Docker.
     quiet: true

@@ -8,7 +8,7 @@
   vars: &copy
     publish_copy: "{{ publish_build_dir }}/chart"
 
-- name: Set the images in the copy  # the tag names the sources, so machines pull the images of a changed one
+- name: Set the images in the copy  # the tag identifies the sources, so a changed build is pulled
   ansible.builtin.replace:
     path: "{{ publish_copy }}/values.yaml"
     regexp: "(?m)^  {{ item.key }}: .*$"

@@ -3,27 +3,27 @@ argument_specs:
   main:
     short_description: Install the chart in an empty namespace and wait until every node is ready.
     description:
-      - First removes the release, pods, volumes and keys of an earlier run, and the namespace if the lab created it.
-      - Fails if the namespace exists without a label of the lab.
+      - First removes the previous run's release, pods, volumes and keys, and the namespace if the lab created it.
+      - Fails if the namespace exists without one of the lab's labels.
     options: &options
       raft_release_context:
         type: str
-        description: Context of the kubeconfig.
+        description: Kubeconfig context.
       raft_release_namespace:
         type: str
-        description: Namespace of the release.
+        description: Release namespace.
       raft_release_name:
         type: str
         description: Name of the release and of the StatefulSet.
       raft_release_owner:
         type: str
-        description: Value of the label managed-by if the lab created the namespace, and of used-by if it may use it.
+        description: Value of the managed-by label if the lab created the namespace, or of used-by if it may use it.
       raft_release_checkout:
         type: str
-        description: Project folder that owns the release, stored in the annotation raft-zmq/checkout of the namespace.
+        description: Project directory that owns the release, stored in the namespace's raft-zmq/checkout annotation.
       raft_release_chart:
         type: path
-        description: Folder of the chart.
+        description: Chart directory.
       raft_release_nodes:
         type: int
         description: Number of Raft nodes.
@@ -35,10 +35,10 @@ argument_specs:
         description: Tag of the images. If it is empty, the chart uses its version.
       raft_release_values:
         type: dict
-        description: More values for the chart. The role scenario sets client.enabled.
+        description: Additional chart values. The scenario role sets client.enabled.
       raft_release_ready_timeout_s:
         type: int
-        description: Time limit in seconds until the nodes are ready.
+        description: Timeout in seconds for the nodes to become ready.
       raft_release_converge:
         type: bool
         description: Whether to upgrade an existing release and keep its data.
@@ -52,5 +52,5 @@ argument_specs:
         namespace, and C(raft_release_user) with the checkout that uses it.
     options: *options
   clear:
-    short_description: Remove the release of an earlier run.
+    short_description: Remove the previous run's release.
     options: *options

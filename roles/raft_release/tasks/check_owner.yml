@@ -8,7 +8,7 @@
   vars:
     raft_release_options: [--ignore-not-found, --output=json]
 
-- name: Read the owner in its labels
+- name: Read the owner from its labels
   ansible.builtin.set_fact:
     raft_release_exists: "{{ raft_release_read.stdout != '' }}"
     raft_release_marks: "{{ {'managed-by': '', 'used-by': ''} | combine(raft_release_metadata.labels | default({})) }}"
@@ -20,10 +20,10 @@
   ansible.builtin.assert:
     that: raft_release_owner in [raft_release_marks['managed-by'], raft_release_marks['used-by']]
     fail_msg: >-
-      namespace {{ raft_release_namespace }}: expected a namespace of the lab or none, found another one. Choose another
-      lab_namespace. To let the lab use this one, run
-      `kubectl label namespace {{ raft_release_namespace }} used-by={{ raft_release_owner }}`. The lab then replaces
-      the release {{ raft_release_name }} with its volumes and keys, and nothing else.
+      namespace {{ raft_release_namespace }}: it already exists but does not belong to the lab. Choose another
+      lab_namespace. To let the lab use this one, run `kubectl label namespace {{ raft_release_namespace }} used-by={{
+      raft_release_owner }}`. The lab then replaces the release {{ raft_release_name }} with its volumes and keys, and
+      nothing else.
     quiet: true
   when: raft_release_exists
 
@@ -31,7 +31,7 @@
   ansible.builtin.assert:
     that: raft_release_user in ['', raft_release_checkout]
     fail_msg: >-
-      Namespace {{ raft_release_namespace }} holds the lab of {{ raft_release_user }}. Choose another one with
-      `-e lab_namespace=NAME`. To replace that lab and delete its data, first run
-      `kubectl --context {{ raft_release_context }} annotate namespace {{ raft_release_namespace }} raft-zmq/checkout-`.
+      Namespace {{ raft_release_namespace }} holds the lab of {{ raft_release_user }}. Choose another namespace with `-e
+      lab_namespace=NAME`. To replace that lab and delete its data, first run `kubectl --context {{ raft_release_context
+      }} annotate namespace {{ raft_release_namespace }} raft-zmq/checkout-`.
     quiet: true

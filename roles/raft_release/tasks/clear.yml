@@ -17,7 +17,7 @@
       vars:
         raft_release_output: --output=jsonpath={.items[*].metadata.labels.name}
 
-    - name: Name what is deleted
+    - name: Report what will be deleted
       ansible.builtin.debug:
         msg: >-
           {{ 'Would delete' if ansible_check_mode else 'Deleting' }}
@@ -41,13 +41,13 @@
         raft_release_kinds: jobs,pods,persistentvolumeclaims,secrets,rolebindings,roles,serviceaccounts
         raft_release_selector: --selector=app.kubernetes.io/instance={{ raft_release_name }}
 
-    - name: Remove the mark of this checkout
+    - name: Remove this checkout's annotation
       ansible.builtin.command:
         argv: "{{ raft_release_kubectl + ['annotate', 'namespace', raft_release_namespace, 'raft-zmq/checkout-'] }}"
       changed_when: true
       when: raft_release_given and raft_release_user != ""
 
-    - name: Remove the namespace of the lab
+    - name: Remove the lab's namespace
       ansible.builtin.command:
         argv: "{{ raft_release_kubectl + ['delete', 'namespace', raft_release_namespace] + raft_release_wait }}"
       changed_when: true

@@ -1,5 +1,5 @@
 ---
-- name: Read the version of Helm
+- name: Read Helm's version
   ansible.builtin.command:
     argv: [helm, version, --short]
   register: raft_release_helm_version
@@ -17,12 +17,12 @@
         raft_release_options: >-
           {{ ['--install', '--values=-', '--labels=' ~ raft_release_label, '--wait',
               '--timeout=' ~ raft_release_ready_timeout_s ~ 's'] + raft_release_helm_4_options }}
-        # Without them, Helm 4 does not undo changes of kubectl.
+        # Without these options, Helm 4 does not revert changes made with kubectl.
         raft_release_helm_4_options: >-
           {{ ['--server-side=true', '--force-conflicts']
              if raft_release_helm_version.stdout | default('') is match('v4') else [] }}
   rescue:
-    - name: Read the state and the logs of the pods
+    - name: Read the pods' state and logs
       ansible.builtin.command:
         argv: "{{ raft_release_kubectl + item }}"
       loop:
@@ -39,6 +39,6 @@
     - name: Report the error
       ansible.builtin.fail:
         msg: >-
-          release {{ raft_release_name }}: expected {{ raft_release_nodes }} ready nodes, found:
-          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}. The state of the pods is
-          above. For more, run `kubectl describe pods` or `ansible-playbook playbooks/collect_logs.yml`.
+          release {{ raft_release_name }}: expected {{ raft_release_nodes }} ready nodes, found: {{
+          ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}. The pods' state is shown
+          above. For details, run `kubectl describe pods` or `ansible-playbook playbooks/collect_logs.yml`.

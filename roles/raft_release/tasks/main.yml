@@ -2,7 +2,7 @@
 - name: Prepare an existing cluster
   when: not raft_release_new_cluster
   block:
-    - name: Remove the release of an earlier run
+    - name: Remove the previous run's release
       ansible.builtin.include_tasks: clear.yml
       when: not raft_release_converge
       vars:

@@ -2,7 +2,7 @@
 - name: Check the owner of the namespace
   ansible.builtin.include_tasks: check_owner.yml
 
-- name: Create the namespace of the lab
+- name: Create the lab's namespace
   ansible.builtin.command:
     argv: "{{ raft_release_kubectl + ['create', '--filename=-'] }}"
     stdin: "{{ raft_release_space | to_json }}"

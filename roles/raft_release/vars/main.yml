@@ -5,12 +5,12 @@ raft_release_helm: [helm, "--kube-context={{ raft_release_context }}", "--namesp
 # Whether the lab uses a namespace that it did not create. `check_owner.yml` sets the facts.
 raft_release_given: "{{ raft_release_exists and raft_release_marks['managed-by'] != raft_release_owner }}"
 
-# A label of the release, which identifies the files of its chart
+# A release label that identifies the chart's contents
 raft_release_label: >-
   chart-hash={{ raft_release_files.files | map(attribute='checksum') | sort | join | hash('sha256')
                 | truncate(16, true, '') }}
 
-# Values for the chart: those of the role, then those of the user, then those that the lab requires.
+# Chart values, in increasing precedence: the role's, the user's, and those that the lab requires.
 raft_release_chart_values: "{{ [raft_release_own, raft_release_values, raft_release_fixed] | combine(recursive=true) }}"
 
 raft_release_own:
@@ -30,5 +30,5 @@ raft_release_own:
 
 raft_release_fixed:
   client:
-    enabled: false  # the role scenario starts it
+    enabled: false  # the scenario role starts it
     name: client

@@ -8,7 +8,7 @@ argument_specs:
         description: Name of the container, and its host name in the cluster.
       registry_checkout:
         type: str
-        description: Project folder that owns the container, stored in its label raft-zmq.checkout.
+        description: Project directory that owns the container, stored in its label raft-zmq.checkout.
       registry_images:
         type: list
         elements: str

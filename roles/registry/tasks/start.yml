@@ -7,7 +7,7 @@
 
 - name: Start the registry
   block:
-    - name: Create the container  # an existing one can belong to another checkout, so it stays as it is
+    - name: Create the container  # an existing one may belong to another checkout, so leave it
       ansible.builtin.command:
         argv:
           - docker
@@ -35,7 +35,7 @@
       changed_when: true
       when: registry_owner == registry_checkout
   rescue:
-    - name: Remove the new container  # its label has the port, which may be in use
+    - name: Remove the new container  # its label records the port, which may be in use
       ansible.builtin.command:
         argv: [docker, rm, --force, "{{ registry_name }}"]
       changed_when: true
@@ -44,9 +44,9 @@
     - name: Report the error
       ansible.builtin.fail:
         msg: >-
-          registry: expected a container of {{ registry_images | join(' or ') }} on port {{ registry_port }}, found:
-          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}. Free the port or choose
-          another lab_registry_port.
+          registry: expected a container running {{ registry_images | join(' or ') }} on port {{ registry_port }},
+          found: {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | trim }}. Free the port or
+          choose another lab_registry_port.
 
 - name: Check that the registry belongs to this checkout
   ansible.builtin.assert:

@@ -8,28 +8,28 @@ argument_specs:
       scenario_platform:
         type: str
         choices: [kind, kubernetes, local]
-        description: Platform of the lab.
+        description: Lab platform.
       scenario_context:
         type: str
-        description: Context of the kubeconfig.
+        description: Kubeconfig context.
       scenario_namespace:
         type: str
-        description: Namespace of the release.
+        description: Release namespace.
       scenario_release:
         type: str
-        description: Name of the release.
+        description: Release name.
       scenario_chart:
         type: path
-        description: Folder of the chart.
+        description: Chart directory.
       scenario_local_dir:
         type: path
-        description: Folder of the local nodes.
+        description: Directory of the local nodes.
       scenario_source_dir:
         type: path
-        description: Project folder.
+        description: Project directory.
       scenario_timeout_s:
         type: int
-        description: Time limit of the client in seconds.
+        description: Client timeout in seconds.
       scenario_lines_shown:
         type: int
         description: Maximum number of lines to show from the end of the client's log after a failure.

@@ -9,10 +9,10 @@
 
 - name: Check that the nodes are running
   ansible.builtin.assert:
-    # Exit code 3: no node responds. The client itself reports an invalid configuration.
+    # Exit code 3: no node responded. The client itself reports an invalid configuration.
     that: (scenario_local_dir ~ '/client.yaml') is exists and scenario_nodes.rc != 3
     fail_msg: >-
       scenario: expected running nodes in {{ scenario_local_dir }}, found none. Start them with
-      `ansible-playbook playbooks/deploy.yml`. Another `make lab` in this folder also stops them.
+      `ansible-playbook playbooks/deploy.yml`. Another `make lab` in this checkout also stops them.
       {{ scenario_nodes.stderr | trim }}
     quiet: true

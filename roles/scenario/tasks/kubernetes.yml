@@ -1,5 +1,5 @@
 ---
-- name: Remove the client of an earlier run  # the chart creates a new pod if the Service does not exist
+- name: Remove the previous run's client  # the chart creates a new pod if the Service does not exist
   ansible.builtin.command:
     argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
   register: scenario_removed
@@ -12,7 +12,7 @@
   vars:
     scenario_options: [--reset-then-reuse-values, --set=client.enabled=true]
 
-- name: Wait until the client ends or cannot start
+- name: Wait until the client exits or fails to start
   ansible.builtin.command:
     argv: "{{ scenario_kubectl + ['get', 'pod', 'client', '--output=json'] }}"
   register: scenario_pod
@@ -31,7 +31,7 @@
          | select('in', ['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'CreateContainerConfigError'])
          | join(', ') }}
 
-- name: Read the output of the client
+- name: Read the client's output
   ansible.builtin.command:
     argv: "{{ scenario_kubectl + ['logs', 'client', '--container=client'] }}"
   register: scenario_log
@@ -43,6 +43,6 @@
     scenario_output: "{{ scenario_log.stdout }}\n{{ scenario_log.stderr }}"
     scenario_failure: >-
       {{ '' if scenario_phase == 'Succeeded' else
-         'The pod client did not succeed: ' ~ (scenario_obstacle or scenario_phase or 'no pod') ~
-         '. `kubectl logs client` and `kubectl describe pod client` show more.' }}
+         'The client pod did not succeed: ' ~ (scenario_obstacle or scenario_phase or 'no pod') ~
+         '. For details, run `kubectl logs client` and `kubectl describe pod client`.' }}
   vars: *pod

@@ -25,4 +25,4 @@
     scenario_failure: >-
       {{ '' if scenario_run.rc == 0 else
          'The client failed with exit code ' ~ scenario_run.rc ~
-         '. Its whole output is in ' ~ scenario_local_dir ~ '/client.log.' }}
+         '. Its full output is in ' ~ scenario_local_dir ~ '/client.log.' }}

@@ -16,7 +16,7 @@
           The client did not run:
           {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | default('no response') | trim }}
 
-- name: Show the steps of the client  # after a failure the end of its log
+- name: Show the client's steps  # or the end of its log after a failure
   ansible.builtin.debug:
     msg: "{{ scenario_end if scenario_failure else scenario_steps }}"
   vars:
@@ -27,7 +27,7 @@
       {% endfor %}
       {% for killed in scenario_output | regex_findall('(?m)^Step \d+: kill the leader (\S+)')
          if scenario_platform != 'local' %}
-      {{ killed }} restarted inside its container, so Kubernetes counts no restart. See:
+      {{ killed }} restarted inside its container, so Kubernetes does not count a restart. See:
       kubectl logs {{ killed }} -n {{ scenario_namespace }} | grep node_started
       {% endfor %}
 

@@ -3,12 +3,12 @@ argument_specs:
   main:
     short_description: Find or install kind, helm and kubectl.
     description:
-      - Uses a tool on PATH if its version is suitable. Otherwise the role downloads a fixed release and checks its
+      - Uses a tool on PATH if its version is suitable. Otherwise the role downloads a pinned release and verifies its
         checksum. If the download fails, it builds the tool with Go.
     options:
       tools_dir:
         type: path
-        description: Folder for installed tools.
+        description: Directory for installed tools.
       tools_wanted:
         type: list
         elements: dict

@@ -1,5 +1,5 @@
 ---
-# Helm compares the kubeVersion of a chart with the version of Kubernetes that is set here, as in its releases.
+# Helm compares a chart's kubeVersion with the Kubernetes version set here, as in its official releases.
 - name: Build helm from its module
   ansible.builtin.command:
     argv:

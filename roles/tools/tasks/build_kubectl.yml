@@ -1,5 +1,5 @@
 ---
-# `go install` cannot install the original module of kubectl. The module in files/kubectl has the same command.
+# `go install` cannot install kubectl's upstream module. The module in files/kubectl wraps the same command.
 - name: Build kubectl from its library
   ansible.builtin.command:
     argv:

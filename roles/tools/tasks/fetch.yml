@@ -1,6 +1,6 @@
 ---
 # Installs one tool. `tools_tool` is its entry in tools_wanted, `tools_found` the unsuitable version on PATH.
-- name: Create the folder for tools
+- name: Create the tools directory
   ansible.builtin.file:
     path: "{{ tools_dir }}"
     state: directory

@@ -5,19 +5,19 @@ argument_specs:
     options:
       validate_dir:
         type: path
-        description: Folder with the collected logs, and for verdict.json and report.html.
+        description: Directory with the collected logs, where verdict.json and report.html are written.
       validate_source_dir:
         type: path
-        description: Project folder.
+        description: Project directory.
       validate_failure_before:
         type: str
-        description: Error of an earlier step. It fails the run even if all checks pass.
+        description: Error from an earlier step. It fails the run even if all checks pass.
       validate_path_command:
         type: str
-        description: Command that puts the commands of the lab on PATH, for the next steps.
+        description: Command that puts the lab's commands on PATH, shown in the next steps.
       validate_destroy_command:
         type: str
-        description: Command that removes the lab, for the next steps.
+        description: Command that removes the lab, shown in the next steps.
       validate_context:
         type: str
         description: Context of the lab in the kubeconfig, for the next steps. Empty for local nodes.

@@ -1,6 +1,6 @@
 ---
-- name: Forget the pass of an earlier run
+- name: Discard the previous run's pass
   ansible.builtin.file:
     path: "{{ validate_pass_file }}"
     state: absent
-  changed_when: false  # the step that outdates the pass reports the change
+  changed_when: false  # the step that invalidates the pass reports the change

@@ -56,7 +56,7 @@
         Remove the lab    {{ validate_destroy_command }}
   vars: *report
 
-- name: Record the pass  # a converging run skips the tests only after it
+- name: Record the pass  # lets a converging run skip the tests
   ansible.builtin.copy:
     content: "{{ validate_tested }}"
     dest: "{{ validate_pass_file }}"
