@@ -88,7 +88,7 @@ CASES = {
     "the disk is slow": Case(
         {**works(), "raft_sync_seconds_sum": "0+6x60", "raft_sync_seconds_count": "0+30x60"},
         "50m",
-        [Alert("RaftSlowDisk", "A sync on raft-0 takes 200ms. Each write waits for one.", {"instance": "raft-0"})],
+        [Alert("RaftSlowDisk", "Syncs on raft-0 take 200ms. Every write waits for a sync.", {"instance": "raft-0"})],
     ),
     "the disk is nearly full, and so is the memory": Case(
         {
@@ -100,8 +100,8 @@ CASES = {
         },
         "50m",
         [
-            Alert("RaftDiskNearlyFull", "The disk of raft-0 has 5% free space.", {"instance": "raft-0"}),
-            Alert("RaftMemoryNearlyFull", "raft-0 uses 70% of its memory limit.", {"instance": "raft-0"}),
+            Alert("RaftDiskNearlyFull", "The disk on raft-0 has 5% free space.", {"instance": "raft-0"}),
+            Alert("RaftMemoryNearlyFull", "raft-0 is using 70% of its memory limit.", {"instance": "raft-0"}),
         ],
     ),
     "the data was deleted": Case(

@@ -58,13 +58,13 @@ def test_schema_rejects_invalid_values(helm, values, place, reason):
 @pytest.mark.parametrize(
     ("values", "error"),
     [
-        ({"client": {"name": "raft"}}, "client.name: the StatefulSet of the nodes is also named raft"),
+        ({"client": {"name": "raft"}}, "client.name: the nodes' StatefulSet is already named raft"),
         (
             {"auth": {"mode": "none", "existingSecret": "x"}},
             "auth.existingSecret: expected auth.mode=curve, found none.",
         ),
-        ({"client": {"keyName": "ops"}}, "client.keyName: ops is not an accepted client in auth.clients."),
-        ({"auth": {"clients": {"lab": {"role": "none"}}}}, "client.keyName: lab is not an accepted client"),
+        ({"client": {"keyName": "ops"}}, "client.keyName: ops is not an authorized client in auth.clients."),
+        ({"auth": {"clients": {"lab": {"role": "none"}}}}, "client.keyName: lab is not an authorized client"),
     ],
     ids=json.dumps,
 )
@@ -77,7 +77,7 @@ def test_names_that_no_service_can_have_are_rejected(helm, release):
     """Helm accepts these names of releases, but Kubernetes rejects the Services, after the first pods have started."""
     done = template(helm, release=release)
     assert done.returncode != 0
-    assert f"no Service with the name {release}" in done.stderr
+    assert f"is not a valid name for a Kubernetes Service {release}" in done.stderr
 
 
 @pytest.mark.parametrize("cpu", [2, 1.5, "1500m"])
