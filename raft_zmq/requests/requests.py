@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.inputs import Input, Propose, Read
-from raft_zmq.core.interface import RaftCore, Role
+from raft_zmq.core.interface import RaftCore, Role, Status
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.ready import Ready, Rejected, TransferDone
 from raft_zmq.errors import SettingsError
@@ -57,11 +57,12 @@ class Requests:
         self._measures = measures
         self._writes = Writes(responses, waiting_bytes_max, self._protocol_version, is_store=self._is_store)
         self._reads = Reads(responses, measures, query, clock, self._hold)
-        self._watches = Watches(replica, responses, clock, lambda: raft.status().membership.bootstrap_id)
+        self._watches = Watches(replica, responses, clock, lambda: self._recent_status().membership.bootstrap_id)
         self._lock_waits = LockWaits(replica, responses)
         self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # admin requests for the next turn
         self._credit_bytes = math.inf  # proposal credit as of the last Ready; each proposal triggers a new Ready
+        self._status: Status | None = None  # until the next event
         self._tickets = itertools.count(1)
         self._asked: dict[int, list[Pending]] = {}  # by ticket, until the core decides
         self._in_log: dict[int, Pending] = {}  # by index, until applied, or until a change is complete …
@@ -98,7 +99,7 @@ class Requests:
     def _add_long_poll(self, pending: Pending) -> None:
         """Committed changes are final, so a watch that continues on the leader needs no read index."""
         request = pending.request
-        is_leader = self._raft.status().role is Role.LEADER
+        is_leader = self._recent_status().role is Role.LEADER
         if is_leader and isinstance(request, wire.Watch) and self._watches.is_applied(request.after):
             self._reads.add_granted(pending)
         else:
@@ -106,7 +107,9 @@ class Requests:
 
     def _hold(self, pending: Pending) -> None:
         request = pending.request
-        if self._protocol_version() < CHECKED_VERSION:  # after a failover, an older leader would end the watch
+        if (
+            version_1.spoken_version(self._recent_status().membership) < CHECKED_VERSION
+        ):  # after a failover, an older leader would end the watch
             self._responses.not_upgraded(pending, type(request).__name__)
         elif isinstance(request, wire.AwaitLock):
             self._lock_waits.add(pending, request)
@@ -116,6 +119,12 @@ class Requests:
             self._responses.reject(
                 pending, "invalid", "watches require the key-value store, not a custom state machine"
             )
+
+    def _recent_status(self) -> Status:
+        """The core's status, for long polls. Its role and membership are at most one Ready out of date."""
+        if self._status is None:
+            self._status = self._raft.status()
+        return self._status
 
     def _protocol_version(self) -> int:
         return version_1.spoken_version(self._raft.status().membership)
@@ -154,6 +163,8 @@ class Requests:
 
     def decided(self, ready: Ready, last_applied: int) -> None:
         self._credit_bytes = math.inf if ready.credit_bytes is None else ready.credit_bytes
+        if ready.events:
+            self._status = None
         for accepted in ready.accepted:
             if requests := self._asked.pop(accepted.ticket, None):
                 self._term = accepted.term

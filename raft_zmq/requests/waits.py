@@ -72,6 +72,7 @@ class Watches:
         self._clock = clock
         self._bootstrap_id = bootstrap_id
         self._held: dict[bytes, list[tuple[Pending, Watch]]] = {}  # by prefix, until it changes
+        self._expires_s: dict[bytes, float] = {}  # when the first of them must be answered, by prefix
         self._ready: deque[tuple[Pending, Watch]] = deque()  # until the rate limit allows a response
         self._requested_s: dict[bytes, float] = {}  # time of the last request, by prefix
         self._tokens = float(RESPONSES_PER_S)
@@ -97,7 +98,16 @@ class Watches:
         if has_news or not request.wait_s:
             self._ready.append((pending, request))
         else:
-            self._held.setdefault(request.prefix, []).append((pending, request))
+            self._hold(pending, request)
+
+    def _hold(self, pending: Pending, request: Watch) -> None:
+        prefix, expires_s = request.prefix, pending.arrived_s + request.wait_s
+        self._held.setdefault(prefix, []).append((pending, request))
+        self._expires_s[prefix] = min(expires_s, self._expires_s.get(prefix, expires_s))
+
+    def _release(self, prefix: bytes) -> list[tuple[Pending, Watch]]:
+        self._expires_s.pop(prefix, None)
+        return self._held.pop(prefix, [])
 
     def run(self, *, writes_waited: bool = False) -> None:
         """Respond to the watchers of changed prefixes, as far as the rate limit allows.
@@ -110,8 +120,8 @@ class Watches:
             self._progress_at_bytes = history.recorded_bytes + history.bytes_max // 2
             history.changed.update(self._held)
         if history.changed:
-            for prefix in sorted(history.changed):
-                self._ready += self._held.pop(prefix, ())
+            for prefix in sorted(self._held.keys() & history.changed):
+                self._ready += self._release(prefix)
             history.changed.clear()
         if not self._ready and self._tokens == RESPONSES_PER_S:
             return
@@ -122,13 +132,12 @@ class Watches:
 
     def expire(self, now_s: float) -> None:
         """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""
-        held, self._held = self._held, {}
-        for prefix, watchers in held.items():
-            for pending, request in watchers:
+        for prefix in [prefix for prefix, at_s in self._expires_s.items() if now_s >= at_s]:
+            for pending, request in self._release(prefix):
                 if now_s >= pending.arrived_s + request.wait_s:
                     self._send_changes(pending, request)
                 else:
-                    self._held.setdefault(prefix, []).append((pending, request))
+                    self._hold(pending, request)
         while self._ready and now_s >= self._ready[0][0].arrived_s + FEED_IDLE_S:
             self._responses.retry_later(self._ready.popleft()[0])
         if idle := [prefix for prefix, at_s in self._requested_s.items() if now_s >= at_s + FEED_IDLE_S]:

@@ -34,6 +34,8 @@ PREFIXES = {
     "busy": [b"bench/%d" % (100 + number % (WRITERS - 100)) for number in range(WATCHERS)],  # no prefix of another key
 }
 
+_decode_changes = msgspec.msgpack.Decoder(Changes).decode
+
 
 def measure(plan: Plan) -> Measured:
     ratios: dict[str, list[float]] = {kind: [] for kind in PREFIXES}
@@ -69,15 +71,24 @@ def _watching(cluster: Cluster, prefixes: list[bytes], counts: Counter[str]) -> 
 
     def request(number: int) -> None:
         watch = Watch(number, prefixes[number], revisions.get(number), WAIT_S)
-        socket.send_multipart((b"%d" % number, header, codec.encode([watch])))
+        socket.send(b"%d" % number, sockets.MORE_FRAMES)
+        socket.send(header, sockets.MORE_FRAMES)
+        socket.send(codec.encode([watch]))
 
     def follow() -> None:
+        socket.set(zmq.RCVTIMEO, 100)
         while not ended.is_set():
-            for response in codec.decode_responses(socket.recv_multipart()[2]) if socket.poll(100) else ():
+            try:
+                _connection, _header, body = socket.recv(), socket.recv(), socket.recv()
+            except zmq.Again:
+                continue
+            for response in codec.decode_responses(body):
                 if isinstance(response, Done):
-                    found = msgspec.msgpack.decode(response.body, type=Changes)
+                    found = _decode_changes(response.body)
                     revisions[response.request_id] = found.revision
-                    counts.update(changes=len(found.changes), compacted=found.compacted)
+                    counts["responses"] += 1
+                    counts["changes"] += len(found.changes)
+                    counts["compacted"] += found.compacted
                 request(response.request_id)
 
     with contextlib.closing(sockets.new_socket(sockets.shared_context(os.getpid()), zmq.ROUTER)) as socket:
