@@ -1,5 +1,5 @@
-"""A simulated cluster that people break, and questions about it.
+"""A simulated cluster for interactive fault injection, and questions about it.
 
-`cluster.py` is the cluster, and `plan.py` what has been done to it. The page (raftlab/site) draws it. `situations.py`
-has the questions of its course, from which `questions.py` also draws those about the run of a student's own Raft.
+`cluster.py` runs the cluster, and `plan.py` records the visitor's actions. The web page (raftlab/site) draws it.
+`situations.py` contains the course's questions, which `questions.py` also asks about a student's own Raft.
 """

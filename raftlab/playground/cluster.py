@@ -1,7 +1,7 @@
-"""A simulated cluster that a visitor breaks, and the records from which the page draws each moment of it.
+"""A simulated cluster that a visitor injects faults into, and the records that the web page draws it from.
 
-Times are stretched compared with a real network, so that messages stay visible: a message takes a tenth of an election
-timeout. Without pre-votes and check-quorum, the servers follow Figure 2 of the paper, which visitors read first.
+The network is slowed down so that messages stay visible: each takes a tenth of an election timeout. Pre-vote and
+check-quorum are off, so that the servers follow Figure 2 of the paper, which visitors read first.
 """
 
 import hashlib
@@ -50,38 +50,38 @@ OPTIONS: dict[str, Any] = {
     "election_timeout_s_min": 0.3,
     "election_timeout_s_max": 0.6,
     "heartbeat_interval_s": 0.1,
-    # Entries travel one by one, so that a visitor can stop a leader between two of them (Figure 8).
+    # Entries are sent one at a time, so that a visitor can stop a leader between two of them (Figure 8).
     "append_bytes_max": 50,
     "inflight_messages_max": 1,
     "think_s": 0.4,
 }
 WARM_UP_S = 0.5  # between the first leader and the first step of an experiment
-COOL_DOWN_S = 1.0  # between the last step and the verdict, which can come …
-PROOF_S = 8.0  # … so much later: a write is proved only by a later read
-TIME_FACTOR = 2.0  # the messages of this cluster are slow
+COOL_DOWN_S = 1.0  # between the last step and the verdict, which can be delayed …
+PROOF_S = 8.0  # … by up to this long, because only a later read verifies a write
+TIME_FACTOR = 2.0  # this cluster's messages are slow
 POLL_S = 0.05
 DELAY_S = {"delay_s_min": 0.025, "delay_s_max": 0.04}
-LOSS = 0.3  # while messages are lost
+LOSS = 0.3  # drop probability during `lose_messages`
 SLOW_DISK_S = 0.15
-ENTRIES_SHOWN = 24  # the newest ones of a log, and in any case …
+ENTRIES_SHOWN = 24  # a log's newest entries are shown, and always …
 COMMITTED_SHOWN = 3  # … the last committed ones and all after them
 EVENTS = (
     "became_candidate", "vote_granted", "became_leader", "stepped_down", "log_truncated", "crashed",
     "node_started",
 )  # fmt: skip
 
-RESTARTS = ("crashed", "node_started")  # the action that causes them says it already
+RESTARTS = ("crashed", "node_started")  # redundant after the action that caused them
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True):
-    """An entry of a log: its term, and its command as text ("±" for a change of the members, "" for no command)."""
+    """A log entry: its term, and its command as a string ("±" for a membership change, "" for a no-op)."""
 
     term: int
     text: str
 
 
 class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What the page shows of a server. `timer` holds the start and the end of its election timer."""
+    """The server state that the page shows. `timer` holds the start and expiry of its election timer."""
 
     up: bool
     role: str
@@ -93,11 +93,11 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     commit_index: int = 0
     first_index: int = 1  # of `log`
     log: tuple[Entry, ...] = ()
-    followers: tuple[tuple[str, int, int], ...] = ()  # of a leader: name, next index, match index
+    followers: tuple[tuple[str, int, int], ...] = ()  # leaders only: name, next index, match index
 
 
 class Records(msgspec.Struct):
-    """What has happened since the last call, in the order of time."""
+    """Everything that has happened since the last call, in chronological order."""
 
     now_s: float = 0.0
     states: list[tuple[float, str, ServerState]] = []
@@ -105,8 +105,8 @@ class Records(msgspec.Struct):
     events: list[tuple[float, str, str, Text]] = []  # time, server, name, sentence after the name of the server
     stories: list[tuple[float, Story]] = []
     cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
-    violation: Violation | None = None  # that has ended the run
-    cause: tuple[float, Violation] | None = None  # the first rule that an injected bug broke; the run continues
+    violation: Violation | None = None  # the violation that ended the run
+    cause: tuple[float, Violation] | None = None  # an injected bug's first violation; the run continues
     verdict: tuple[float, list[Result]] | None = None  # at the end of an experiment
 
 
@@ -114,13 +114,13 @@ def _options(plan: Plan) -> Options:
     servers, clients, more = plan.servers, plan.clients, {}
     if plan.experiment is not None:
         servers, clients = plan.experiment.nodes, plan.experiment.workload.clients
-        # Some experiments show what these rules are good for.
+        # Some experiments demonstrate why these extensions are needed.
         more = {"keys": plan.experiment.workload.keys, "pre_vote": True, "check_quorum": True}
     return Options(servers=servers, clients=clients, conditions=Conditions(**DELAY_S), **{**OPTIONS, **more})
 
 
 class Playground:
-    """One run. The same plan always gives the same run, however it is divided into calls of `advance`."""
+    """One run. A given plan always produces the same run, however it is split into calls to `advance`."""
 
     def __init__(self, plan: Plan, make_raft: RaftFactory = Raft) -> None:
         self.plan = msgspec.structs.replace(plan, actions=())
@@ -134,15 +134,15 @@ class Playground:
         self._harm, self._first = Harm(self.world), FirstViolation()
         self.cause: Violation | None = None
         self.violation: Violation | None = None
-        self.raised: BaseException | None = None  # by the visitor's class
+        self.raised: BaseException | None = None  # an exception from the visitor's class
         self._records = Records()
         self._shown: dict[str, ServerState] = {}
         self._timers: dict[str, tuple[float, float]] = {}
-        self._links: list[Link] = []  # that are cut
+        self._links: list[Link] = []  # currently cut
         self._story: Story | None = None
         self._traced = 0
         self._acted: Action | None = None  # in progress
-        self._texts: dict[bytes, str] = {}  # by command: what the page shows of it
+        self._texts: dict[bytes, str] = {}  # display text, by command
         self.world.network.on_send = self._sent
         if plan.bug:
             self.world.checker = self._first
@@ -171,12 +171,12 @@ class Playground:
         return self.world.now_s
 
     def advance(self, until_s: float) -> None:
-        """Run until then, or until a rule is broken; with an injected bug, until its harm is visible."""
+        """Run until this time or the first violation. With an injected bug, continue until its impact is visible."""
         if self.violation is None and until_s > self.now_s:
             self._guard(lambda: self.world.run(until_s=until_s))
 
     def copy(self) -> "Playground":
-        """The same run up to now, to try what would happen."""
+        """A replica of this run so far, for trying out what would happen next."""
         copy = Playground(self.plan, self.make_raft)
         copy.advance(self.now_s)
         return copy
@@ -189,14 +189,14 @@ class Playground:
         except (InvariantError, HarmError) as error:
             self.violation = Violation(what=said(error))
         except (Exception, EndlessLoopError, SystemExit) as error:
-            if self.make_raft is Raft and self.cause is None:  # after a broken rule, the core may fail in any way
+            if self.make_raft is Raft and self.cause is None:  # after a violation, the core may fail in any way
                 raise
             self.violation, self.raised = Violation(what=own_raft.describe(error)), error
 
     # -- actions -------------------------------------------------------------------------------------------------------
 
     def act(self, name: str, *servers: str) -> None:
-        """Do something to the cluster now, and remember it in the plan."""
+        """Perform an action on the cluster now, and record it in the plan."""
         if self.violation is not None:
             return
         action = Action(round(self.now_s, 6), name, servers)
@@ -210,7 +210,7 @@ class Playground:
         self._acted = None
 
     def _effect_of(self, name: str, servers: Sequence[str]) -> str:
-        """Some actions undo themselves the second time."""
+        """Some actions are toggles."""
         if name == "slow_disk" and self.world.servers[servers[0]].sync_s[1]:
             return "fast_disk"
         if name == "lose_messages" and self.world.network.conditions.loss:
@@ -218,13 +218,13 @@ class Playground:
         return name
 
     def cut(self, first: str, second: str = "") -> None:
-        """Cut one server off, or one link."""
+        """Isolate a server, or cut one link."""
         links = [(first, second), (second, first)] if second else isolate(first, list(self.world.servers))
         self._faults.cuts.update(links)
         self._faults.set_network()
 
     def heal(self, first: str = "", second: str = "") -> None:
-        """Repair a link, all links of a server, or all."""
+        """Heal one link, all of a server's links, or the whole network."""
         ends = {name for name in (first, second) if name}
         self._faults.heal({link for link in self._faults.links() if ends <= set(link)})
 
@@ -244,28 +244,28 @@ class Playground:
         self.world.servers[server].paused_until_s = float("inf")
 
     def resume(self, server: str) -> None:
-        """Let a suspended process continue."""
+        """Resume a paused process."""
         self.world.servers[server].paused_until_s = 0.0
         self.world.servers[server].deliver(Tick())
 
     def slow_disk(self, server: str) -> None:
-        """Make the disk slow, or fast again."""
+        """Toggle between a slow and a fast disk."""
         found = self.world.servers[server]
         found.sync_s = (0.0, 0.0) if found.sync_s[1] else (SLOW_DISK_S, SLOW_DISK_S)
 
     def lose_disk(self, server: str) -> None:
-        """Replace the disk by an empty one. The server starts with it."""
+        """Restart the server with an empty disk."""
         self.kill(server)
         self.world.wipe(server)
         self.world.restart(server)
 
     def lose_messages(self) -> None:
-        """Lose some of all messages, or none again."""
+        """Toggle random message loss."""
         network = self.world.network
         network.conditions = Conditions(**DELAY_S, loss=0.0 if network.conditions.loss else LOSS)
 
     def time_out(self, server: str) -> None:
-        """Let the election timer of a server end now."""
+        """Make a server's election timer expire now."""
         found = self.world.servers[server]
         if found.up:
             found.clock.jump(self.now_s, max(0.0, found.core.wake_at_s() - found.now_s))
@@ -284,7 +284,7 @@ class Playground:
 
     def _read_ended(self, server: str, needed_index: int, response: Response) -> None:
         if isinstance(response, Done):
-            self._note(server, "read_answered", Text("answered the read"))
+            self._note(server, "read_answered", Text("served the read"))
             self._harm.check_read(self.world.servers[server], needed_index)
         else:
             self._note(server, "read_rejected", Text("rejected the read, because it is not the leader"))
@@ -307,7 +307,7 @@ class Playground:
         return records
 
     def digest(self) -> str:
-        """Identify the run up to now: every event and message of it."""
+        """A hash of every event and message so far, which identifies the run."""
         return hashlib.sha256("\n".join(as_text(self.world.trace)).encode()).hexdigest()[:16]
 
     def _changed(self) -> None:
@@ -320,7 +320,7 @@ class Playground:
         self._tell()
 
     def _run(self, experiment: Experiment) -> Iterator[float]:
-        """Play the steps when the servers have a leader. Yields the seconds for which it waits."""
+        """Run the steps once the servers have a leader. Yields how many seconds to wait."""
         while not self.world.agreed():
             yield POLL_S
         rng = random.Random(f"{self.world.seed}/experiment")
@@ -370,7 +370,7 @@ class Playground:
         if self._first.violation is not None and self.cause is None:
             self.cause = explain(self._first.violation, self.world)
             self._records.cause = self.now_s, self.cause
-            self._note("", "rule_broken", Text("A rule of Raft is broken: {what}", what=self.cause.what))
+            self._note("", "rule_broken", Text("A Raft rule was violated: {what}", what=self.cause.what))
 
     def _tell(self) -> None:
         story = tell(self.world, self._faults.links())
@@ -379,7 +379,7 @@ class Playground:
             self._records.stories.append((self.now_s, story))
 
     def _note_commits(self, leader: Server, before: int, last: int) -> None:
-        """Record which commands of the visitor are committed now."""
+        """Record which of the visitor's commands have just been committed."""
         for entry in leader.core.log.entries(max(before + 1, leader.core.log.first_index), last):
             if text := self._texts.get(entry.data):
                 self._note(leader.node_id, "committed", Text("committed {0}: a majority has it", text))
@@ -396,7 +396,7 @@ class Playground:
         committed = status.commit_index - COMMITTED_SHOWN
         first = max(log.first_index, min(committed, log.last_index - ENTRIES_SHOWN) + 1)
         if not server.up:
-            # A server that is down shows what its disk holds.
+            # A server that is down shows the state on its disk.
             status = msgspec.structs.replace(status, role=Role.FOLLOWER, commit_index=0, followers=())
         return ServerState(
             up=server.up,
@@ -413,13 +413,13 @@ class Playground:
         )
 
     def text(self, entry: LogEntry) -> str:
-        """What the page shows of an entry; "" for the first one of a leader."""
+        """An entry's display text; "" for a leader's no-op."""
         if entry.kind is EntryKind.CONFIGURATION:
             return "±"
         return self._texts.get(entry.data) or describe(entry.data) if entry.kind is EntryKind.COMMAND else ""
 
     def _timer(self, server: Server) -> tuple[float, float]:
-        """The election timer. It started when its end changed."""
+        """The election timer. It is assumed to have started when its deadline last changed."""
         ends_s = round(server.clock.world_s(server.core.wake_at_s()), 4)
         timer = self._timers.get(server.node_id)
         if timer is None or timer[1] != ends_s:

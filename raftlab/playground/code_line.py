@@ -1,4 +1,4 @@
-"""A question about the code itself: which line took a decision in a run."""
+"""A question about the code itself: which line made a particular decision in a run."""
 
 from pathlib import Path
 from typing import Any
@@ -7,17 +7,17 @@ from raft_zmq.core.interface import Role
 from raftlab.playground.run import AGREEMENT_S, Run
 from raftlab.playground.situations import Situation
 
-QUESTIONS = {  # by attribute of the class: the question, and the rule behind its answer
+QUESTIONS = {  # by class attribute: the question, and the rule behind its answer
     "role": (
         "Which line of your file made {server} the leader?",
-        "A candidate that has the votes of a majority becomes the leader (§5.2).",
+        "A candidate that receives votes from a majority becomes the leader (§5.2).",
     ),
     "voted_for": (
         "{server} has voted for {leader}. Which line of your file stored this vote?",
-        "A server stores its vote, and votes once in each term (§5.2).",
+        "A server records its vote, and votes only once per term (§5.2).",
     ),
     "commit_index": (
-        "Which line of your file last advanced the commit index of {server}?",
+        "Which line of your file last advanced {server}'s commit index?",
         "The leader advances it when a majority has stored an entry from its own term (§5.4.2). Each follower learns "
         "of it with the next message.",
     ),
@@ -25,7 +25,7 @@ QUESTIONS = {  # by attribute of the class: the question, and the rule behind it
 
 
 class CodeLine(Situation):
-    """Another leader has been elected, and has committed a command. The servers run the class in `file`."""
+    """A new leader has been elected and has committed a command. The servers run the class in `file`."""
 
     def __init__(self, run: Run, file: Path) -> None:
         super().__init__(run)
@@ -50,7 +50,7 @@ class CodeLine(Situation):
         return status.role is Role.FOLLOWER and status.voted_for == leader
 
     def answer(self) -> list[str]:
-        """The line, and those that called it."""
+        """The line, followed by its callers."""
         core: Any = self.run.server(self.parts["server"]).core
         source = self.file.read_text(encoding="utf-8", errors="replace").splitlines()
         return [f"{number}: {source[number - 1].strip()}" for number in core.learner.lines[self.attribute]]

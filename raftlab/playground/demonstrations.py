@@ -1,4 +1,4 @@
-"""For each bug that a visitor can inject: the actions that turn it into visible harm.
+"""For each bug that a visitor can inject, the actions that make its impact visible.
 
 With a correct Raft, the same actions are harmless.
 """
@@ -15,7 +15,7 @@ Script = Callable[[Run], None]
 
 
 def two_candidates(run: Run) -> None:
-    """Two servers that cannot hear each other ask for votes in the same term."""
+    """Two servers that are partitioned from each other request votes in the same term."""
     run.cluster.act("cut", "n1", "n2")
     run.wait(0.1)
     run.end_timer("n1")
@@ -35,10 +35,10 @@ def old_leader_returns(run: Run) -> None:
 
 
 def figure_8(run: Run) -> None:
-    """An entry of an earlier term reaches a majority, and then a server without it wins."""
+    """An entry from an earlier term reaches a majority, and then a server without it wins an election."""
     situation = Figure8(run)
     run.wait_for(lambda: run.server("n1").core.status().commit_index >= 2)
-    run.cluster.act("cut", "n1")  # entry 3 is lost on its way
+    run.cluster.act("cut", "n1")  # entry 3 is lost in flight
     run.kill(["n1"])
     run.wait(ELECTION_S / 3)
     situation.let_n5_win(run)
@@ -61,7 +61,7 @@ def crash_during_the_sync(run: Run) -> None:
 
 
 def stale_suffix(run: Run) -> None:
-    """An old leader with writes that nobody else has learns that the new leader has committed up to their indexes."""
+    """An old leader with unreplicated writes learns that the new leader has committed up to their indexes."""
     old = run.elect()
     run.cluster.act("cut", old)
     run.write(old, 3)
@@ -72,9 +72,9 @@ def stale_suffix(run: Run) -> None:
 
 
 def read_after_a_failover(run: Run) -> None:
-    """The leader crashes right after a commit, before the followers know of it. Its successor gets a read at once."""
+    """The leader crashes right after a commit, before the followers know. Its successor immediately gets a read."""
     old = run.elect()
-    run.cut(old, run.others(old)[2:])  # so that the successor needs longer to commit than to confirm the read
+    run.cut(old, run.others(old)[2:])  # so that the successor confirms the read before it can commit
     run.write(old)
     run.wait_for(lambda: run.server(old).core.status().commit_index == run.server(old).core.log.last_index)
     run.cluster.act("cut", old)
@@ -93,7 +93,7 @@ SCRIPTS: dict[str, Script] = {
 
 
 def demonstration(bug: str) -> Plan:
-    """Return a run in which this bug causes harm."""
-    with closing(Playground(Plan(bug=bug))) as cluster, suppress(NoLeaderError):  # raised at the harm
+    """Return a run that shows this bug's impact."""
+    with closing(Playground(Plan(bug=bug))) as cluster, suppress(NoLeaderError):  # raised once the impact is visible
         SCRIPTS[bug](Run(cluster))
     return cluster.plan

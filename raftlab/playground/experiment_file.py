@@ -1,13 +1,13 @@
-"""Write what a visitor did as an experiment file, which `raftlab experiment run` accepts."""
+"""Export a visitor's actions as an experiment file for `raftlab experiment run`."""
 
 from collections.abc import Sequence
 
 from raftlab.playground.plan import Plan
 
 SECONDS_MIN = 0.1  # shorter steps would have no effect on real nodes
-EMPTY_DISK_S = 1.0  # after this time, a server starts again with an empty disk
+EMPTY_DISK_S = 1.0  # downtime before a server restarts with an empty disk
 
-# What begins a step, and what ends it. Each time, `slow_disk` and `lose_messages` switch to the other state.
+# By the action that starts a step: the step's name and the action that ends it. `slow_disk` and `lose_messages` toggle.
 ENDS = {
     "cut": ("partition", "heal"),
     "kill": ("kill", "start"),
@@ -19,10 +19,10 @@ ENDS = {
 
 
 def experiment_file(plan: Plan, end_s: float, leaders: Sequence[str]) -> str:
-    """The text of the file. Clicks that no step can repeat are comments.
+    """The file's contents. Actions that no step can reproduce become comments.
 
-    `leaders` has the leader at each action, because another server may lead when the file runs. A server with several
-    steps keeps its name.
+    `leaders` holds the leader at the time of each action, because a different server may be leader when the file is
+    run. A server that is the target of several steps is referred to by name.
     """
     targets = [action.servers for action in plan.actions if action.name in ENDS]
     steps, others = [], []
@@ -48,7 +48,7 @@ def experiment_file(plan: Plan, end_s: float, leaders: Sequence[str]) -> str:
     return "\n".join(
         [
             "# Run it with: raftlab experiment run FILE" + (f" --bug {plan.bug.replace('_', '-')}" if plan.bug else ""),
-            *(["# An experiment has no step for these clicks:", *others] if others else []),
+            *(["# These actions have no equivalent experiment step:", *others] if others else []),
             "name: my-experiment",
             "lesson: What happens after these faults?",
             f"nodes: {plan.servers}",
@@ -61,7 +61,7 @@ def experiment_file(plan: Plan, end_s: float, leaders: Sequence[str]) -> str:
 
 
 def _end(plan: Plan, number: int) -> int:
-    """The later action that ends this one; 0 without one."""
+    """The index of the later action that ends this one, or 0 if there is none."""
     begun = plan.actions[number]
     end = ENDS[begun.name][1]
     later = enumerate(plan.actions[number + 1 :], number + 1)

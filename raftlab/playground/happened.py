@@ -1,6 +1,6 @@
-"""What the visitor did to the cluster, as sentences after the names of its servers.
+"""Descriptions of the visitor's actions. Each follows the names of the affected servers.
 
-The other events have their sentences in raft_zmq/events.py.
+All other events are described in raft_zmq/events.py.
 """
 
 from collections.abc import Sequence
@@ -14,8 +14,8 @@ DONE = {
     "start": Text("was restarted"),
     "pause": Text("was paused"),
     "resume": Text("was resumed"),
-    "slow_disk": Text("got a slow disk"),
-    "fast_disk": Text("got a fast disk again"),
+    "slow_disk": Text("had its disk slowed down"),
+    "fast_disk": Text("had its disk restored to normal speed"),
     "lose_disk": Text("lost its disk, including its log and vote, and rejoined as a new server"),
     "time_out": Text("timed out"),
     "write": Text("received a write from a client"),
@@ -34,5 +34,5 @@ TO_ALL = {
 
 
 def done(action: str, servers: Sequence[str]) -> Text:
-    """Describe an action, which hit one server, the link between two, or all."""
+    """Describe an action on one server, on the link between two servers, or on the whole cluster."""
     return (TO_ALL, DONE, TO_A_LINK)[len(servers)][action]

@@ -1,4 +1,4 @@
-"""What an injected bug does to clients: the run continues after the first broken rule until this harm is visible."""
+"""The client-visible impact of an injected bug. A run continues past the first violation until this impact appears."""
 
 from collections.abc import Callable, Iterator
 from itertools import combinations
@@ -12,7 +12,7 @@ from raftlab.texts import Text
 
 
 class FirstViolation(InvariantChecker):
-    """Keeps the first violation instead of raising it. Later ones are only its consequences."""
+    """Records the first violation instead of raising it. Later violations are only consequences."""
 
     violation: Violation | None = None
 
@@ -27,7 +27,7 @@ class FirstViolation(InvariantChecker):
 
 
 class HarmError(Exception):
-    """Ends a run. Its argument says what a client or an operator can now observe."""
+    """Ends a run. The argument describes what a client or an operator can now observe."""
 
 
 class Harm:
@@ -38,19 +38,19 @@ class Harm:
         self._acknowledged: dict[int, tuple[str, int, int]] = {}  # by index: command, its term, its leader's term
 
     def acknowledged(self, command: str, index: int, leader: Server) -> None:
-        """Note that a client has learned that its write is committed."""
+        """Record that a write has been acknowledged to a client."""
         self._acknowledged[index] = command, leader.core.log.term_at(index) or 0, leader.core.status().term
 
     def newest_write(self) -> int:
-        """The index that a read which begins now must include."""
+        """The index that a read starting now must reflect."""
         return max(self._acknowledged, default=0)
 
     def check_read(self, server: Server, needed_index: int) -> None:
-        """Raise HarmError if a server that has answered a read has still not applied that index."""
+        """Raise HarmError if a server served a read without having applied that index."""
         if server.replica.last_applied < needed_index:
             parts = server.node_id, self._acknowledged[needed_index][0]
             raise HarmError(
-                Text("Stale read: {0} answered without {1}, although that write was already committed.", *parts)
+                Text("Stale read: {0}'s response is missing {1}, although that write was already committed.", *parts)
             )
 
     def check(self, _changed: Server) -> None:
@@ -85,4 +85,4 @@ def _diverged(servers: list[Server]) -> Iterator[Text]:
         terms = {server.core.log.term_at(index) for server in (first, second)}
         if len(terms - {None}) > 1:
             parts = first.node_id, second.node_id, index
-            yield Text("The replicas diverge: {0} and {1} have committed different entries at index {2}.", *parts)
+            yield Text("Replicas diverged: {0} and {1} have committed different entries at index {2}.", *parts)

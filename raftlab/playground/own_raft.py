@@ -1,4 +1,4 @@
-"""The visitor's class in the cluster of the page."""
+"""Run the visitor's Raft class in the web page's cluster."""
 
 import linecache
 import re
@@ -19,16 +19,16 @@ OWN_SERVER = "n1"  # the others run the built-in Raft
 
 
 def load(source: str) -> Any:
-    """Import the class, and limit the time of its calls. Raises SettingsError."""
+    """Import the class and put a time limit on its calls. Raises SettingsError."""
     FILE.parent.mkdir(exist_ok=True)
     FILE.write_text(source, encoding="utf-8")
     linecache.checkcache(str(FILE))
-    # The lessons take time to import, and most visitors begin without a Raft of their own.
+    # The lessons are slow to import, and most visitors start without their own Raft.
     try:
         own_class = import_module("raftlab.learning.runtime.load").load(FILE)
     except SettingsError as error:
         raise SettingsError(changed(said(error), shorten)) from error.__cause__
-    if hasattr(sys, "monitoring"):  # from Python 3.12 on, and so in each browser
+    if hasattr(sys, "monitoring"):  # Python 3.12 and later, so always in the browser
         import_module("raftlab.learning.runtime.endless").Limit(str(FILE)).start()
     return own_class
 
@@ -47,12 +47,12 @@ def factory(source: str, everywhere: bool) -> RaftFactory:
 
 
 def describe(error: BaseException) -> str:
-    """The exception and the line of the class that led to it."""
+    """Describe the exception and the line in the class that caused it."""
     return changed(import_module("raftlab.learning.runtime.load").describe(error, FILE), shorten)
 
 
 def line_of(error: BaseException | None) -> int:
-    """The last line of the class that led to the exception, or 0."""
+    """The last line in the class that led to the exception, or 0."""
     lines = import_module("raftlab.learning.runtime.load").lines_before(error, FILE)[0] if error else []
     return next(iter(lines), 0)
 
@@ -63,5 +63,5 @@ def problem_of(error: SettingsError) -> dict[str, object]:
 
 
 def shorten(part: str) -> str:
-    """Leave out the folder of the file, which only the page knows, and the module of an exception."""
+    """Strip the file's directory, which is internal to the page, and the exception's module."""
     return re.sub(r"(\w+\.)+(?=\w+Error: )", "", part.replace(str(FILE), FILE.name))

@@ -1,4 +1,4 @@
-"""The format of a shared run: a seed and what the visitor did, which always give the same run."""
+"""The format of a shared run: a seed and the visitor's actions, which together determine the run."""
 
 from importlib import import_module
 from typing import Annotated, Any
@@ -16,7 +16,7 @@ Name = Annotated[str, Meta(pattern=r"^n[1-9]$")]
 
 
 class Action(msgspec.Struct, frozen=True, array_like=True):
-    """Something done to the cluster at a moment. `Playground` has a method with each name."""
+    """An action on the cluster at a given time. Each name is a method of `Playground`."""
 
     at_s: Annotated[float, Meta(ge=0, le=TIME_S_MAX)]
     name: Annotated[
@@ -27,9 +27,9 @@ class Action(msgspec.Struct, frozen=True, array_like=True):
 
 
 def find_bug(name: str) -> Any:
-    """The planted bug with this name. Raises ValueError.
+    """The injectable bug with this name. Raises ValueError.
 
-    Its module takes a third of the time in which Python starts in a browser, and most runs have no bug.
+    The import is deferred because it takes a third of Python's startup time in a browser, and most runs have no bug.
     """
     for bug in import_module("raftlab.simulator.known_bugs").BUGS:
         if bug.name == name:
@@ -38,7 +38,7 @@ def find_bug(name: str) -> Any:
 
 
 class Plan(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A whole run. `bug` is a planted bug of docs/known-bugs.md. An experiment has its own servers and clients."""
+    """A complete run. `bug` names a bug in docs/known-bugs.md. An experiment overrides `servers` and `clients`."""
 
     seed: Annotated[int, Meta(ge=0, le=2**31)] = 1
     servers: Annotated[int, Meta(ge=1, le=SERVERS_MAX)] = 5

@@ -18,24 +18,24 @@ from raftlab.playground.situations import SHEET, Situation
 from raftlab.texts import LANGUAGES, Text, for_terminal, language_of_terminal
 
 QUESTIONS = 5
-_CHECKSUM = b"\n<!-- checksum "  # Markdown does not show it
+_CHECKSUM = b"\n<!-- checksum "  # invisible in rendered Markdown
 _TEST = "Fix the bug first: raftlab grade {file}"
 
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path))
-@click.option("--seed", default=0, help="Seed that selects different questions about the same file.")
+@click.option("--seed", default=0, help="Seed for choosing the questions.")
 @click.option(
     "--language",
     type=click.Choice(LANGUAGES),
     default=language_of_terminal,
-    show_default="that of your terminal",
+    show_default="your locale",
     help="Language of the questions.",
 )
 def questions(file: Path, seed: int, language: str) -> None:
-    """Draw five questions about a run of the Raft in FILE.
+    """Generate five questions about a run of the Raft in FILE.
 
-    A second file has the answers for the teacher. The author of the Raft can answer them.
+    Whoever wrote the code should be able to answer them. The answers go in a second file for the teacher.
     """
     try:
         drawn = [(question, question.answer()) for question in draw(file, seed)]
@@ -61,7 +61,7 @@ def _with_checksum(content: bytes) -> bytes:
 
 
 def _check_unchanged(path: Path, starts: tuple[bytes, ...]) -> None:
-    """Raise SettingsError if the file may have the answers of a student. Sheets of version 0.2.0 have no checksum."""
+    """Raise SettingsError if the file may contain a student's answers. Sheets from version 0.2.0 have no checksum."""
     found = path.read_bytes()
     if not found.startswith(starts):
         raise SettingsError(f"{path} already exists and was not written by this command. Rename it.")
@@ -71,7 +71,7 @@ def _check_unchanged(path: Path, starts: tuple[bytes, ...]) -> None:
 
 
 def draw(file: Path, seed: int = 0) -> Iterator[Situation]:
-    """Draw the questions. The same file and seed always give the same ones."""
+    """Generate the questions. The same file and seed always produce the same questions."""
     new_raft = load(file)
     make_raft = factory(new_raft)
     random = Random(f"{seed} {zlib.crc32(file.read_bytes())}")

@@ -1,4 +1,4 @@
-"""A cluster on its way to a situation, with the verbs that bring it there."""
+"""Helpers that drive a cluster into a particular situation."""
 
 from collections.abc import Callable, Iterable
 from random import Random
@@ -11,20 +11,20 @@ from raftlab.playground.plan import Plan
 from raftlab.simulator.server import Server
 
 STEP_S = 0.005
-LEADER_S = 5.0  # in which a correct Raft has a leader
-AGREEMENT_S = 0.5  # enough to copy entries to all, and to report that they are committed
-ELECTION_S = 0.15  # from the end of an election timer to the votes
-TIMER_CALLS_MAX = 200  # some classes set a short timer again and again until the election timeout is over
+LEADER_S = 5.0  # a correct Raft elects a leader within this time
+AGREEMENT_S = 0.5  # enough to replicate entries to all servers and announce the commit
+ELECTION_S = 0.15  # from an election timeout until the votes arrive
+TIMER_CALLS_MAX = 200  # some classes set a short timer repeatedly until the election timeout expires
 
 Choice = TypeVar("Choice")
 
 
 class NoLeaderError(Exception):
-    """This Raft does not elect a leader, or what it did instead: it broke a rule or raised an exception."""
+    """This Raft elected no leader. The argument, if any, is the violation or exception that stopped it."""
 
 
 class Run:
-    """One run. Without random numbers, each choice is the first possible one."""
+    """One run. Without a random generator, `choose` always picks the first option."""
 
     def __init__(self, cluster: Playground, random: Random | None = None) -> None:
         self.cluster = cluster
@@ -32,20 +32,20 @@ class Run:
 
     @classmethod
     def start(cls, random: Random, make_raft: RaftFactory = Raft) -> "Run":
-        """Start a cluster that differs from others in its times."""
+        """Start a cluster with a random seed."""
         return cls(Playground(Plan(seed=random.randrange(1 << 30)), make_raft), random)
 
     def copy(self) -> "Run":
         return Run(self.cluster.copy(), self._random)
 
     def choose(self, *choices: Choice) -> Choice:
-        """Choose one of them."""
+        """Pick one of the choices."""
         return self._random.choice(choices) if self._random else choices[0]
 
     # -- time ----------------------------------------------------------------------------------------------------------
 
     def wait(self, seconds: float) -> None:
-        """Continue for this time. Raises NoLeaderError if a rule is broken."""
+        """Run for this long. Raises NoLeaderError on a violation."""
         self.cluster.advance(round(self.cluster.now_s + seconds, 3))
         if self.cluster.violation is not None:
             raise NoLeaderError(self.cluster.violation.what)
@@ -59,7 +59,7 @@ class Run:
             self.wait(STEP_S)
 
     def leader(self, other_than: str = "") -> str:
-        """Continue until there is another leader, and return the newest one."""
+        """Run until there is a leader besides `other_than`, and return the newest one."""
         self.wait_for(lambda: self._newest_leader() not in ("", other_than))
         return self._newest_leader()
 
@@ -89,14 +89,14 @@ class Run:
             self.cluster.act("kill", name)
 
     def end_timer(self, name: str) -> None:
-        """Let the election timer of a server end, so that it asks for votes in a new term."""
+        """Expire a server's election timer, so that it requests votes in a new term."""
         term = self.server(name).core.status().term
         for _ in range(TIMER_CALLS_MAX):
             self.cluster.act("time_out", name)
             if self.server(name).core.status().term > term:
                 return
 
-    # -- what it is like now -------------------------------------------------------------------------------------------
+    # -- current state -------------------------------------------------------------------------------------------------
 
     def server(self, name: str) -> Server:
         return self.cluster.world.servers[name]
@@ -114,7 +114,7 @@ class Run:
         return self.server(name).up and self.server(name).core.status().role is Role.LEADER
 
     def can_win(self, name: str) -> bool:
-        """Whether this server wins if its timer ends first. Its first attempt may meet another candidate."""
+        """Whether this server wins if it times out first. It gets several attempts in case of a split vote."""
         copy = self.copy()
         for _ in range(3):
             copy.end_timer(name)

@@ -16,11 +16,11 @@ INTRODUCTION = Text(
     "Answer each question and give a reason."
 )
 
-Say = Callable[[str], str]  # in the language of the reader
+Say = Callable[[str], str]  # translates into the reader's language
 
 
 def sheet(questions: Sequence[tuple[Situation, list[str]]], file: str, language: str, *, answers: bool) -> str:
-    """The sheet of one student. Each question has its answer."""
+    """One student's sheet, with or without the answers."""
     say = partial(translate, language=language)
     parts = [f"# {say(Text('Questions about {file}', file=file))}"]
     found = Text("Answers for the teacher. The simulator found each answer by continuing the run.")
@@ -64,6 +64,6 @@ def _row(run: Run, name: str, say: Say) -> list[str]:
 
 
 def _cut_links(run: Run) -> list[str]:
-    """The pairs of running servers without a link."""
+    """The pairs of running servers that cannot reach each other."""
     running = run.running()
     return [f"{one}-{other}" for one, other in sorted(run.cluster.cut_links()) if one in running and other in running]

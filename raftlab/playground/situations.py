@@ -1,6 +1,6 @@
-"""Moments of a cluster, each with a question: what happens next? The answer is found by trying it in a copy.
+"""Cluster states, each with a question about what happens next. The answer comes from running a copy of the cluster.
 
-The page asks those of `COURSE`, in this order. `raftlab questions` draws from `SHEET`, and each reader gets other ones.
+The web page asks the questions in `COURSE`, in order. `raftlab questions` samples from `SHEET` for each student.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,9 +15,9 @@ YES, NO = Text("yes"), Text("no")
 
 
 class Situation:
-    """Brings a cluster to a moment. In the texts, {names} stand for `parts`."""
+    """Drives a cluster into a state. Placeholders in the messages are filled in from `parts`."""
 
-    know = ""  # prepares the question, for somebody who learns Raft
+    know = ""  # background for a student who is new to Raft
     ask = ""
     why = ""  # the rule behind the answer
     many = False  # whether several choices can be right
@@ -31,18 +31,18 @@ class Situation:
 
     @classmethod
     def for_course(cls) -> "Situation":
-        """The situation with the built-in Raft, which is always the same."""
+        """The situation with the built-in Raft, which is deterministic."""
         return cls(Run(Playground(Plan(servers=cls.servers))))
 
     def prepare(self) -> None:
-        """Bring the cluster there."""
+        """Drive the cluster into the situation."""
         self.run.elect()
 
     def choices(self) -> Sequence[str]:
         return self.run.running()
 
     def find(self, copy: Run) -> list[str]:
-        """Let the copy continue, and return the answer."""
+        """Run the copy forward, and return the answer."""
         raise NotImplementedError
 
     def answer(self) -> list[str]:
@@ -50,7 +50,7 @@ class Situation:
         return self.find(self.run.copy())
 
     def show(self) -> Iterator[float]:
-        """Let it happen after the answer. Yields the seconds for which the cluster continues by itself."""
+        """Play out the outcome after the answer. Yields how many seconds to let the cluster run."""
         yield from ()
 
 
@@ -131,7 +131,7 @@ class FourthServer(Votes):
 
 
 class ShorterLogs(Situation):
-    """Some servers were cut off while the leader got commands. Then it fails, and the links are repaired."""
+    """Some servers were partitioned while the leader received commands. Then it fails, and the partition heals."""
 
     def prepare(self) -> None:
         run = self.run
@@ -151,7 +151,7 @@ class ShorterLogs(Situation):
 
 
 class WhoCanWin(ShorterLogs):
-    """Only those with the committed entries."""
+    """Only servers that have all committed entries can win."""
 
     know = (
         "A server rejects a candidate whose log is less up-to-date than its own. The log whose last entry has the "
@@ -170,7 +170,7 @@ class WhoCanWin(ShorterLogs):
 
 
 class WhoVotes(ShorterLogs):
-    """The same, for one candidate."""
+    """The same situation, from one candidate's point of view."""
 
     ask = "{failed} has failed, and {candidate} is the first to time out. Which servers vote for it in this election?"
     why = (
@@ -195,7 +195,7 @@ class WhoVotes(ShorterLogs):
 
 
 class IsCommitted(Situation):
-    """A leader reaches only some servers, and gets a command."""
+    """A leader that can reach only some servers receives a command."""
 
     ask = "{leader} has just added {command} to its log. Does {leader} commit it, if the links stay as they are?"
     why = "An entry is committed when a majority of all servers, including the leader, has stored it (§5.3)."
@@ -207,7 +207,7 @@ class IsCommitted(Situation):
         self.parts = {"leader": leader, "command": self.run.commands(leader)[-1]}
 
     def separate(self, leader: str) -> None:
-        """Leave the leader with some of the others."""
+        """Cut the leader off from some of the other servers."""
         self.run.cut(leader, self.run.others(leader)[: self.run.choose(1, 2, 3)])
 
     def choices(self) -> Sequence[str]:
@@ -238,7 +238,7 @@ class TwoDown(IsCommitted):
 
 
 class LeaderAlone(IsCommitted):
-    """The leader is cut off."""
+    """The leader is isolated."""
 
     know = "A server cannot tell whether the others have failed or the network is partitioned."
     ask = (
@@ -256,7 +256,7 @@ class LeaderAlone(IsCommitted):
 
 
 class MayBeLost(Situation):
-    """A leader has copied its commands to some servers only, and fails."""
+    """A leader fails after replicating its commands to only some servers."""
 
     ask = (
         "{failed} has failed and does not return. Which of the commands in its log can be lost, if the wrong server "
@@ -271,7 +271,9 @@ class MayBeLost(Situation):
         run = self.run
         leader = run.elect()
         others = run.others(leader)
-        first, second = run.choose((0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3))  # the last ones that get a command
+        first, second = run.choose(
+            (0, 1), (0, 2), (0, 3), (1, 2), (1, 3), (2, 3)
+        )  # followers that receive each command
         for reached in (second, first):
             run.cut(leader, others[reached:])
             run.write(leader)
@@ -337,7 +339,7 @@ class ThreeDown(TwoLeaders):
 
 
 class TwoLogs(Situation):
-    """An old leader has commands that nobody else has, and the new one has others."""
+    """An old leader has unreplicated commands, and the new leader has different ones."""
 
     know = (
         "{old} was the leader of term 1, was isolated, and received {lost}. The others elected a new leader, which "
@@ -346,13 +348,13 @@ class TwoLogs(Situation):
     ask = "{old} is still isolated. Which commands are in its log after the partition heals?"
     why = (
         "{lost} was never committed, so nobody relies on it. {old} learns of the newer term, becomes a follower, and "
-        "replaces what conflicts with the log of the new leader (§5.3)."
+        "overwrites the entries that conflict with the new leader's log (§5.3)."
     )
 
     def prepare(self) -> None:
         run = self.run
         old = run.elect()
-        run.write(old, run.choose(0, 1))  # that all have
+        run.write(old, run.choose(0, 1))  # replicated to all servers
         run.wait(AGREEMENT_S)
         run.cluster.act("cut", old)
         run.write(old, run.choose(1, 2, 3))
@@ -380,8 +382,8 @@ class OldRead(TwoLogs):
     know = "{old} is isolated. The others have elected a new leader, and clients write to it."
     ask = "{old} still believes it is the leader. A client asks it for the value of x. What does it return?"
     why = (
-        "Another server may be the leader and may have changed x. To avoid a stale read, a leader first has a majority "
-        "confirm that it is still the leader (§8)."
+        "Another server may have become leader and changed x. To avoid a stale read, a leader first confirms its "
+        "leadership with a majority (§8)."
     )
 
     def choices(self) -> Sequence[str]:
@@ -404,16 +406,16 @@ class OldRead(TwoLogs):
 
 
 class Figure8(Situation):
-    """Figure 8 (c): n1 leads term 3, and copies entry 2 of term 1 to a majority."""
+    """Figure 8 (c): n1 is leader in term 3 and replicates entry 2, from term 1, to a majority."""
 
     know = (
         "n1 and n5 have taken turns as leader. n1 wrote entry 2 in term 1, and only n2 received it before n1 failed. "
         "n5 wrote a different entry 2 in term 2 and failed too. Now n1 is the leader again, in term 3, and has "
         "replicated its old entry 2 to a majority. Its new entry 3 has reached only n2."
     )
-    ask = "Then n1 fails, and n5 is the first to ask for votes. What happens to the entry 2 that a majority has?"
+    ask = "Then n1 fails, and n5 is the first to request votes. What happens to entry 2, which is on a majority?"
     why = (
-        "The last entry of n5 is from term 2, and those of n3 and n4 are from term 1, so both vote for n5: three votes "
+        "n5's last entry is from term 2, while n3's and n4's are from term 1, so both vote for n5: three votes "
         "of five. It overwrites entry 2 everywhere. If n1 had counted the replicas and committed the entry, a "
         "committed entry would now be lost (§5.4.2, Figure 8)."
     )
@@ -440,12 +442,12 @@ class Figure8(Situation):
 
     @staticmethod
     def win_next_term(run: Run, name: str) -> None:
-        """The others have already voted in the term that a restarted server begins first, so it begins two."""
+        """Time out twice, because the others have already voted in the first term that a restarted server tries."""
         run.end_timer(name)
         run.end_timer(name)
 
     def let_n5_win(self, run: Run) -> None:
-        """n1 fails, and the timer of n5 ends first."""
+        """n1 fails, and n5 times out first."""
         run.cluster.act("kill", "n1")
         run.cluster.act("heal")
         run.cluster.act("start", "n5")
@@ -465,12 +467,12 @@ class Figure8(Situation):
 
 
 class Figure8Safe(Figure8):
-    """Figure 8 (e): a majority also has the entry with which n1 began term 3."""
+    """Figure 8 (e): n1's first entry from term 3 is also on a majority."""
 
     know = "The same situation, but n1 has more time: it also replicates entry 3, from its own term 3, to a majority."
-    ask = "Then n1 fails, and n5 is the first to ask for votes. Can it win?"
+    ask = "Then n1 fails, and n5 is the first to request votes. Can it win?"
     why = (
-        "A majority now has an entry from term 3, which is more up-to-date than the log of n5, and rejects it. So "
+        "A majority now has an entry from term 3, which is more up-to-date than n5's log, and rejects n5. So "
         "entry 3 cannot be lost, and neither can entry 2 before it. That is the rule: a leader counts replicas only "
         "for entries from its own term, and committing one of them commits all earlier entries (§5.4.2)."
     )

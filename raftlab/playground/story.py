@@ -1,6 +1,6 @@
-"""What is going on in a cluster, as one sentence with the rule of the paper: its name and its parts.
+"""Summarize the cluster's current state in one sentence that cites the relevant rule of the paper.
 
-`page/texts` has the sentences in each language.
+The sentences themselves are in raftlab/site/page/english.js.
 """
 
 from collections.abc import Collection
@@ -16,7 +16,7 @@ Links = Collection[tuple[str, str]]
 
 
 class Story(msgspec.Struct, frozen=True, array_like=True):
-    """A sentence: its name in the texts of the page, and what to fill in."""
+    """A sentence: its key in english.js, and the values for its placeholders."""
 
     name: str
     parts: dict[str, Any] = {}
@@ -28,12 +28,12 @@ def running(world: World) -> list[Server]:
 
 
 def voters(world: World) -> tuple[str, ...]:
-    """The members that vote, as the server with the newest configuration knows them."""
+    """The voting members, according to the server with the most up-to-date log."""
     return tuple(member.node_id for member in _newest(world).core.status().membership.voters)
 
 
 def without_disk(world: World) -> list[str]:
-    """The voters with a new disk, which count again only after a change of the members."""
+    """The voters with a new disk, which count again only after a membership change."""
     newest = _newest(world).core.status().membership
     servers = (world.servers[member.node_id] for member in newest.voters)
     return [server.node_id for server in servers if not newest.is_voter(server.node_id, server.disk.incarnation)]
@@ -67,7 +67,7 @@ def _end_of_log(server: Server) -> tuple[int, int]:
 
 
 def tell(world: World, cut: Links) -> Story:
-    """Describe the most important fact of this moment."""
+    """Describe the most important fact about the current state."""
     servers, count = running(world), len(voters(world))
     if not count:
         return Story("all_disks_lost")
@@ -87,7 +87,7 @@ def tell(world: World, cut: Links) -> Story:
 
 
 def _without_majority(world: World, cut: Links, old: Server, leader: Server | None) -> Story:
-    """A leader that commits nothing."""
+    """A leader that cannot commit anything."""
     parts: dict[str, Any] = {
         "leader": old.node_id,
         "term": old.core.status().term,
@@ -104,7 +104,7 @@ def _without_majority(world: World, cut: Links, old: Server, leader: Server | No
 
 
 def _conflicting(old: Server, leader: Server) -> int:
-    """The first entry of the old leader that the new one will delete, or 0."""
+    """The old leader's first entry that the new leader will overwrite, or 0."""
     ours, theirs = old.core.log, leader.core.log
     for index in range(max(old.core.status().commit_index, ours.first_index - 1) + 1, ours.last_index + 1):
         if theirs.term_at(index) != ours.term_at(index):

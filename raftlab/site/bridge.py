@@ -1,4 +1,4 @@
-"""What the page calls to run its cluster. Requests and responses are JSON."""
+"""The API that the web page calls to run its cluster. Requests and responses are JSON."""
 
 from typing import Any
 
@@ -18,18 +18,18 @@ _encode = msgspec.json.Encoder(enc_hook=to_json).encode
 
 
 class Question(msgspec.Struct, frozen=True):
-    """A task of the course as the page shows it."""
+    """A course task, as the page shows it."""
 
-    number: int  # from 0 on
-    count: int  # of all tasks
-    know: Text  # what prepares the question
+    number: int  # zero-based
+    count: int  # total number of tasks
+    know: Text  # background for the question
     ask: Text
     choices: tuple[str, ...]
     many: bool
 
 
 class Answer(msgspec.Struct, frozen=True):
-    """What happens, and whether the visitor knew it."""
+    """The correct answer, and whether the visitor chose it."""
 
     right: bool
     answer: tuple[str, ...]
@@ -43,7 +43,7 @@ class Update(msgspec.Struct, kw_only=True):
     records: Records
     plan: Plan
     own_raft: bool  # whether a server runs the visitor's class
-    line: int  # of this class, if it has raised an exception
+    line: int  # where that class raised an exception, if it did
     task: Question | None = None
     answer: Answer | None = None
 
@@ -57,10 +57,10 @@ class Bridge:
         self._task: Situation | None = None
 
     def start(self, plan: str, until_s: float) -> str:
-        """Start a new run, and simulate it until then. Raises msgspec.ValidationError."""
+        """Start a new run and simulate it up to `until_s`. Raises msgspec.ValidationError."""
         decoded = msgspec.json.decode(plan, type=Plan)
         if decoded.bug:
-            self._make_raft = Raft  # the bug replaces a function of it
+            self._make_raft = Raft  # the bug patches the built-in Raft
         self._use(Playground(decoded, self._make_raft))
         self._playground.advance(until_s)
         return self._update(restarted=True)
@@ -70,7 +70,7 @@ class Bridge:
         return self._update()
 
     def act(self, at_s: float, name: str, *servers: str) -> str:
-        """Do something at this moment. What happened later is forgotten."""
+        """Perform an action at this time, discarding everything that happened later."""
         playground = self._playground
         earlier = at_s < playground.now_s
         if earlier:
@@ -81,7 +81,7 @@ class Bridge:
         return self._update(restarted=earlier)
 
     def use_raft(self, source: str, everywhere: bool = False) -> str:
-        """Start a new run with a Raft of the visitor's own; "" is the built-in one. Or return what is wrong with it."""
+        """Start a new run with the visitor's Raft ("" for the built-in one), or return why it cannot start."""
         try:
             make_raft = own_raft.factory(source, everywhere) if source else Raft
             self._use(Playground(Plan(), make_raft))
@@ -91,7 +91,7 @@ class Bridge:
         return self._update(restarted=True)
 
     def task(self, number: int) -> str:
-        """Put the cluster into the situation of a task; of the last one if there are fewer."""
+        """Put the cluster into a task's situation. A number that is too high selects the last task."""
         self._make_raft = Raft
         number = min(number, len(COURSE) - 1)
         task = self._task = COURSE[number].for_course()
@@ -101,7 +101,7 @@ class Bridge:
         return self._update(restarted=True, task=Question(number, len(COURSE), know, ask, choices, task.many))
 
     def answer(self, chosen: str) -> str:
-        """Compare the choices of the visitor with what happens in a copy, then let it happen."""
+        """Compare the visitor's choices with what happens in a copy, then play it out."""
         assert self._task is not None, "the page asks first"
         found = self._task.answer()
         right = set(found) == msgspec.json.decode(chosen, type=set[str])
@@ -114,7 +114,7 @@ class Bridge:
         return experiment_file(self._playground.plan, self._playground.now_s, self._playground.leaders)
 
     def digest(self) -> str:
-        """Identify the run: every event and message up to now."""
+        """A hash of every event and message so far, which identifies the run."""
         return self._playground.digest()
 
     def _use(self, playground: Playground) -> None:

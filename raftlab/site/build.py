@@ -1,6 +1,6 @@
-"""Write the files of the site to a folder. Any static host can serve them, from any address.
+"""Build the site into a directory that any static host can serve, under any path.
 
-The interpreter for browsers and the editor come from npm, the Python packages from PyPI, all with fixed hashes.
+Pyodide and the editor come from npm, and the Python packages from PyPI, all with pinned hashes.
 """
 
 import gzip
@@ -26,7 +26,7 @@ from raftlab.site.folder import VERSION_FILE, check, replace, write_list
 
 HERE = Path(__file__).parent
 PLATFORMS = ("pyemscripten_2026_0_wasm32", "manylinux_2_17_x86_64", "any")
-# Some hosts know no type for .mjs, and browsers run no script without one.
+# Some hosts have no MIME type for .mjs, and browsers refuse to run a module without one.
 SCRIPTS = {"pyodide.mjs": "pyodide.js", "pyodide.asm.mjs": "pyodide.asm.js"}
 # Parts of the standard library that need a terminal, a window, other processes or a network, and encodings that nothing
 # uses (zipfile needs cp437).
@@ -35,13 +35,13 @@ UNUSED = (
     "idlelib", "imaplib.py", "mailbox.py", "multiprocessing", "pdb.py", "pydoc.py", "pydoc_data", "smtplib.py",
     "sqlite3", "tkinter", "turtledemo", "urllib/request.py", "venv", "wsgiref", "xml", "xmlrpc",
 )  # fmt: skip
-NOT_CODE = (".c", ".cpp", ".h", ".pyi", ".typed")  # files of packages that no program reads
+NOT_CODE = (".c", ".cpp", ".h", ".pyi", ".typed")  # package files that are not needed at run time
 
-LINE_MAX, ERROR_LINES = 300, 6  # of an error; Node.js also prints the line of code, which may have a megabyte
+LINE_MAX, ERROR_LINES = 300, 6  # limits for error output; Node.js also prints the source line, up to a megabyte
 
 
 def is_current(folder: Path, course: str = "") -> bool:
-    """Whether the folder has the site of these sources and this course."""
+    """Whether the directory holds a site built from these sources and this course."""
     version = folder / VERSION_FILE
     return version.is_file() and version.read_text(encoding="utf-8") == _version(course)
 
@@ -56,8 +56,8 @@ def _version(course: str) -> str:
 
 
 def build(folder: Path, course: str = "") -> None:
-    """Write the site to this folder, where it replaces an earlier one. `course` is JSON. Raises SettingsError."""
-    check(folder, HERE / "page")  # before the work of a minute
+    """Build the site into this directory, replacing any earlier build. `course` is JSON. Raises SettingsError."""
+    check(folder, HERE / "page")  # fail before the minute-long build
     version = _version(course)  # the sources may change while this runs
     with tempfile.TemporaryDirectory() as name:
         scratch = Path(name)
@@ -95,10 +95,10 @@ def _run(command: Sequence[str], folder: Path | None = None) -> None:
     try:
         subprocess.run(command, cwd=folder, check=True, capture_output=True, text=True)
     except FileNotFoundError:
-        raise SettingsError(f"Cannot find the program {command[0]}. Install Node.js 20 or newer.") from None
+        raise SettingsError(f"Cannot find {command[0]}. Install Node.js 20 or newer.") from None
     except subprocess.CalledProcessError as error:
         lines = [line for line in (error.stderr or error.stdout).splitlines() if line.strip() and len(line) < LINE_MAX]
-        raise SettingsError(f"{command[0]} could not prepare the site: {' '.join(lines[-ERROR_LINES:])}") from None
+        raise SettingsError(f"{command[0]} failed while building the site: {' '.join(lines[-ERROR_LINES:])}") from None
 
 
 def _npm_packages(scratch: Path) -> Path:
@@ -123,7 +123,7 @@ def _unpack_wheels(scratch: Path, target: Path) -> None:
 
 
 def _copy_sources(target: Path) -> None:
-    """Copy the modules of this package and the engine, and the files of the report."""
+    """Copy the modules of this package and the engine, and the report's files."""
     for place, path in sources().items():
         if path.suffix == ".py" or place.startswith("raftlab/report/page/"):
             (target / place).parent.mkdir(parents=True, exist_ok=True)
@@ -131,7 +131,7 @@ def _copy_sources(target: Path) -> None:
 
 
 def _announce_modules(site: Path) -> None:
-    """Name all modules of `main.js` in the page. Otherwise, a browser learns of each one when its importer arrives."""
+    """Preload all modules of `main.js`, so that the browser does not discover them one import at a time."""
     names = ["main.js"]
     for name in names:
         imported = re.findall(r' from "\./(.+)";', (site / name).read_text(encoding="utf-8"))
@@ -142,7 +142,7 @@ def _announce_modules(site: Path) -> None:
 
 
 def _pack(source: Path, target: Path) -> None:
-    """Write the files to one for `unpacking.js`: a line with their names and sizes, then their content, with gzip."""
+    """Write a gzipped archive for `unpacking.js`: a line with the file names and sizes, then their contents."""
     files = {
         path.relative_to(source).as_posix(): path.read_bytes() for path in sorted(source.rglob("*")) if path.is_file()
     }
@@ -151,7 +151,7 @@ def _pack(source: Path, target: Path) -> None:
 
 
 def _zip(source: Path, target: Path) -> None:
-    """Pack a folder in a fixed order with fixed times, so that equal files give equal archives."""
+    """Zip a directory reproducibly, with a fixed order and fixed timestamps."""
     with zipfile.ZipFile(target, "w", zipfile.ZIP_DEFLATED, compresslevel=9) as archive:
         for path in sorted(source.rglob("*")):
             if path.is_file():
@@ -161,7 +161,7 @@ def _zip(source: Path, target: Path) -> None:
 
 
 def _copy_editor(modules: Path, target: Path) -> None:
-    """Copy the modules of the editor. `index.html` maps their names to these files."""
+    """Copy the editor's modules. `index.html` maps their names to these files."""
     target.mkdir()
     for folder in ("@codemirror", "@lezer", "@marijn"):
         for package in (modules / folder).iterdir():

@@ -1,4 +1,4 @@
-"""What a visitor can choose: the experiments of this project, and bugs to inject."""
+"""The visitor's choices: the built-in experiments and the injectable bugs."""
 
 import msgspec
 
@@ -8,9 +8,9 @@ from raftlab.playground.demonstrations import demonstration
 from raftlab.playground.plan import Plan
 from raftlab.simulator.known_bugs import BUGS
 
-FIRST = 5  # experiments that say most to somebody who learns Raft
+FIRST = 5  # number of experiments recommended to beginners
 
-# All experiments, in the order of the page.
+# All experiments, in display order.
 TITLES = {
     "leader-isolated": "The leader is isolated",
     "leader-killed": "The leader fails",
@@ -19,7 +19,7 @@ TITLES = {
     "figure-8": "Figure 8: an old entry on a majority",
     "first-leader": "All servers start at once",
     "split-votes": "Split votes",
-    "stale-leader-read": "An old leader gets a read",
+    "stale-leader-read": "A read from a stale leader",
     "leader-paused": "The leader is paused",
     "leader-cannot-speak": "The leader cannot send",
     "leader-cannot-hear": "The leader cannot receive",
@@ -36,7 +36,7 @@ TITLES = {
     "slow-disk": "A slow disk",
     "full-disk": "A full disk",
     "failing-disk": "A disk sync fails",
-    "lost-messages": "The network loses messages",
+    "lost-messages": "The network drops messages",
     "duplicated-messages": "The network duplicates messages",
     "slow-network": "A slow network",
     "clock-jump": "A clock jumps",
@@ -67,7 +67,7 @@ class Choice(msgspec.Struct, frozen=True):
 
 
 class InjectedBug(msgspec.Struct, frozen=True):
-    """A bug of docs/known-bugs.md, and a run in which it causes harm."""
+    """A bug from docs/known-bugs.md, and a run that shows its impact."""
 
     name: str
     title: str
@@ -78,7 +78,7 @@ class InjectedBug(msgspec.Struct, frozen=True):
 class Choices(msgspec.Struct, frozen=True):
     """The lists of the page."""
 
-    first: int  # of the experiments, for a group of their own
+    first: int  # number of experiments in the first group
     experiments: tuple[Choice, ...]
     bugs: tuple[InjectedBug, ...]
 

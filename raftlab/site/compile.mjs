@@ -1,8 +1,8 @@
-// Compile the Python modules that the page needs at its start: node compile.mjs PYODIDE FOLDER
+// Precompile the Python modules that the page needs at startup: node compile.mjs PYODIDE FOLDER
 //
-// FOLDER has `lab` and `stdlib`. The interpreter of the browser compiles them, because byte code depends on its version.
-// The .pyc files are not compared with their sources, which never change in a browser. Modules of the lab that the page
-// does not import are deleted.
+// FOLDER contains `lab` and `stdlib`. Pyodide compiles them, because bytecode depends on the interpreter version. The
+// .pyc files are not checked against their sources, which never change in a browser. Lab modules that the page does not
+// import are deleted.
 
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -19,7 +19,7 @@ while names:
     files = {pathlib.Path(module.__file__) for module in list(sys.modules.values()) if getattr(module, "__file__", None)}
     sources = (file.read_text() for file in files if file.is_relative_to(LAB) and file.suffix == ".py")
     later = {name for source in sources for name in re.findall(r'import_module[(]"(raftlab[.][\\w.]+)"[)]', source)}
-    names = later - sys.modules.keys()  # functions import these
+    names = later - sys.modules.keys()  # lazy imports
 
 def compile(source, name, target=None, **options):
     unchecked = py_compile.PycInvalidationMode.UNCHECKED_HASH

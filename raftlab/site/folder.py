@@ -1,4 +1,4 @@
-"""Replace what an earlier build wrote to a folder. The other files there stay, such as `.git` and `CNAME`."""
+"""Replace an earlier build in a directory, leaving other files such as `.git` and `CNAME` untouched."""
 
 import hashlib
 import re
@@ -10,20 +10,20 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 
-LIST = "files.js"  # the names of all other files, and what each contains
+LIST = "files.js"  # the names and digests of all other files
 VERSION_FILE = "version.txt"
-NAMED = 3  # files in an error message
+NAMED = 3  # number of files listed in an error message
 
 
 def write_list(site: Path, version: str) -> None:
-    """List the files of a new site. `offline.js` keeps them, and the next build may replace them."""
+    """Write the site's manifest. `offline.js` caches these files, and the next build may replace them."""
     files = msgspec.json.encode({name: _digest(site / name) for name in _names(site)}).decode()
     (site / LIST).write_text(f'const VERSION = "{version}";\nconst FILES = {files};\n', encoding="utf-8")
     (site / VERSION_FILE).write_text(version, encoding="utf-8")
 
 
 def replace(folder: Path, site: Path) -> None:
-    """Copy a new site to this folder, and delete what only the earlier one had. Raises SettingsError."""
+    """Copy a new site into this directory, and delete files left over from the earlier build. Raises SettingsError."""
     earlier = _listed(folder)
     names = check(folder, site)
     for name in names:
@@ -35,13 +35,13 @@ def replace(folder: Path, site: Path) -> None:
 
 
 def check(folder: Path, site: Path) -> list[str]:
-    """Return the names of the new files. Raises SettingsError if one of them would replace a file of somebody else."""
+    """Return the names of the new files. Raises SettingsError if any would overwrite a file that is not ours."""
     names, earlier = list(_names(site)), _listed(folder)
     if foreign := [name for name in names if (folder / name).exists() and not _is_own(folder, name, earlier)]:
         more = f" and {len(foreign) - NAMED} more" if len(foreign) > NAMED else ""
         raise SettingsError(
-            f"{folder} has files that this command did not write, or that have changed since: "
-            f"{', '.join(foreign[:NAMED])}{more}. Move them away, or choose another folder."
+            f"{folder} contains files that this command did not write, or that have been modified since: "
+            f"{', '.join(foreign[:NAMED])}{more}. Move them, or choose another directory."
         )
     return names
 
@@ -51,7 +51,7 @@ def _names(site: Path) -> Iterator[str]:
 
 
 def _listed(folder: Path) -> Mapping[str, str]:
-    """The files of the site in this folder, each with its digest; "" if the version that wrote it kept none."""
+    """The site's files in this directory, each with its digest, or "" if that build recorded none."""
     try:
         found = re.search(r"^const FILES = (.*);$", (folder / LIST).read_text(encoding="utf-8"), re.MULTILINE)
         files = msgspec.json.decode(found[1] if found else "[]", type=dict[str, str] | list[str])
@@ -63,7 +63,7 @@ def _listed(folder: Path) -> Mapping[str, str]:
 
 
 def _is_own(folder: Path, name: str, earlier: Mapping[str, str]) -> bool:
-    """Whether this file is as the earlier build wrote it."""
+    """Whether this file is unchanged since the earlier build wrote it."""
     path = folder / name
     return name in earlier and path.is_file() and earlier[name] in ("", _digest(path))
 

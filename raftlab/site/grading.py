@@ -1,4 +1,4 @@
-"""Grade the Raft that a visitor has written. It runs in a worker of its own, which the page can terminate."""
+"""Grade a visitor's Raft. This runs in its own worker, which the page can terminate."""
 
 from collections.abc import Callable, Sequence
 from functools import partial
@@ -18,7 +18,7 @@ from raftlab.playground import own_raft
 from raftlab.texts import Text, to_json
 
 RUNS = Path("/home/runs")
-COURSE = Path(__file__).with_name("course.json")  # `build` writes it for a page with a course file
+COURSE = Path(__file__).with_name("course.json")  # written by `build` if a course file is given
 
 _encode = msgspec.json.Encoder(enc_hook=to_json).encode
 
@@ -30,10 +30,10 @@ class _Course(msgspec.Struct):
 
 
 class Grader:
-    """What the page calls."""
+    """The API that the page calls."""
 
     def grade(self, source: str, report: Callable[[str], None]) -> str:
-        """Run the lessons. `report` gets each result with the points so far. Returns what is wrong with the file."""
+        """Run the lessons, passing each result and the score so far to `report`. Returns any error in the file."""
         course = _course()
         try:
             new_raft = own_raft.load(source)
@@ -47,7 +47,7 @@ class Grader:
         return "null"
 
     def page(self, path: str) -> str:
-        """The page that shows the whole run of a failed cluster."""
+        """The report for a failed cluster run."""
         return Path(path).read_text(encoding="utf-8")
 
 

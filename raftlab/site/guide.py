@@ -1,4 +1,4 @@
-"""Pages to read beside the editor: docs/write-your-own.md, and the source of the built-in Raft."""
+"""Reference pages for the editor: docs/write-your-own.md and the source of the built-in Raft."""
 
 import html
 import re
@@ -22,7 +22,7 @@ PAGE = """<!doctype html>
 
 
 def write(site: Path) -> None:
-    """Write them in each language."""
+    """Write the pages in each language."""
     for language, name in FILES.items():
         text = (DOCS / name).read_text(encoding="utf-8")
         _, *sections = re.split(r"^(?=## )", text, flags=re.MULTILINE)
@@ -33,7 +33,7 @@ def write(site: Path) -> None:
 
 
 def _render(markdown: str) -> str:
-    """HTML without the links to other files, which the site does not have."""
+    """Render HTML without relative links, whose targets are not part of the site."""
     rendered: str = MarkdownIt("commonmark").enable("table").render(markdown)
     return re.sub(r'<a href="(?!https?:)[^"]*">(.*?)</a>', r"\1", rendered)
 

@@ -1,6 +1,6 @@
-// Save the memory of Python when it has a running cluster, so that no visitor waits for it: node snapshot.mjs PYODIDE SITE
+// Snapshot Python's memory with a running cluster, so that visitors skip the startup: node snapshot.mjs PYODIDE SITE
 //
-// SITE is complete but for what this writes: `first-run.json`, `python/start.json`, `python/start.pack` with the changed
+// This adds the remaining files to SITE: `first-run.json`, `python/start.json`, `python/start.pack` with the changed
 // parts of the memory and the compiled libraries, and `python/python.pack`, the interpreter. page/starting.js uses them.
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -25,7 +25,7 @@ const RECORD = `
 first = Bridge()
 f"[{first.start('{}', 0.9)}, {first.advance(4.0)}]"
 `;
-const PART = 4096; // bytes that are compared at once
+const PART = 4096; // bytes compared at a time
 
 const [pyodide, site] = process.argv.slice(2).map((path) => resolve(path));
 const load = (name) => import(pathToFileURL(`${site}/${name}`).href);
@@ -39,7 +39,7 @@ const compress = (bytes) => gzipSync(bytes, { level: 9 });
 const files = unpack(gunzipSync(readFileSync(`${site}/lab.pack`)));
 const libraries = new Map([...files].filter(([path]) => path.endsWith(".so")));
 let module;
-let before; // the memory when Python has not started
+let before; // the memory before Python starts
 
 const python = await loadPyodide({
   indexURL: pyodide,

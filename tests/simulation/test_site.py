@@ -94,7 +94,7 @@ HARMS = {
     "heartbeat_leaves_the_leader_in_office": "Split brain",
     "commits_an_earlier_term_by_counting": "Lost write",
     "replies_before_the_sync": "Lost write",
-    "commits_beyond_what_was_verified": "The replicas diverge",
+    "commits_beyond_what_was_verified": "Replicas diverged",
     "reads_before_the_first_commit_of_the_term": "Stale read",
 }
 

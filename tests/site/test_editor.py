@@ -68,7 +68,7 @@ def test_printed_lines_are_shown_and_cut(page: Page) -> None:
     assert lines[0] == "…"
     assert lines[-1].endswith("line 99")
     assert len(lines) <= PRINTED_LINES_MAX + 1
-    assert page.text("#results h3") == f"Printed by your class in {page.text('#results .problem').partition(':')[0]}"
+    assert page.text("#results h3") == f"Output of your class in {page.text('#results .problem').partition(':')[0]}"
 
 
 def test_stop_ends_a_grading(page: Page) -> None:

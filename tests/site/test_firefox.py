@@ -37,7 +37,7 @@ def test_leader_is_cut_off_and_a_class_graded_in_firefox() -> None:
         visit.reads("#story", "reaches only 1 of 5 servers")
         visit.click("[data-tab=course]")
         visit.click("[data-choice=n5]")
-        visit.reads("#course", "Right: n5.")
+        visit.reads("#course", "Correct: n5.")
         kept = "navigator.serviceWorker.controller?.state === 'activated'"
         wait_until(lambda: browser.evaluate(kept), "the files in the browser", TIMEOUT_S)
         with without_network(server):

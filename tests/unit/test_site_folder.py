@@ -39,7 +39,7 @@ def test_other_files_stay(public, tmp_path):
 
 def test_a_file_of_somebody_else_is_not_replaced(public, tmp_path):
     (public / "index").write_text("mine")
-    with pytest.raises(SettingsError, match="did not write, or that have changed since: index"):
+    with pytest.raises(SettingsError, match="did not write, or that have been modified since: index"):
         replace(public, site(tmp_path / "first", index="1", more="1"))
     assert names(public) == [".git/HEAD", "CNAME", "index"]
 

@@ -129,8 +129,8 @@ def test_no_text_is_translated_twice(language):
 
 
 def test_parts_are_translated():
-    text = Text("A rule of Raft is broken: {what}", what=Text("{server}:", server="n1"))
-    assert text == "A rule of Raft is broken: n1:"
+    text = Text("A Raft rule was violated: {what}", what=Text("{server}:", server="n1"))
+    assert text == "A Raft rule was violated: n1:"
     assert translate(text, "en") == text
     assert translate(text, "es") == "Se ha roto una regla de Raft: n1:"
     assert translate("Again", "es") == "Otra vez"

@@ -1,10 +1,10 @@
-// The buttons that break the selected server, or the whole cluster.
+// The buttons that inject faults into the selected server or the whole cluster.
 
 import { changes, refill } from "./panels.js";
 import { countCut } from "./recording.js";
 import { say } from "./texts.js";
 
-/** What the visitor can do now: texts, and [text, action, ...servers]. */
+/** The available actions: plain strings, and [label, action, ...servers]. */
 function possible(selected, states, cut, actions) {
   const state = states.get(selected);
   if (!state) {

@@ -7,7 +7,7 @@ import { store, stored } from "./storage.js";
 import { say, translated } from "./texts.js";
 
 const STORED = "course";
-const SOLVED = "course solved"; // the numbers of these tasks
+const SOLVED = "course solved"; // numbers of the solved tasks
 
 const onPhone = matchMedia("(max-width: 820px)"); // as in style.css: the cluster is below the course
 
@@ -23,12 +23,12 @@ export class Course {
     this.chosen = new Set();
   }
 
-  /** Whether a question waits for its answer. */
+  /** Whether a question is waiting for an answer. */
   asks() {
     return Boolean(this.task) && !this.result;
   }
 
-  /** Forget the question: something else may happen to the cluster. */
+  /** Discard the question, because the cluster may now change. */
   close() {
     this.task = null;
     this.result = null;
@@ -45,7 +45,7 @@ export class Course {
     this.result = null;
     this.chosen.clear();
     store(STORED, String(this.number));
-    if (!this.element.closest("[hidden]")) putTaskIntoAddress(this.number + 1); // else, the visitor has gone on
+    if (!this.element.closest("[hidden]")) putTaskIntoAddress(this.number + 1); // unless the visitor has left this tab
     this.page.play(false);
     const wasInside = this.element.contains(document.activeElement);
     this.show();
@@ -63,7 +63,7 @@ export class Course {
     this.show();
     const result = this.element.querySelector(".result");
     result.focus();
-    if (onPhone.matches) result.scrollIntoView(); // with the cluster
+    if (onPhone.matches) result.scrollIntoView(); // brings the cluster into view too
   }
 
   show() {

@@ -1,4 +1,4 @@
-// Draws the servers and the links between them. moving.js draws what moves.
+// Draws the servers and the links between them. moving.js draws the animations.
 
 import { Moving } from "./moving.js";
 import { say } from "./texts.js";
@@ -16,7 +16,7 @@ function create(name, attributes = {}, parent = null) {
   return element;
 }
 
-/** Change only what is different: also an equal value makes the browser draw the element again. */
+/** Set only attributes that have changed, because even an identical value triggers a repaint. */
 function set(element, name, value) {
   if (element.getAttribute(name) !== value) element.setAttribute(name, value);
 }
@@ -25,7 +25,7 @@ function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** Call a function for a click, and for Enter and Space as on a button. */
+/** Call a function on click, and on Enter and Space like a button. */
 function onPress(element, call) {
   element.addEventListener("click", call);
   element.addEventListener("keydown", (event) => {
@@ -60,7 +60,7 @@ export class Drawing {
       const text = say(isCut ? "heal_link" : "cut_link", line.parts);
       set(line.visible, "class", isCut ? "link cut" : "link");
       set(line.hit, "aria-label", text);
-      // The Tab key stops only at the links of the selected server: all together are too many.
+      // Tab stops only at the selected server's links, because there are too many in total.
       set(line.hit, "tabindex", ends.split(",").includes(selected) ? "0" : "-1");
       setText(line.title, text);
     }

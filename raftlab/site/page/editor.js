@@ -8,7 +8,7 @@ import { Decoration, drawSelection, EditorView, highlightActiveLine, keymap, lin
 import { tags } from "@lezer/highlight";
 import { say } from "./texts.js";
 
-// The colors of style.css, which also exist for dark mode.
+// The colors from style.css, which also cover dark mode.
 const COLORS = HighlightStyle.define([
   { tag: tags.keyword, color: "var(--term2)" },
   { tag: [tags.string, tags.comment], color: "var(--soft)" },
@@ -31,7 +31,7 @@ const marked = StateField.define({
   provide: (field) => EditorView.decorations.from(field),
 });
 
-/** The changed part of a text, so that the cursor and the window stay where they are. */
+/** The minimal change between two strings, so that the cursor and scroll position are preserved. */
 function difference(before, after) {
   const shorter = Math.min(before.length, after.length);
   let from = 0;
@@ -41,7 +41,7 @@ function difference(before, after) {
   return { from, to: before.length - end, insert: after.slice(from, after.length - end) };
 }
 
-/** Create the editor in an element. `onChange` gets each new text. */
+/** Create the editor in an element. `onChange` receives the text after each edit. */
 export function createEditor(parent, text, onChange) {
   const view = new EditorView({
     parent,
@@ -68,7 +68,7 @@ export function createEditor(parent, text, onChange) {
   return {
     text: () => view.state.doc.toString(),
     setText: (value) => view.dispatch({ changes: difference(view.state.doc.toString(), value) }),
-    /** Mark the line of a mistake, and scroll to it; 0 marks none. */
+    /** Highlight a line with an error and scroll to it; 0 clears the highlight. */
     mark(line) {
       const effects = [markLine.of(line)];
       if (line) {

@@ -1,4 +1,4 @@
-// Proposes what a new visitor can try next, until the cluster has shown why a leader needs a majority.
+// Suggests what a new visitor can try next, until the cluster has shown why a leader needs a majority.
 
 import { countCut } from "./recording.js";
 import { say } from "./texts.js";

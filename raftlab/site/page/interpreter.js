@@ -1,12 +1,12 @@
-// What all workers need to start Python. The page loads it once, while the first worker starts.
+// The files that every worker needs to start Python. The page loads them once, while the first worker starts.
 
 import { load, unzipped } from "./loading.js";
 
 let parts = null;
-let arrived = 0; // bytes …
-let all = Infinity; // … of so many
+let arrived = 0; // bytes received
+let all = Infinity; // total bytes
 
-/** The share that has arrived, from 0 to 1. */
+/** Download progress, from 0 to 1. */
 export const loaded = () => arrived / all;
 
 /** @returns {{interpreter: Promise<WebAssembly.Module>, description: Promise<object>, content: Promise<ArrayBuffer>}} */

@@ -1,7 +1,7 @@
-// Adds the compiled parts of Python packages before Python starts, always at the same addresses: the memory that
-// snapshot.mjs has saved refers to them. It runs in Node.js, too.
+// Loads the Python packages' native libraries before Python starts, always at the same addresses, because the memory
+// snapshot from snapshot.mjs refers to them. This module also runs in Node.js.
 
-const SLOTS = 4096; // the number of functions before theirs depends on the browser, so it is rounded up
+const SLOTS = 4096; // the table's initial size depends on the browser, so it is rounded up
 
 /** @param {Map<string, Uint8Array> | Promise} libraries By path @returns {(module: object) => void} For `preRun` of Emscripten */
 export const addLibraries = (libraries) => (module) => {

@@ -1,4 +1,4 @@
-// Loads the large files. They are compressed already, because many hosts do not do it, and have no type that a host must know.
+// Loads the large files. They are precompressed, because many hosts do not compress, and need no particular MIME type.
 
 /** @returns {Promise<Response>} */
 export async function load(name) {
@@ -7,5 +7,5 @@ export async function load(name) {
   return response;
 }
 
-/** Unpack a file while it arrives. @param {ReadableStream} body */
+/** Decompress a file as it downloads. @param {ReadableStream} body */
 export const unzipped = (body) => body.pipeThrough(new DecompressionStream("gzip"));

@@ -1,4 +1,4 @@
-// The page: connects the cluster, the course and the editor with what the visitor sees and does.
+// The entry point: wires the cluster, the course and the editor to the user interface.
 
 import { showActions } from "./actions.js";
 import { Course } from "./course.js";
@@ -17,17 +17,17 @@ import { ofThisTab, storeForThisTab } from "./storage.js";
 import { Tabs } from "./tabs.js";
 import { currentLanguage, say, textsReady, translate, translated, useLanguage } from "./texts.js";
 
-const PAUSE_MS = 22; // after a frame: about 30 frames a second, so that a laptop stays quiet
-const LONG_PAUSE_MS = 85; // while Python needs the processor to start, or the editor is open
+const PAUSE_MS = 22; // between frames: about 30 frames per second, to keep CPU usage low
+const LONG_PAUSE_MS = 85; // while Python needs the CPU to start, or the editor is open
 const FRAME_S_MAX = 0.1; // a hidden tab does not catch up
-const BEFORE_VIOLATION_S = 1; // shown of a run that breaks a rule
+const BEFORE_VIOLATION_S = 1; // time shown before a violation
 const LEAD_S = 0.5; // before the last action of a shared run
-const FIRST_S = 0.9; // a new visitor sees a leader at once
-const FAULT_S_MAX = 10; // in which an experiment begins
-const NEWS = 5; // events among which a screen reader looks for a committed entry
-const RUN = "run"; // what a reload shows again
+const FIRST_S = 0.9; // so that a new visitor immediately sees a leader
+const FAULT_S_MAX = 10; // an experiment's first fault starts within this time
+const NEWS = 5; // number of recent events searched for a commit to announce
+const RUN = "run"; // storage key for the run to restore after a reload
 
-const moves = !matchMedia("(prefers-reduced-motion: reduce)").matches; // otherwise, the visitor starts each movement
+const moves = !matchMedia("(prefers-reduced-motion: reduce)").matches; // otherwise, playback never starts automatically
 
 const find = (id) => document.getElementById(id);
 const elements = (names) => Object.fromEntries(Object.entries(names).map(([name, id]) => [name, find(id)]));
@@ -50,7 +50,7 @@ export const own = new Own(
 const runs = new Runs(
   elements({ bugs: "bugs", experiment: "experiment", clients: "clients", restart: "restart", save: "save-experiment" }),
   (...run) => {
-    clearAddress(); // it has another run
+    clearAddress(); // the URL describes a different run
     return restart(...run);
   },
 );
@@ -58,15 +58,15 @@ const tabs = new Tabs([...document.querySelectorAll("[data-tab]")], chooseTab);
 const spoken = new Spoken(find("spoken"));
 let selected = "";
 let notice = ""; // until the visitor does something else
-let waiting = ""; // what the page shows of a run that Python has not simulated yet
+let waiting = ""; // message shown until Python has simulated the run
 let lastFrame = performance.now();
 
-/** Whether the course waits for an answer. */
+/** Whether the course is waiting for an answer. */
 const asks = () => tabs.open === "course" && course.asks();
 
 // -- runs -------------------------------------------------------------------------------------------------------------
 
-/** Call Python, and explain what the visitor's class could not do. */
+/** Call Python, and report any failure of the visitor's class. */
 async function call(method, ...values) {
   try {
     return await simulation.call(method, ...values);
@@ -94,7 +94,7 @@ async function callNew(method, ...values) {
   return update;
 }
 
-/** Simulate a new run until a time, and play it from another one, by default from shortly before it breaks a rule. */
+/** Simulate a new run up to `until`, and play it from `from` (default: shortly before a violation). */
 async function restart(plan, until = 0, from = 0) {
   notice = say("simulating");
   await call("start", JSON.stringify(plan), until);
@@ -132,7 +132,7 @@ async function act(name, ...servers) {
     await player.hold((now) => call("act", now, name, ...servers));
     notice = "";
   } catch {
-    // only an infinite loop, which the page has explained
+    // only an infinite loop gets here, and it has already been reported
   }
 }
 
@@ -160,9 +160,9 @@ async function copyAddress() {
   }
 }
 
-// -- parts of the page ------------------------------------------------------------------------------------------------
+// -- tabs -------------------------------------------------------------------------------------------------------------
 
-/** Open a part of the page, and remember it in the history of the browser. */
+/** Open a tab, and add it to the browser history. */
 function chooseTab(name) {
   if (name === tabs.open) return;
   addToHistory(name, course.number + 1);
@@ -186,7 +186,7 @@ function openTask(number = course.number) {
   return course.open(number).catch(notLoaded);
 }
 
-/** Show the part of the page, the task or the run that the address names. */
+/** Show the tab, task or run that the URL specifies. */
 function followAddress() {
   const task = taskFromAddress();
   if (task && (task - 1 !== course.number || !course.task)) {
@@ -200,11 +200,11 @@ function followAddress() {
 async function openShared() {
   try {
     const { plan, until } = fromAddress();
-    if (simulation.ownRaft) await simulation.useRaft(""); // with the visitor's class, it would be another run
+    if (simulation.ownRaft) await simulation.useRaft(""); // the visitor's class would produce a different run
     if (!simulation.isLive) showStart(say("shared_loading"), plan.experiment?.nodes ?? plan.servers);
     await restart(plan, until, Math.max(0, (plan.actions?.at(-1)?.[0] ?? 0) - LEAD_S));
   } catch (error) {
-    await restart({}, FIRST_S, FIRST_S); // a message may have cut the address
+    await restart({}, FIRST_S, FIRST_S); // the link may have been truncated
     notice = say("bad_address", { error: error.message });
   }
 }
@@ -250,7 +250,7 @@ function show() {
   find("now").classList.toggle("broken", Boolean(broken));
   find("built-in").hidden = !simulation.ownRaft;
   find("everywhere").hidden = !simulation.ownRaft || simulation.ownRaft.everywhere;
-  find("share").hidden = Boolean(simulation.ownRaft); // an address has no class
+  find("share").hidden = Boolean(simulation.ownRaft); // a link cannot carry the class
   setText("notice", notice || hint(states, cut, actions, broken));
   find("loading").hidden = simulation.isLive;
   find("loading").value = loaded();
@@ -258,7 +258,7 @@ function show() {
   showTime();
 }
 
-/** The slider moves with the digits of the clock, and not in each frame: that would redraw the whole window. */
+/** Move the slider only when the clock's digits change. Moving it on every frame would repaint the whole window. */
 function showTime() {
   const { time, end } = player;
   if (!changes(find("clock"), seconds(time), seconds(end))) return;

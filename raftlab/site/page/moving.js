@@ -1,6 +1,6 @@
-// Draws what moves: the messages on their way, and the election timers around the servers.
+// Draws the animations: messages in flight, and the election timers around the servers.
 //
-// A canvas needs much less time for each frame than elements that the browser has to place and paint again.
+// A canvas is much cheaper per frame than DOM elements, which need layout and repainting.
 
 import { changes } from "./panels.js";
 
@@ -9,7 +9,7 @@ const RING = SERVER + 7;
 const MESSAGE = 10;
 const TIMER_S = 0.6; // a full ring: the longest election timeout
 const TOP = -Math.PI / 2;
-const LOST_S = 0.05; // in which a lost message is on its way
+const LOST_S = 0.05; // how long a dropped message stays in flight
 const GLYPHS = {
   heartbeat: "♥", append: "+", append_ok: "✓", append_no: "✗", vote_request: "?", vote_yes: "✓", vote_no: "✗", other: "•",
 };
@@ -17,7 +17,7 @@ const GLYPHS = {
 const dark = matchMedia("(prefers-color-scheme: dark)");
 const colors = new Map();
 
-/** A color of style.css. A canvas cannot read it by its name. */
+/** Resolve a color from style.css. A canvas cannot read CSS variables. */
 function color(name) {
   const key = `${name} ${dark.matches}`;
   if (!colors.has(key)) {
@@ -38,7 +38,7 @@ export class Moving {
       canvas.width = canvas.clientWidth * devicePixelRatio;
       canvas.height = canvas.clientHeight * devicePixelRatio;
       const scale = canvas.width / width;
-      this.cleared = {}; // also by an equal size
+      this.cleared = {}; // resizing clears the canvas, even to the same size
       this.context.setTransform(scale, 0, 0, scale, -x * scale, -y * scale);
     };
     new ResizeObserver(resize).observe(canvas);

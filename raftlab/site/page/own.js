@@ -12,7 +12,7 @@ const TEXT = "my_raft";
 const REPORT = "report";
 
 export class Own {
-  #lastStored = null; // what this tab knows of the text in the browser
+  #lastStored = null; // the stored text as this tab last saw it
 
   /** @param {(source: string) => Promise<void>} runInCluster */
   constructor(elements, runInCluster) {
@@ -31,7 +31,7 @@ export class Own {
     onOtherTab(() => this.#follow());
   }
 
-  /** Load the editor, with the text and the result of the last visit. */
+  /** Load the editor with the code and results from the last visit. */
   async open() {
     if (this.editor) return;
     const { elements } = this;
@@ -44,7 +44,7 @@ export class Own {
       elements.notice.textContent = say("no_editor");
       return;
     }
-    elements.notice.textContent = ""; // of an earlier attempt
+    elements.notice.textContent = ""; // clear the error from an earlier attempt
     for (const button of [elements.grade, elements.run, elements.save, elements.template]) button.disabled = false;
     this.report ??= JSON.parse(stored(REPORT));
     this.show();
@@ -65,7 +65,7 @@ export class Own {
     else this.editor.setText(text);
   }
 
-  /** Show another text. The present one stays among the versions. */
+  /** Replace the code, keeping the current text as an earlier version. */
   replaceText(text) {
     keep(this.editor.text());
     this.editor.setText(text);
@@ -129,7 +129,7 @@ export class Own {
     this.show();
   }
 
-  /** Show how it works, in the language of the page. */
+  /** Show the guide in the current language. */
   async #showGuide() {
     const language = currentLanguage();
     if (this.elements.guide.dataset.language === language) return;

@@ -1,4 +1,4 @@
-// The logs of the servers, aligned by index, the state of the selected one, and the list of events.
+// The servers' logs aligned by index, the selected server's state, and the list of events.
 
 import { currentLanguage, say, translated } from "./texts.js";
 
@@ -6,12 +6,12 @@ const CELL_PX = 41;
 const NAME_PX = 46;
 const COMMITTED_MIN = 3; // columns with committed entries
 const COLORS = 6;
-const CLOCK = /^00:(\d\d):([\d.]+)/; // the time of an event in the explanation of a broken rule
+const CLOCK = /^00:(\d\d):([\d.]+)/; // an event's timestamp in the explanation of a violation
 const EVENTS_SHOWN = 7;
 
 const shown = new WeakMap(); // by element
 
-/** Whether an element has to show other things than before: most moments change nothing in the panels. */
+/** Whether an element's inputs have changed since the last call. Most frames change nothing in the panels. */
 export function changes(element, ...things) {
   const before = shown.get(element) ?? [];
   things.push(currentLanguage());
@@ -19,7 +19,7 @@ export function changes(element, ...things) {
   return things.length !== before.length || things.some((thing, number) => thing !== before[number]);
 }
 
-/** Replace what an element contains. The keyboard focus stays on the same button, or else goes to the first one. */
+/** Replace an element's contents. Keyboard focus stays on the same button, or else moves to the first one. */
 export function refill(element, ...children) {
   const { activeElement: focused } = document;
   const wasInside = element.contains(focused);
@@ -35,7 +35,7 @@ export function showLogs(element, states, selected) {
   if (!changes(element, innerWidth, selected, ...states.values())) return;
   const ends = [...states.values()].map((state) => (state.first_index ?? 1) - 1 + (state.log?.length ?? 0));
   const columns = Math.max(4, Math.floor((element.clientWidth - NAME_PX) / CELL_PX));
-  // The newest entries, but always those where the committed ones end.
+  // Show the newest entries, but always include the commit index.
   const committed = Math.max(...[...states.values()].map((state) => state.commit_index ?? 0));
   const last = Math.max(columns, Math.min(committed + columns - COMMITTED_MIN, Math.max(...ends)));
   const first = last - columns + 1;
@@ -93,7 +93,8 @@ export function showServer(element, name, state) {
   });
 }
 
-/** The newest events up to this time. A click goes to its moment. @param {import("./recording.js").Recording} recording */
+/** The latest events up to this time. Clicking one jumps to it. @param {import("./recording.js").Recording} recording
+*/
 export function showEvents(element, recording, time, goTo) {
   const events = recording.historyAt(time, EVENTS_SHOWN);
   if (!changes(element, ...events)) return;
@@ -112,7 +113,7 @@ export function showEvents(element, recording, time, goTo) {
   );
 }
 
-/** Explain a broken rule. @param {{rule_id: string, rule: string, section: string, claim: string, why: string[]} | null} violation */
+/** Explain a violation. @param {{rule_id: string, rule: string, section: string, claim: string, why: string[]} | null} violation */
 export function showViolation(element, violation) {
   element.hidden = !violation?.rule_id;
   if (element.hidden || !changes(element, violation)) return;

@@ -1,15 +1,15 @@
-// Moves through the run: plays it, and goes from event to event.
+// Playback: plays the run, and steps from event to event.
 
 const STEP_S = 0.05; // how far a step to the next event simulates at once …
 const SEARCH_S = 5; // … and at most
-const SAME_S = 0.002; // shorter differences are the present
+const SAME_S = 0.002; // times closer than this to the end count as the present
 
 export class Player {
-  #actions = 0; // that Python has not done yet
-  #asked = 0; // the time until which Python simulates now
-  #ahead = 0; // how far it is ahead of a visitor who sees the present
+  #actions = 0; // actions that Python has not performed yet
+  #asked = 0; // the time up to which Python is simulating
+  #ahead = 0; // how far the simulation runs ahead of live playback
 
-  /** @param {import("./simulation.js").Simulation} simulation @param {() => boolean} mayContinue Whether time may go on */
+  /** @param {import("./simulation.js").Simulation} simulation @param {() => boolean} mayContinue Whether time may advance */
   constructor(simulation, mayContinue) {
     this.simulation = simulation;
     this.mayContinue = () => simulation.isLive && !simulation.recording.violation && mayContinue();
@@ -21,14 +21,14 @@ export class Player {
     return this.simulation.recording.end;
   }
 
-  /** Whether the visitor sees an earlier moment than the last one. */
+  /** Whether the visitor is looking at an earlier moment. */
   get isInPast() {
     return this.end - this.time > SAME_S;
   }
 
-  /** Hold the time while something is done to the cluster. @param {(time: number) => Promise} act */
+  /** Pause playback while an action is performed. @param {(time: number) => Promise} act */
   async hold(act) {
-    // For a moment before its last one, Python simulates the whole run again.
+    // To act in the past, Python has to simulate the whole run again.
     const isPresent = !this.isInPast || (this.isPlaying && this.end - this.time <= this.#ahead + SAME_S);
     const now = isPresent ? Math.max(this.end, this.#asked) : this.time;
     this.#actions += 1;
@@ -36,14 +36,14 @@ export class Player {
     this.time = Math.min(Math.max(this.time, now), this.end);
   }
 
-  /** Let time pass, if it does. */
+  /** Advance playback, unless it is paused. */
   pass(seconds) {
     if (!this.isPlaying || this.#actions) return;
     const next = this.time + seconds;
     if (next > this.end && this.mayContinue() && !this.simulation.calls) {
       this.#asked = next + seconds;
       this.#ahead = 2 * seconds;
-      const done = () => (this.#asked = 0); // also after an infinite loop, which the page has explained
+      const done = () => (this.#asked = 0); // also after an infinite loop, which has already been reported
       this.simulation.call("advance", this.#asked).then(done, done);
     }
     const stop = this.simulation.recording.verdict?.at; // the end of an experiment

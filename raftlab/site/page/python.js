@@ -1,13 +1,13 @@
-// The connection to Python, which runs in a worker so that the page always reacts.
+// The connection to Python, which runs in a worker so that the page stays responsive.
 
 import { partsOfPython } from "./interpreter.js";
 import { say } from "./texts.js";
 
-const CHECK_MS = 1000; // a computer that sleeps does not count
-const BUILT_IN_CHECKS_MAX = 10; // so long, a built-in function may run that the visitor's class has called
-const SILENT_CHECKS_MAX = 60; // also a slow computer imports the lessons within this time
+const CHECK_MS = 1000; // checks are counted instead of time, so that system sleep does not count
+const BUILT_IN_CHECKS_MAX = 10; // limit for a built-in function called by the visitor's class
+const SILENT_CHECKS_MAX = 60; // enough for even a slow computer to import the lessons
 
-/** Why the page has ended Python, and the line of the visitor's class that ran, or 0. */
+/** Why the page terminated Python, and the line of the visitor's class that was running, or 0. */
 export class EndedError extends Error {
   constructor(reason, line) {
     super(reason);
@@ -19,13 +19,13 @@ export class Python {
   #waiting = new Map();
   #number = 0;
   #silent = 0; // checks since its last message
-  #line = 0; // of the visitor's class that has called a built-in function
+  #line = 0; // the line in the visitor's class that called a built-in function
   #checking = 0;
-  #reason = ""; // why it has ended
+  #reason = ""; // why Python was terminated
 
   /**
    * @param {"cluster" | "grader"} name The object whose methods are called
-   * @param {() => boolean} runsClass Whether it may run the visitor's class now. All other calls end, but can take long.
+   * @param {() => boolean} runsClass Whether it may run the visitor's class now. Other calls may be slow, but do return.
    */
   constructor(name, runsClass) {
     this.worker = new Worker(new URL("worker.js", import.meta.url), { type: "module", name });
@@ -40,7 +40,7 @@ export class Python {
     for (const [part, arrives] of Object.entries(partsOfPython())) {
       arrives.then((value) => this.worker.postMessage({ part, value })).catch(({ message }) => this.end(message));
     }
-    this.worker.onerror = ({ message }) => this.end(message ?? "worker.js"); // a file of it could not be loaded
+    this.worker.onerror = ({ message }) => this.end(message ?? "worker.js"); // one of its files failed to load
   }
 
   /** @returns {Promise<string>} */
@@ -52,7 +52,7 @@ export class Python {
     return this.#expect(id);
   }
 
-  /** End Python at once, also in an endless loop. Calls in progress fail for this reason. */
+  /** Terminate Python immediately, even in an infinite loop. Pending calls fail with this reason. */
   end(reason, line = 0) {
     this.hasEnded = true;
     this.#reason = reason;
@@ -71,7 +71,7 @@ export class Python {
     return error === undefined ? resolve(result) : reject(new Error(error));
   }
 
-  /** A loop inside a built-in function cannot be interrupted, so end the whole interpreter. */
+  /** A loop inside a built-in function cannot be interrupted, so terminate the whole interpreter. */
   #check() {
     this.#silent += this.#waiting.size && this.runsClass() ? 1 : 0;
     if (this.#silent > (this.#line ? BUILT_IN_CHECKS_MAX : SILENT_CHECKS_MAX)) this.end(say("endless"), this.#line);

@@ -8,7 +8,7 @@
  * @typedef {{at: number, server: string, name: string, text: object}} Event `text` is a sentence after the name of the server
  */
 
-const FLIGHT_S = 0.05; // longest time on the way
+const FLIGHT_S = 0.05; // maximum time in flight
 const KEPT = ["did", "rule_broken"];
 const KEPT_MAX = 30;
 
@@ -28,13 +28,13 @@ export class Recording {
     this.stories = [];
     this.cuts = [];
     this.violation = null;
-    /** The first rule that an injected bug broke. @type {{at: number, violation: object} | null} */
+    /** An injected bug's first violation. @type {{at: number, violation: object} | null} */
     this.cause = null;
     /** How an experiment ended. @type {{at: number, results: {expectation: string, status: string}[]} | null} */
     this.verdict = null;
   }
 
-  /** Show these servers when they have just started: nobody leads, and their logs are empty. */
+  /** Show freshly started servers, with no leader and empty logs. */
   showStart(count = 5) {
     for (let number = 1; number <= count; number += 1) {
       this.states.set(`n${number}`, [{ at: 0, state: { up: true, role: "follower", term: 0 } }]);
@@ -71,7 +71,7 @@ export class Recording {
     return found;
   }
 
-  /** Messages on their way. @returns {Message[]} */
+  /** Messages in flight. @returns {Message[]} */
   messagesAt(time) {
     const last = countUntil(this.messages, time, "sent");
     const first = countUntil(this.messages, time - FLIGHT_S, "sent");
@@ -84,7 +84,7 @@ export class Recording {
     return this.events.slice(Math.max(0, end - count), end).reverse();
   }
 
-  /** The same, followed by the visitor's latest actions and a broken rule if newer events have displaced them. */
+  /** The same, plus the visitor's latest actions and any violation that newer events have displaced. */
   historyAt(time, count) {
     const end = countUntil(this.events, time);
     const earlier = this.events.slice(0, Math.max(0, end - count)).filter(({ name }) => KEPT.includes(name));
@@ -111,7 +111,7 @@ export class Recording {
 export const countCut = (cut, server) =>
   new Set(cut.filter((link) => link.includes(server)).map(([from, to]) => (from === server ? to : from))).size;
 
-/** The number of items up to this time; they are in its order. */
+/** The number of items up to this time. They must be sorted by time. */
 function countUntil(items, time, field = "at") {
   let low = 0;
   let high = items.length;

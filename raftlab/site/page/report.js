@@ -1,4 +1,4 @@
-// Shows what the lessons say about the visitor's class.
+// Shows the lesson results for the visitor's class.
 
 import { refill } from "./panels.js";
 import { showLinked } from "./paper.js";
@@ -11,7 +11,7 @@ import { say, translated } from "./texts.js";
  * }} Report The points so far, as raftlab/site/grading.py counts them, and the first failure
  */
 
-/** A problem of the whole class, perhaps at a line of its source. @returns {Report} */
+/** An error in the class as a whole, optionally with a source line. @returns {Report} */
 export function problemReport(problem, line = 0, source = "") {
   const code = line ? source.split("\n")[line - 1]?.trim() : "";
   return { problem, line, code };
@@ -22,7 +22,7 @@ export function addResult(report, { result: { failure, printed, scenario }, mark
   Object.assign(report, { marks, total });
   if (report.failed) return;
   if (failure) report.failed = { ...failure, scenario };
-  if (printed?.length) Object.assign(report, { printed, printedIn: scenario }); // the newest one, or that of the failure
+  if (printed?.length) Object.assign(report, { printed, printedIn: scenario }); // the latest output, or the failed scenario's
 }
 
 /**

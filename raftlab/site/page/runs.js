@@ -3,11 +3,11 @@
 import { say } from "./texts.js";
 
 const CLIENTS = 2;
-const HARM_S = 5; // the demonstration of a bug shows its harm within this time
+const HARM_S = 5; // a bug's demonstration shows its impact within this time
 const BEFORE_S = 0.2; // shown before its first action
 
 export class Runs {
-  /** `start(plan, until, from)` simulates a run until a time, and plays it from another one. */
+  /** `start(plan, until, from)` simulates a run up to `until`, and plays it from `from`. */
   constructor({ bugs, experiment, clients, restart, save }, start) {
     this.elements = { bugs, experiment, clients, save };
     this.start = start;
@@ -23,7 +23,7 @@ export class Runs {
     this.translate();
   }
 
-  /** Fill the lists with texts. */
+  /** Fill the lists in the current language. */
   translate() {
     const { bugs, experiment } = this.elements;
     const { value } = experiment;
@@ -61,7 +61,7 @@ export class Runs {
     return this.start(plan, 0);
   }
 
-  /** Show what a run consists of, also one from a link. */
+  /** Make the controls match a run, including one from a link. */
   show({ experiment, bug, clients }) {
     this.bug = bug ?? "";
     for (const button of this.elements.bugs.querySelectorAll("button")) {
@@ -69,7 +69,7 @@ export class Runs {
     }
     this.elements.experiment.value = experiment?.name ?? "";
     this.elements.clients.checked = Boolean(clients || experiment);
-    this.elements.clients.disabled = Boolean(experiment); // it has its own ones
+    this.elements.clients.disabled = Boolean(experiment); // an experiment has its own clients
     this.elements.save.hidden = Boolean(experiment);
   }
 

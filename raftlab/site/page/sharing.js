@@ -1,4 +1,4 @@
-// What the address of the page says: a run, a task of the course, or the editor. And files to save.
+// URL handling for runs, course tasks and the editor, and file downloads.
 
 const inAscii = (text) => text.replace(/[^\x00-\x7f]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`);
 const encode = (text) => btoa(inAscii(text)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
@@ -7,20 +7,20 @@ const decode = (text) => atob(text.replaceAll("-", "+").replaceAll("_", "/"));
 const EDITOR = "#write";
 const RUN = "#run=";
 
-/** Put a run into the address. */
+/** Encode a run in the URL. */
 export function putIntoAddress(plan, until) {
   history.replaceState(null, "", `${RUN}${encode(JSON.stringify({ ...plan, until_s: until }))}`);
 }
 
 export const putTaskIntoAddress = (number) => history.replaceState(null, "", `#task=${number}`);
 
-/** The number of the task in the address, or 0. */
+/** The task number in the URL, or 0. */
 export const taskFromAddress = () => Number(location.hash.match(/^#task=(\d{1,3})$/)?.[1] ?? 0);
 
-/** The part of the page in the address. */
+/** The tab that the URL selects. */
 export const tabFromAddress = () => (taskFromAddress() ? "course" : location.hash === EDITOR ? "own" : "cluster");
 
-/** Add a part of the page to the history of the browser. @param {number} task For the course */
+/** Add a tab to the browser history. @param {number} task For the course */
 export function addToHistory(tab, task) {
   const address = { cluster: location.pathname + location.search, course: `#task=${task}`, own: EDITOR }[tab];
   history.pushState(null, "", address);
@@ -28,14 +28,14 @@ export function addToHistory(tab, task) {
 
 export const hasRun = () => location.hash.startsWith(RUN);
 
-/** Remove the run, which the page no longer shows. */
+/** Remove the run from the URL once the page no longer shows it. */
 export function clearAddress() {
   if (hasRun()) history.replaceState(null, "", location.pathname + location.search);
 }
 
-/** The run in the address. Throws an error if the address is damaged. */
+/** The run in the URL. Throws if the URL is damaged. */
 export function fromAddress() {
-  const [run] = location.hash.slice(RUN.length).match(/^[\w-]*/); // the end of a sentence may follow
+  const [run] = location.hash.slice(RUN.length).match(/^[\w-]*/); // ignore trailing punctuation
   const { until_s: until, ...plan } = JSON.parse(decode(run));
   return { plan, until };
 }

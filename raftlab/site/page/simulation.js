@@ -5,14 +5,14 @@ import { Recording } from "./recording.js";
 
 export class Simulation {
   #last = Promise.resolve();
-  #start = null; // what has happened when Python is ready
-  #isTrying = false; // a class of the visitor that may not end
+  #start = null; // the records that exist when Python becomes ready
+  #isTrying = false; // whether a visitor's class, which may never return, is being loaded
 
   constructor() {
     this.recording = new Recording();
     /** The seed and what the visitor did, as raftlab/playground/plan.py describes it. */
     this.plan = {};
-    /** Whether the recording is that of a cluster which reacts. */
+    /** Whether the recording comes from a live cluster. */
     this.isLive = false;
     /** The visitor's class, if a server runs it. @type {{source: string, everywhere: boolean} | null} */
     this.ownRaft = null;
@@ -30,7 +30,7 @@ export class Simulation {
   }
 
   /**
-   * Show the recorded run until Python is ready. Its start is that of the cluster with which Python begins.
+   * Show the recorded run until Python is ready. It starts the same way as Python's initial cluster.
    * @returns {Promise<boolean>} False if the visitor has chosen another run meanwhile
    */
   async loadRecorded() {
@@ -54,7 +54,7 @@ export class Simulation {
   }
 
   #add(update) {
-    if (update.problem) throw { message: update.problem, line: update.line }; // of the visitor's class
+    if (update.problem) throw { message: update.problem, line: update.line }; // an error in the visitor's class
     if (update.restarted || !this.isLive) this.recording.clear();
     if (!update.restarted && !this.isLive) this.recording.add(this.#start);
     this.isLive = true;
@@ -73,7 +73,7 @@ export class Simulation {
     return update;
   }
 
-  /** What the visitor's class could not do, or "". It breaks no rule of Raft. */
+  /** The error in the visitor's class, or "". This excludes violations of Raft's rules. */
   get failure() {
     const { violation } = this.recording;
     return this.ownRaft && violation && !violation.rule_id ? violation.what : "";

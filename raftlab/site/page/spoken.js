@@ -1,4 +1,4 @@
-// What a screen reader says about the cluster: at most once in some seconds, the newest sentence and the newest commit.
+// Screen reader announcements: the latest summary and commit, at most once every few seconds.
 
 import { translated } from "./texts.js";
 
@@ -7,7 +7,7 @@ const PAUSE_MS = 6000;
 export class Spoken {
   #last = 0;
   #said = {};
-  #commit; // waits for the end of the pause, also if the page no longer shows it
+  #commit; // kept until the pause ends, even if the page no longer shows it
 
   constructor(element) {
     this.element = element;

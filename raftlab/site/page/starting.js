@@ -1,4 +1,4 @@
-// Starts Python with the memory that snapshot.mjs has saved: it has imported the lab, and a cluster runs.
+// Starts Python from the memory snapshot made by snapshot.mjs, in which the lab is imported and a cluster is running.
 
 import { addLibraries } from "./libraries.js";
 import { load, unzipped } from "./loading.js";
@@ -13,7 +13,7 @@ export async function startPython({ interpreter, description, content: packed })
   const content = packed.then((bytes) => bytesOf(new Response(bytes)));
   const { libraries, memory, changed, state, lock } = await description;
 
-  // Pyodide would load and compile the interpreter once more.
+  // Otherwise, Pyodide would download and compile the interpreter again.
   WebAssembly.instantiateStreaming = async (_, imports) => {
     const module = await interpreter;
     return { module, instance: await WebAssembly.instantiate(module, imports) };
@@ -36,7 +36,7 @@ export async function startPython({ interpreter, description, content: packed })
   });
 }
 
-/** Fill the memory, except for a function of this browser that makes calls fast. */
+/** Restore the memory, except for the browser-specific call trampoline. */
 function restore(module, changed, next, state) {
   const { HEAPU8: memory, HEAP32: words } = module;
   const place = (module.__PyRuntime + words[module.__PyEM_EMSCRIPTEN_TRAMPOLINE_OFFSET / 4]) / 4;
@@ -46,7 +46,7 @@ function restore(module, changed, next, state) {
   return state;
 }
 
-/** Add the modules that the cluster does not need: those of the lessons, and the rest of the standard library. */
+/** Add the modules that the cluster does not need: the lessons, and the rest of the standard library. */
 export async function addModules(python) {
   const [library, lab] = await Promise.all([
     load("python/python_stdlib.zip").then((response) => response.arrayBuffer()),

@@ -1,6 +1,7 @@
-// What the browser remembers between visits. It may forbid that; then everything lasts until the page is closed.
+// Browser storage that persists between visits. If the browser blocks it, state lasts only until the page is closed.
 //
-// The path of the page belongs to the key, so that two courses on one host keep two texts. Earlier versions had one for all.
+// Keys include the page's path, so that two courses on one host do not share code. Earlier versions used one key for
+// all.
 
 const PREFIX = `raftlab ${new URL(".", location.href).pathname} `;
 
@@ -13,7 +14,7 @@ export function stored(name) {
   }
 }
 
-/** @returns {boolean} Whether the browser remembers it */
+/** @returns {boolean} Whether the value was stored */
 export function store(name, text) {
   try {
     localStorage.setItem(PREFIX + name, text);
@@ -30,7 +31,7 @@ export function onOtherTab(call) {
   document.addEventListener("visibilitychange", call);
 }
 
-/** What this browser tab remembers until it is closed, also after a reload. */
+/** Per-tab storage, which survives a reload. */
 export function ofThisTab(name) {
   try {
     return JSON.parse(sessionStorage.getItem(PREFIX + name));

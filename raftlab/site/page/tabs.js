@@ -1,4 +1,4 @@
-// The parts of the page. The address names the open one, so that a reload and the browser's back button return to it.
+// The page's tabs. The URL records the open one, so that reloading and the back button return to it.
 
 const MOVES = { ArrowLeft: -1, ArrowRight: 1 };
 
@@ -20,7 +20,7 @@ export class Tabs {
     if (button.dataset.tab !== this.open) this.onChoice(button.dataset.tab);
   }
 
-  /** Mark a part as open. */
+  /** Mark a tab as open. */
   show(name) {
     this.open = name;
     for (const button of this.buttons) {

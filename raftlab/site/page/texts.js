@@ -1,4 +1,4 @@
-// The texts of the page in each language. english.js has them by name, and the build writes es.json from es.po.
+// The page's strings in each language. english.js defines them by key, and the build generates es.json from es.po.
 
 import { ENGLISH } from "./english.js";
 import { store, stored } from "./storage.js";
@@ -16,7 +16,7 @@ async function load(name) {
   language = name;
 }
 
-/** Resolves when the page can show its texts. They are in English if the file with the others cannot be loaded. */
+/** Resolves when the strings are ready. Falls back to English if the translations cannot be loaded. */
 export const textsReady = load(
   LANGUAGES.find((name) => name === stored(STORED)) ?? (navigator.language.startsWith("es") ? "es" : "en"),
 ).catch(() => {});
@@ -26,7 +26,7 @@ export async function useLanguage(name) {
   store(STORED, name);
 }
 
-/** Return a text of Python in the language of the page. @param {string | {text: string, parts: Object}} text */
+/** Translate a message from Python. @param {string | {text: string, parts: Object}} text */
 export function translated(text) {
   if (typeof text === "string") return find(text) ?? text;
   const template = find(text.text) ?? text.text;
@@ -34,13 +34,13 @@ export function translated(text) {
   return parts.length ? fill(template, Object.fromEntries(parts)) : template;
 }
 
-/** The translation. A sentence can also begin with a small letter, as a part of another one. */
+/** Look up a translation. A sentence may also start in lowercase when it is embedded in another. */
 function find(english) {
   const sentence = translations.get(english.slice(0, 1).toUpperCase() + english.slice(1));
   return translations.get(english) ?? (sentence && sentence[0].toLowerCase() + sentence.slice(1));
 }
 
-/** Return a text, given by its name or in English, with its parts filled in. Lists become "n1, n2 and n3". */
+/** Translate a string, given by key or in English, and fill in its placeholders. Lists become "n1, n2 and n3". */
 export function say(name, parts = {}) {
   const english = ENGLISH[name] ?? name;
   return fill(translations.get(english) ?? english, parts);

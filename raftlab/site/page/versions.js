@@ -1,4 +1,4 @@
-// Earlier versions of the visitor's text: one for each grading, and what another text has replaced.
+// Earlier versions of the visitor's code: one per grading, and one each time the code is replaced.
 
 import { store, stored } from "./storage.js";
 
@@ -14,13 +14,13 @@ export function versions() {
   }
 }
 
-/** Keep this text, with the points that it got. */
+/** Save this version with its score. */
 export function keep(text, points) {
   const all = versions();
   const same = all.find((version) => version.text === text);
   const others = all.filter((version) => version !== same);
   const newest = { ...same, at: Date.now(), text, ...points };
-  // Without space for all, the oldest ones go.
+  // If storage is full, drop the oldest versions.
   for (let count = KEPT - 1; count >= 0; count = Math.floor(count / 2) - 1) {
     if (store(STORED, JSON.stringify([newest, ...others.slice(0, count)]))) return;
   }

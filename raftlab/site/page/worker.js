@@ -1,7 +1,8 @@
 // Runs Python. The name of the worker selects the object whose methods the page calls: "cluster" or "grader".
 //
-// Messages are {id, method, values}, and first {part, value} for each part of Python. Responses are {id, result | error}, and
-// before them perhaps {id, progress}. {line} is a sign of life, with the line of the visitor's class that waits, or 0.
+// Requests are {id, method, values}, preceded by {part, value} for each part of Python. Responses are {id, result |
+// error}, optionally preceded by {id, progress}. {line} is a heartbeat with the blocked line of the visitor's class, or
+// 0.
 
 import { addModules, startPython } from "./starting.js";
 
@@ -16,7 +17,7 @@ const started = startPython({ interpreter: expect("interpreter"), description: e
 let complete = null;
 
 async function withModules() {
-  const alive = setInterval(() => postMessage({ line: 0 }), ALIVE_MS); // a slow download is no endless loop
+  const alive = setInterval(() => postMessage({ line: 0 }), ALIVE_MS); // a slow download is not an infinite loop
   try {
     return await (complete ??= started.then(addModules).then(nameLines));
   } catch (error) {
@@ -27,7 +28,7 @@ async function withModules() {
   }
 }
 
-/** Name the line of the visitor's class that calls a built-in function: the function may never end. */
+/** Report each line of the visitor's class that calls a built-in function, in case the function never returns. */
 function nameLines(python) {
   python.pyimport("raftlab.learning.runtime.endless").on_builtin = (line) => postMessage({ line });
   return python;
@@ -42,7 +43,7 @@ target.then(
   (error) => postMessage({ id: 0, error: lastLine(error) }),
 );
 
-/** What an exception says, without the module of its class. Advice of Pyodide may follow it. */
+/** An exception's message without its module name. Pyodide may append advice after it. */
 function lastLine(error) {
   const lines = String(error.message ?? error).trim().split("\n");
   return (lines.findLast((line) => /^[\w.]+Error: /.test(line)) ?? lines.at(-1)).replace(/^(\w+\.)+\w+: /, "");
