@@ -150,7 +150,7 @@ def ports_hint(settings: Settings) -> str:
 
     This is not an error, because a container's ports may be mapped to different ones.
     """
-    own = next((one for one in parse_members(settings.members) if one.node_id == settings.node_id), None)
+    own = next((member for member in parse_members(settings.members) if member.node_id == settings.node_id), None)
     if own is None:
         return ""
     named = {"peer_port": own.peer_address, "client_port": own.client_address}

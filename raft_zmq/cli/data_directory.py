@@ -71,7 +71,9 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
     ) as storage:
         _, old = storage.stored.memberships()[-1]
         voters = (msgspec.structs.replace(member, auto_promote=True) for member in (*old.outgoing, *old.voters))
-        new = _led_by(identity, (*old.learners, *voters), host, (*old.predecessors, old.bootstrap_id))
+        new = _membership_with_sole_voter(
+            identity, (*old.learners, *voters), host, (*old.predecessors, old.bootstrap_id)
+        )
         replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])  # uncommitted
         last_index = replica.last_applied
         _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new)
@@ -98,7 +100,10 @@ def use_backup(
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
             replica, last_term = read_backup(backup, disk, replica or new_replica(settings))
             _write_snapshot(
-                storage, replica, last_term + 1, _led_by(storage.identity, parse_members(settings.members), host)
+                storage,
+                replica,
+                last_term + 1,
+                _membership_with_sole_voter(storage.identity, parse_members(settings.members), host),
             )
     disk.unlink(backup)
 
@@ -123,7 +128,7 @@ def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Memb
     storage.wal.write(before if before.current_term >= term else HardState(term), reset_to=(index, term))
 
 
-def _led_by(
+def _membership_with_sole_voter(
     identity: identities.Identity, members: Iterable[Member], host: Host, predecessors: tuple[str, ...] = ()
 ) -> Membership:
     """Return a new configuration of these members, in which only this node is a voter."""

@@ -128,7 +128,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         try:
             await engine.run(locking.acquire(lock, engine.store, wait_s, self.timeout_s))
             with Interruption() as block:
-                renewal = asyncio.create_task(_keep(lock, engine, block))
+                renewal = asyncio.create_task(_keep_renewing(lock, engine, block))
                 try:
                     yield lock
                 finally:
@@ -168,7 +168,7 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         return self._open_engine
 
 
-async def _keep(lock: Lock, engine: AsyncEngine, block: Interruption) -> None:
+async def _keep_renewing(lock: Lock, engine: AsyncEngine, block: Interruption) -> None:
     """Renew the lock while it is held, then interrupt the block.
 
     If the process was paused, a timer interrupts the block before any task resumes.

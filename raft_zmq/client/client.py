@@ -193,7 +193,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         LockLostError.
         """
         lock, store, ended = Lock(name, ttl_s, self.host), self._take_store(), threading.Event()
-        renewal = threading.Thread(target=_keep, args=(lock, store, ended), name="lock renewal", daemon=True)
+        renewal = threading.Thread(target=_keep_renewing, args=(lock, store, ended), name="lock renewal", daemon=True)
         try:
             run(store.engine, locking.acquire(lock, store, wait_s, self.timeout_s))
             renewal.start()
@@ -358,7 +358,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 open_engine = old_names.open_engine
 
 
-def _keep(lock: Lock, store: Store, ended: threading.Event) -> None:
+def _keep_renewing(lock: Lock, store: Store, ended: threading.Event) -> None:
     while lock.held and not ended.is_set():
         run(store.engine, locking.renew(lock, store), ended.wait)
 

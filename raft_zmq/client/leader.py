@@ -39,7 +39,7 @@ class ClusterView:
         self._named_in_term = 0
         self._last_responses: dict[str, str] = {}
         self._rejections: dict[str, str] = {}
-        self._doubted: Leader | None = None
+        self._previous_leader: Leader | None = None
         self.leader: Leader | None = None
 
     def addresses(self) -> list[str]:
@@ -47,7 +47,7 @@ class ClusterView:
 
         The client needs the reported members if all configured nodes were removed from the cluster.
         """
-        last = self.leader or self._doubted
+        last = self.leader or self._previous_leader
         known = [endpoint.address for endpoint in self.endpoints]
         known += [last.address] if last else []
         return list(dict.fromkeys([*known, *self._named.values()]))
@@ -75,10 +75,10 @@ class ClusterView:
         address = self.resolve(status.leader_id, status.leader_address)
         if not status.leader_id or not address:
             return
-        known = self.leader or self._doubted
+        known = self.leader or self._previous_leader
         confirmed = status.role == "leader" and self.leader is None
         if known is None or status.term > known.term or (status.term == known.term and confirmed):
-            self.leader, self._doubted = Leader(status.term, status.leader_id, address), None
+            self.leader, self._previous_leader = Leader(status.term, status.leader_id, address), None
 
     def store_rejection(self, asked: str, reason: str) -> None:
         """Record that the node at `asked` rejects this client."""
@@ -90,12 +90,12 @@ class ClusterView:
 
     def forget_leader(self) -> None:
         """Search for the leader again, because the known one may have failed."""
-        self._doubted = self.leader or self._doubted
+        self._previous_leader = self.leader or self._previous_leader
         self.leader = None
 
     def forget_terms(self) -> None:
         """Accept a leader of any term, because the cluster may have been recreated."""
-        self.leader = self._doubted = None
+        self.leader = self._previous_leader = None
         self._named_in_term = 0
 
     def describe_responses(self) -> str:

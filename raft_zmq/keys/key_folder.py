@@ -1,10 +1,10 @@
-"""The keys folder of a node, which is read again when it changes.
+"""A node's keys directory, which is reloaded when it changes.
 
-    cluster.secret   the secret for all keys: random text, equal on all nodes
-    clients.yaml     the accepted clients, as `name: {role: admin}`
+    cluster.secret   a random string, identical on all nodes, from which all keys are derived
+    clients.yaml     the authorized clients, as `name: {role: admin}`
 
-While the secret is rotated, `cluster.secret` has several lines, the newest last. The keys of all of them are accepted.
-Nodes use the newest one that is not marked as `next`.
+During a rotation, `cluster.secret` has several lines, with the newest last, and keys derived from any of them are
+accepted. Nodes use the newest secret that is not marked `next`.
 """
 
 import codecs
@@ -31,13 +31,13 @@ SECRET_CHARACTERS_MIN = 32
 
 
 class ClientRecord(msgspec.Struct, forbid_unknown_fields=True):
-    """One client of clients.yaml."""
+    """One client in clients.yaml."""
 
     role: Role
 
 
 class _ListedClient(msgspec.Struct):
-    """One client of clients.yaml as any version wrote it; older ones also listed its public keys."""
+    """A client in clients.yaml as written by any version. Older versions also listed its public keys."""
 
     role: Role
 
@@ -46,14 +46,14 @@ class KeyRing:
     """The current keys of a node. A change takes effect on the next handshake and message."""
 
     def __init__(self, folder: Path) -> None:
-        """Read the keys folder. Raises SettingsError with the name of the invalid file."""
+        """Read the keys directory. Raises SettingsError with the name of the invalid file."""
         self._folder = folder
         self._read = _content(folder)  # before the keys, so that a later change is noticed
         self.current = load_node_keys(folder)
-        self.invalid = False  # whether the folder has changed, and cannot be used
+        self.invalid = False  # whether the directory has changed and is now unusable
 
     def refresh(self) -> None:
-        """Read the keys again if a file has changed. Raises SettingsError like the constructor, and keeps the keys."""
+        """Reload the keys if a file has changed. On a SettingsError, the old keys are kept."""
         found = _content(self._folder)
         if found != self._read:
             self._read = found
@@ -80,20 +80,20 @@ def _content(folder: Path) -> list[bytes]:
 
 
 def is_outdated(folder: Path) -> bool:
-    """Whether the folder has the keys of an older version: a pair for each node and client, and no cluster secret."""
+    """Whether the directory has an older version's keys: a pair per node and client, and no cluster secret."""
     return (folder / "service.secret").exists() and not (folder / SECRET_FILE).exists()
 
 
 def generate(folder: Path, clients: Mapping[str, Role]) -> list[str]:
-    """Write a new cluster secret, add `clients` to the list of clients, and return the names on it.
+    """Write a new cluster secret, add `clients` to the client list, and return the names on it.
 
-    Clients that are on the list already, for example in the keys folder of an older version, keep their roles. Raises
-    SettingsError if the folder has a secret.
+    Clients that are already listed, for example by an older version, keep their roles. Raises SettingsError if the
+    directory already has a secret.
     """
     secret_file, clients_file = folder / SECRET_FILE, folder / CLIENTS_FILE
     if secret_file.exists():
         raise SettingsError(
-            f"The keys folder {folder} already has a cluster secret: {secret_file}. Choose another one."
+            f"The keys directory {folder} already has a cluster secret: {secret_file}. Choose another directory."
         )
     listed = read_clients(folder, _ListedClient) if clients_file.exists() else {}
     roles = {name: record.role for name, record in listed.items()} | dict(clients)
@@ -107,7 +107,7 @@ def generate(folder: Path, clients: Mapping[str, Role]) -> list[str]:
         with os.fdopen(os.open(secret_file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
             file.write(f"{secrets.token_hex(32)}\n")
     except OSError as error:
-        raise SettingsError(f"Cannot write keys to {folder}: {error.strerror}. Choose another folder.") from error
+        raise SettingsError(f"Cannot write keys to {folder}: {error.strerror}. Choose another directory.") from error
     return list(records)
 
 
@@ -143,18 +143,18 @@ def load_client_keys(folder: Path, name: str) -> ClientKeys:
     record = read_clients(folder).get(name)
     file = folder / CLIENTS_FILE
     if record is None:
-        raise SettingsError(f"{file} has no client {name}. Add it, for example `{name}: {{role: read-write}}`.")
+        raise SettingsError(f"{file} does not list client {name}. Add it, for example `{name}: {{role: read-write}}`.")
     if record.role is Role.NONE:
         raise SettingsError(
-            f"The client {name} is revoked in {file}. Add a client with a new name, for example "
-            f"`{name}-2: {{role: read-write}}`."
+            f"Client {name} is revoked in {file}. Add a client with a new name, for example `{name}-2: "
+            f"{{role: read-write}}`."
         )
     servers = dict.fromkeys((node_pair(used).public, node_pair(accepted[-1]).public))
     return ClientKeys(client_pair(accepted[-1], name), tuple(servers))
 
 
 def load_admin_keys(folder: Path) -> ClientKeys:
-    """The nodes' own key pair, for use as a client. A reader of the cluster secret has the role admin."""
+    """Return the nodes' own key pair for use as a client. Anyone who can read the cluster secret is an admin."""
     used, _ = read_secrets(folder)
     own = node_pair(used)
     return ClientKeys(own, (own.public,))
@@ -170,17 +170,17 @@ def read_secrets(folder: Path) -> tuple[str, list[str]]:
         lines = [line.split() for line in _secret_text(path).splitlines() if line.strip()]
     except FileNotFoundError as error:
         raise SettingsError(
-            f"{path} does not exist. Copy the keys folder of another node. If no node has one, create it with `raftctl "
-            f"keys generate --dir {shlex.quote(str(folder))}`, which keeps the clients in clients.yaml."
+            f"{path} does not exist. Copy the keys directory from another node. If no node has one, create it with "
+            f"`raftctl keys generate --dir {shlex.quote(str(folder))}`, which keeps the clients in clients.yaml."
         ) from error
     except OSError as error:
         raise SettingsError(f"Cannot read {path}: {error.strerror}. {fix_access(error)}") from error
     except UnicodeDecodeError as error:
-        raise SettingsError(f"{path}: expected text, found other bytes. Copy the file of another node.") from error
+        raise SettingsError(f"{path}: expected text, found binary data. Copy the file from another node.") from error
     if not lines or any(words[:-1] not in ([], ["next"]) or len(words[-1]) < SECRET_CHARACTERS_MIN for words in lines):
         raise SettingsError(
             f"{path}: expected a random string of at least {SECRET_CHARACTERS_MIN} characters on each line, found "
-            f"{'something else' if lines else 'nothing'}. `openssl rand -hex 32` generates one."
+            f"{'something else' if lines else 'nothing'}. Generate one with `openssl rand -hex 32`."
         )
     used = [words[-1] for words in lines if len(words) == 1]
     if not used:
@@ -189,7 +189,7 @@ def read_secrets(folder: Path) -> tuple[str, list[str]]:
 
 
 def _secret_text(path: Path) -> str:
-    """The text of cluster.secret. In UTF-8, a byte-order mark is part of the secret, from which keys were derived."""
+    """Read cluster.secret. A UTF-8 byte-order mark is kept, because existing keys were derived with it."""
     content = path.read_bytes()
     return content.decode("utf-16" if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else "utf-8")
 

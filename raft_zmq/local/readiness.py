@@ -39,7 +39,8 @@ def wait_until_ready(directory: Path, nodes: Sequence[LocalNode]) -> None:
         found = [status for status in map(get_status, nodes) if status]
         voters = {name for status in found for name in status["voters"]} or {node.node_id for node in nodes}
         lost = [status["node_id"] for status in found if not status["voters"] and status["node_id"] in voters]
-        if len(found) == len(nodes) and 2 * len(lost) >= len(voters) and not any(one["leader_id"] for one in found):
+        has_leader = any(status["leader_id"] for status in found)
+        if len(found) == len(nodes) and 2 * len(lost) >= len(voters) and not has_leader:
             raise RaftLabError(
                 f"{', '.join(lost)} lost their data, so the cluster in {directory} has lost quorum. To continue, "
                 f"{RESTORE_DATA}. If you have a backup, add --restore FILE. For a new cluster, choose another "

@@ -64,10 +64,10 @@ class Faults(msgspec.Struct, eq=False):
         return self._clear() if self and now_s >= max(until_s for _, until_s in self._faults.values()) else None
 
     def disk_is_full(self) -> bool:
-        return bool(self._faults) and self._hits("full_disk", _EVERYONE) is not None
+        return bool(self._faults) and self._sample_fault("full_disk", _EVERYONE) is not None
 
     def prolong_sync(self) -> None:
-        if slow := self._hits("slow_disk", _EVERYONE):
+        if slow := self._sample_fault("slow_disk", _EVERYONE):
             self.sleep(slow.seconds)
 
     def outgoing(self, to: str, messages: Sequence[NodeMessage]) -> list[NodeMessage]:
@@ -77,11 +77,11 @@ class Faults(msgspec.Struct, eq=False):
             return []
         sent: list[NodeMessage] = []
         for message in messages:
-            if self._hits("drop", to):
+            if self._sample_fault("drop", to):
                 self._messages += 1
                 continue
-            copies = [message, message] if self._hits("duplicate", to) else [message]
-            delay = self._hits("delay", to)
+            copies = [message, message] if self._sample_fault("duplicate", to) else [message]
+            delay = self._sample_fault("delay", to)
             self._messages += len(copies) > 1 or delay is not None
             if delay:
                 for copy in copies:
@@ -114,10 +114,10 @@ class Faults(msgspec.Struct, eq=False):
         return FaultCleared(messages=messages)
 
     def _blocks(self, peer: str, direction: str) -> bool:
-        fault = self._hits("partition", peer)
+        fault = self._sample_fault("partition", peer)
         return fault is not None and fault.direction in (direction, "both")
 
-    def _hits(self, kind: str, peer: str) -> InjectFault | None:
+    def _sample_fault(self, kind: str, peer: str) -> InjectFault | None:
         """Return the fault of that kind for the peer, if the random choice selects this message."""
         fault, until_s = self._faults.get((kind, peer)) or self._faults.get((kind, _EVERYONE)) or (None, 0.0)
         return fault if fault and self.clock() < until_s and self.uniform(0, 1) < fault.share else None

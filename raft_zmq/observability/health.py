@@ -75,7 +75,7 @@ def _outside(newest: NodeStatus, statuses: Sequence[NodeStatus]) -> Iterator[str
     """Explain new and removed nodes. A node without data cannot know whether it is new or lost its disk."""
     members = (*newest.every_voter(), *newest.learners)
     own = ("", newest.bootstrap_id)
-    outside = [one.node_id for one in statuses if one.node_id not in members and one.bootstrap_id in own]
+    outside = [status.node_id for status in statuses if status.node_id not in members and status.bootstrap_id in own]
     if outside and newest.voters:
         yield f"Not in a cluster: {', '.join(outside)}. Add it with `raftctl members add`."
     elif outside:

@@ -94,8 +94,8 @@ class Watches:
             return
         self._requested_s[request.prefix] = pending.arrived_s
         feed = self._history.feed(request.prefix, request.after)
-        has_news = feed.since > request.after or (feed.changes and feed.changes[-1].revision > request.after)
-        if has_news or not request.wait_s:
+        has_changes = feed.since > request.after or (feed.changes and feed.changes[-1].revision > request.after)
+        if has_changes or not request.wait_s:
             self._ready.append((pending, request))
         else:
             self._hold(pending, request)

@@ -1,4 +1,4 @@
-"""The system calls for the files of a node. The simulator replaces all of them, and tests some."""
+"""The file system calls that a node makes. The simulator replaces all of them, and tests replace some."""
 
 import contextlib
 import errno
@@ -15,11 +15,11 @@ from raft_zmq.storage.errors import DiskFullError
 Bytes = bytes | bytearray | memoryview
 
 SLICE_BYTES = 1 << 20  # large files are synced after each slice, so that no sync takes long
-_SET_FLAGS, _OVERWRITE_IN_PLACE = 0x40086602, struct.pack("l", 0x00800000)  # FS_IOC_SETFLAGS and FS_NOCOW_FL of Linux
+_SET_FLAGS, _OVERWRITE_IN_PLACE = 0x40086602, struct.pack("l", 0x00800000)  # Linux: FS_IOC_SETFLAGS, FS_NOCOW_FL
 
 
 class Disk:
-    """The real disk. Every method raises OSError. A node uses its files only through these methods."""
+    """The real disk. Every method raises OSError. A node accesses its files only through these methods."""
 
     def open_file(self, path: Path, flags: int) -> int:
         """Open a file with the flags of `os.open`, and return its descriptor."""
@@ -36,9 +36,10 @@ class Disk:
         return os.fstat(descriptor).st_size
 
     def is_at(self, descriptor: int, path: Path) -> bool:
-        """Whether `path` leads to this open file.
+        """Whether `path` refers to this open file.
 
-        Some network file systems change the number of a file, so another file must also have another time.
+        Some network file systems change a file's inode number, so a file counts as different only if its modification
+        time differs too.
         """
         found, own = path.stat(), os.fstat(descriptor)
         return os.path.samestat(found, own) or found.st_mtime_ns == own.st_mtime_ns
@@ -54,7 +55,8 @@ class Disk:
     def allocate(self, descriptor: int, size_bytes: int) -> None:
         """Allocate disk space for a file of this size. New bytes read as zeros.
 
-        btrfs writes changed data to another place, which needs more space. A flag for empty files prevents this.
+        btrfs is copy-on-write, so overwriting needs extra space. The NOCOW flag, which can be set only on an empty
+        file, prevents this.
         """
         if sys.platform == "linux" and not os.fstat(descriptor).st_size:
             with contextlib.suppress(OSError):  # other file systems have no such flag
@@ -75,7 +77,7 @@ class Disk:
             os.fsync(descriptor)
 
     def lose_unsynced(self) -> int:
-        """Lose what was not synced, if the disk can do that (forgetful_disk.py). Returns the number of bytes."""
+        """Discard unsynced writes, if the disk supports it (forgetful_disk.py). Returns the number of bytes lost."""
         return 0
 
     def make_directory(self, directory: Path) -> None:
@@ -110,7 +112,7 @@ REAL_DISK = Disk()
 
 @contextlib.contextmanager
 def opened(disk: Disk, path: Path, flags: int = os.O_RDONLY) -> Iterator[int]:
-    """The descriptor of a file, which is closed after the body."""
+    """Open a file and yield its descriptor, closing it afterward."""
     descriptor = disk.open_file(path, flags)
     try:
         yield descriptor
@@ -119,7 +121,7 @@ def opened(disk: Disk, path: Path, flags: int = os.O_RDONLY) -> Iterator[int]:
 
 
 def read_file(disk: Disk, path: Path) -> bytes:
-    """The whole content of a file, with several system calls if necessary."""
+    """Read a whole file, with several system calls if necessary."""
     with opened(disk, path) as descriptor:
         size_bytes = disk.size_bytes(descriptor)
         data = disk.pread(descriptor, size_bytes, 0)
@@ -146,7 +148,7 @@ def write_durably(disk: Disk, path: Path, data: bytes) -> None:
 
 
 def rename_durably(disk: Disk, source: Path, target: Path) -> None:
-    """Give a synced file its name, and sync the directory (rule 28)."""
+    """Rename a synced file, and sync the directory (rule 28)."""
     disk.rename(source, target)
     disk.sync_directory(target.parent)
 
@@ -158,7 +160,7 @@ def is_out_of_space(error: OSError) -> bool:
 
 @contextlib.contextmanager
 def storage_errors(path: Path) -> Iterator[None]:
-    """Translate an OSError of the body into a StorageError."""
+    """Translate an OSError raised in the block into a StorageError."""
     try:
         yield
     except OSError as error:
@@ -166,14 +168,14 @@ def storage_errors(path: Path) -> Iterator[None]:
 
 
 def storage_error(path: Path, error: OSError) -> StorageError:
-    """Translate the OSError of a call that leaves the stored data as it was."""
+    """Translate an OSError from a call that leaves the stored data unchanged."""
     if is_out_of_space(error):
-        return DiskFullError(f"Cannot write {path}: the disk is full ({error.strerror}). Free some disk space.")
+        return DiskFullError(f"Cannot write {path}: the disk is full ({error.strerror}). Free up some disk space.")
     if isinstance(error, FileNotFoundError):
-        return DiskFullError(f"Cannot use {path}: it does not exist. Somebody has deleted or moved its directory.")
+        return DiskFullError(f"Cannot use {path}: it does not exist. Its directory was deleted or moved.")
     if error.errno in (errno.EMFILE, errno.ENFILE):
         return DiskFullError(
-            f"Cannot open {path}: {error.strerror}. Each connection needs one. Close some clients, or raise the limit "
-            "(ulimit -n)."
+            f"Cannot open {path}: {error.strerror}. Each connection uses a file descriptor. Close some clients, or "
+            "raise the limit (ulimit -n)."
         )
     return StorageError(f"Cannot read or write {path}: {error}. Check the disk.")

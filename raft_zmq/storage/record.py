@@ -4,7 +4,7 @@ Each sync writes one record, so only the last record of the log can be incomplet
 record's position, sequence number and term. A record in the wrong place therefore fails the check too.
 
 The end mark shows why a record is invalid. If the mark or a sector is missing, a power failure interrupted the write.
-If all of them are present, the write was complete and the data was damaged later.
+If all of them are present, the write was complete and the data was corrupted later.
 """
 
 import struct
@@ -33,12 +33,12 @@ def is_newer(magic: bytes, known: bytes) -> bool:
 
 
 class Record(msgspec.Struct, frozen=True, array_like=True):
-    """The body of a record. New fields go to the end and need a default."""
+    """The body of a record. New fields must be added at the end and need a default."""
 
     hard_state: HardState | None = None  # None: unchanged
     first_membership: Membership | None = None  # only older versions wrote this; now it is entry 1
     start: tuple[int, int] | None = None  # (index, term): drop the log and restart it after this entry
-    entries: Sequence[Entry] = ()  # replace the log from entries[0].index on
+    entries: Sequence[Entry] = ()  # replace the log from entries[0].index onward
     segment_bytes: int = 0  # file size, only in a segment's first record; `start` is then the log's last entry
 
 

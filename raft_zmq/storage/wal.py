@@ -1,4 +1,4 @@
-"""The write-ahead log: one record for each sync, in preallocated segments (docs/storage.md has the format).
+"""The write-ahead log: one record per sync, in preallocated segments (docs/storage.md has the format).
 
 Every segment begins with a record of the complete state. Older segments can therefore be deleted once a snapshot covers
 their entries.
@@ -17,18 +17,18 @@ from raft_zmq.storage.replay import Replay, Segment, segment_path
 from raft_zmq.storage.spare import SpareSegment
 
 _ZEROS = bytes(256 << 10)  # written ahead of the records
-_FIRST_RECORD_BYTES_MAX = 2048  # of a segment; node ids have up to 253 characters
+_FIRST_RECORD_BYTES_MAX = 2048  # per segment; node IDs can be up to 253 characters long
 
 
 class Wal:
     """Appends records to the log.
 
-    After a failed write or sync, the content of the disk is unknown, so every later call raises StorageError (rule 25).
-    After DiskFullError, the caller may try again with the same record: it was not synced.
+    After a failed write or sync, the state of the disk is unknown, so every later call raises StorageError (rule 25).
+    After DiskFullError, the caller may retry the same record, because it was not synced.
     """
 
     def __init__(self, directory: Path, replay: Replay, segment_bytes: int, disk: Disk) -> None:
-        """Continue the log after `replay` and cut a torn record, or create a new log.
+        """Continue the log after `replay` and truncate a torn record, or create a new log.
 
         Raises StorageError and DiskFullError.
         """
@@ -42,7 +42,7 @@ class Wal:
         self._hard_state = replay.hard_state
         self._last = replay.last
         self._buffer = bytearray()
-        self._failed = ""  # the reason why the log cannot be used any more
+        self._failed = ""  # why the log can no longer be used
         self._descriptor = -1
         self._zeros_end = 0  # where the zeros after the records end
         self._out_of_space = False  # a copy-on-write file system needs space even to change allocated bytes
@@ -96,7 +96,7 @@ class Wal:
             return not self._disk.is_at(self._descriptor, self._segments[-1].path)
         except (FileNotFoundError, NotADirectoryError):
             return True
-        except OSError:  # the disk does not respond, so nothing is known
+        except OSError:  # the disk is not responding, so the answer is unknown
             return False
 
     def retry_allocation(self) -> None:
@@ -104,7 +104,7 @@ class Wal:
         self._spare.prepare(self.segment_bytes)
 
     def compact(self, first_index_to_keep: int) -> None:
-        """Delete the oldest segments, as far as all their entries come before this index.
+        """Delete the oldest segments, as long as all their entries come before this index.
 
         A synced snapshot must cover those entries. The newest segment is always kept. Raises StorageError.
         """
@@ -156,7 +156,7 @@ class Wal:
         self._out_of_space = False
 
     def _write_zeros_ahead(self, segment: Segment, end: int) -> None:
-        """Write zeros after the record, unless there are some. Syncs of the next records then write no metadata."""
+        """Zero-fill ahead of the record if necessary, so that syncing the next records writes no metadata."""
         if self._zeros_end <= end < segment.size_bytes:
             self._zeros_end = min(end + len(_ZEROS), segment.size_bytes)
             write_all(self._disk, self._descriptor, _ZEROS[: self._zeros_end - end], end)
@@ -173,7 +173,7 @@ class Wal:
         buffer, sequence = bytearray(), self._sequence
         try:
             self._append(segment, record, buffer, encode(record, buffer))
-            self._name_spare(segment.path)  # only now: a segment without a valid first record counts as damaged
+            self._name_spare(segment.path)  # only now: a segment without a valid first record counts as corrupt
         except DiskFullError:
             self._disk.close_file(self._descriptor)
             self._descriptor, self._sequence = previous, sequence
@@ -183,7 +183,7 @@ class Wal:
             self._disk.close_file(previous)
 
     def _name_spare(self, path: Path) -> None:
-        """Make the spare file a segment. If somebody has deleted it, the log is as it was."""
+        """Turn the spare file into a segment. If the file was deleted, the log is unchanged."""
         try:
             rename_durably(self._disk, self._spare.path, path)
         except FileNotFoundError as error:
@@ -211,9 +211,9 @@ class Wal:
         self._prepare_next()
 
     def _fail(self, path: Path, error: OSError) -> StorageError:
-        """Reject all later calls: the content of the disk is unknown after a failed write."""
+        """Reject all later calls, because the state of the disk is unknown after a failed write."""
         self._failed = f"an earlier write failed ({error})"
         return StorageError(
-            f"Cannot write the log {path}: {error}. The node stops, because the content of the disk is now unknown. "
-            "Check the disk before you restart the node."
+            f"Cannot write the log {path}: {error}. The node is stopping, because the state of the disk is now "
+            "unknown. Check the disk before you restart the node."
         )

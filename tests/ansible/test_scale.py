@@ -56,6 +56,6 @@ def test_added_nodes_get_new_volumes(scale):
 def test_unhealthy_cluster_is_left_as_it_is(scale):
     done, release = scale(5, 3, down=["raft-1"])
     assert done.returncode != 0
-    assert "The cluster is not healthy: raft-1 did not get ready within 2 s. Nothing was changed." in done.output
+    assert "The cluster is not healthy: raft-1 did not become ready within 2 s. Nothing was changed." in done.output
     assert "Action failed" not in done.output
     assert release["changes"] == []

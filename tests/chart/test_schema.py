@@ -77,7 +77,7 @@ def test_names_that_no_service_can_have_are_rejected(helm, release):
     """Helm accepts these names of releases, but Kubernetes rejects the Services, after the first pods have started."""
     done = template(helm, release=release)
     assert done.returncode != 0
-    assert f"is not a valid name for a Kubernetes Service {release}" in done.stderr
+    assert f"{release} is not a valid name for a Kubernetes Service" in done.stderr
 
 
 @pytest.mark.parametrize("cpu", [2, 1.5, "1500m"])
