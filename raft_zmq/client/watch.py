@@ -15,7 +15,7 @@ class CompactedError(RaftLabError):
 
     def __init__(self, after: int, values: Values) -> None:
         super().__init__(
-            f"The cluster no longer has the changes after revision {after}. Continue from the current values, at "
+            f"The changes after revision {after} are no longer available. Resume from the current values, at "
             f"revision {values.revision}."
         )
         self.values = values

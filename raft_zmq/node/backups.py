@@ -89,7 +89,7 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.reject(pending, "disk_full", str(error))
             return 0
         if reader is None:
-            self.responses.reject(pending, "not_ready", "a newer snapshot has replaced this one; start again")
+            self.responses.reject(pending, "not_ready", "a newer snapshot has replaced this one; restart the backup")
             return 0
         self._readers[request.index] = reader, now_s
         data = reader.read_at(request.offset, PART_BYTES)

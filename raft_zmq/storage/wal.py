@@ -1,4 +1,4 @@
-"""The write-ahead log: one record per sync, in preallocated segments (docs/storage.md has the format).
+"""The write-ahead log: one record per sync, in preallocated segments (see docs/storage.md).
 
 Every segment begins with a record of the complete state. Older segments can therefore be deleted once a snapshot covers
 their entries.

@@ -128,7 +128,7 @@ class ClientConnection(Connection):
         """Without `keys` the connection is not encrypted; the node needs `auth: none`, too."""
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, cluster_id))
         context = context or sockets.shared_context(os.getpid())
-        # A proxy without a node behind it accepts and closes connections at once. Without this option, libzmq would
+        # A proxy without a node behind it accepts and closes connections instantly. Without this option, libzmq would
         # reconnect about 50 times per second.
         options = {zmq.RECONNECT_STOP: int(zmq.RECONNECT_STOP_HANDSHAKE_FAILED)}
         super().__init__(context, address, keys, options, clock)
