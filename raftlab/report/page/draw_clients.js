@@ -57,7 +57,7 @@ export function drawThroughput({ context, view, colors }, { length, found }) {
     const height = (latencies.length / most) * (row.height - 20);
     context.fillRect(left, base - height, Math.max(1, view.x((number + 1) * length) - left - 0.5), height);
   }
-  scaleLabel(context, colors, row, `${Math.round((most * every) / length).toLocaleString("en")} operations/s`);
+  if (found.size) scaleLabel(context, colors, row, `${Math.round((most * every) / length).toLocaleString("en")} operations/s`);
 }
 
 /** A bar from the median to the maximum of each bin, on a logarithmic scale. */
