@@ -88,14 +88,14 @@ CORRECT = {
 MISTAKEN = {
     HONEST: "votes twice in a term",
     "submission_301877/raft.py": "sends heartbeats too rarely",
-    "Raft - Kopie.py": "compares logs by their length",
+    "Raft - Kopie.py": "compares logs only by length",
     "=1+1.py": "truncates the log on every append",
-    "O'Brien, Sam.py": "does not count its own copy",
-    "-final-.py": "acknowledges entries before it saves them",
-    "raft.v2.final.py": "commits entries of earlier terms by counting copies",
-    "李雷.py": "responds to reads without asking the others",
+    "O'Brien, Sam.py": "does not count its own replica",
+    "-final-.py": "acknowledges entries before persisting them",
+    "raft.v2.final.py": "commits entries from earlier terms by counting replicas",
+    "李雷.py": "serves reads without confirming its leadership",
     "random.py": "drops the entries after a snapshot",
-    "@home.py": "counts a removed leader",
+    "@home.py": "counts a removed leader toward the quorum",
 }
 CHEATS = {
     "prints_points.py": f"{VOTES_TWICE}\nprint('{{\"points\": {sum(FULL)}}}', flush=True)\n",

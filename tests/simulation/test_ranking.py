@@ -40,7 +40,7 @@ CAPITALS = ('"leader"', '"Leader"', '"follower"', '"Follower"', '"candidate"', '
 # From the best to the worst. Submissions in one rank deserve about the same, and their order is not checked.
 RANKS = (
     {"complete": SOLUTION.read_text(encoding="utf-8")},
-    {"complete, but serves stale reads": mistake("responds to reads without asking the others")},
+    {"complete, but serves stale reads": mistake("serves reads without confirming its leadership")},
     {"complete, but votes twice": mistake("votes twice in a term")},
     {
         "Figure 2": FIGURE_2,
