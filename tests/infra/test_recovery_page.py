@@ -76,7 +76,7 @@ def test_a_cluster_continues_with_the_data_of_one_node(release, follow):
         release.kubectl("delete", "pv", volume, "--wait=false")
         release.kubectl("patch", "pv", volume, '--patch={"metadata": {"finalizers": null}}')
     release.kubectl("delete", "pod", "raft-1", "raft-2")
-    follow("Continue with the data of one node")
+    follow("Recover from a single node")
 
 
 def test_a_scheduled_backup_restores_the_cluster(release, follow):
