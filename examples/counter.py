@@ -1,7 +1,8 @@
-"""A custom state machine in a program with its own node: python counter.py NODE_ID MEMBERS
+"""A custom state machine in a program that embeds its own node: python counter.py NODE_ID MEMBERS
 
-Start it once for each node of MEMBERS, such as n1=127.0.0.1:7001:7000,n2=127.0.0.1:7011:7010,n3=127.0.0.1:7021:7020.
-The same class runs in separate nodes: raftctl local up --dir DIR --state-machine counter.py:Counter
+Start one process for each node in MEMBERS, such as
+n1=127.0.0.1:7001:7000,n2=127.0.0.1:7011:7010,n3=127.0.0.1:7021:7020. The same class also runs on standalone nodes:
+raftctl local up --dir DIR --state-machine counter.py:Counter
 """
 
 import asyncio
@@ -22,7 +23,7 @@ class Counter(StructMachine):
 
 
 async def main(name: str, members: str) -> None:
-    """Add 1 every second. Outside loopback, replace `auth` with `keys_dir`."""
+    """Add 1 every second. For addresses other than loopback, replace `auth` with `keys_dir`."""
     async with embedded_node(Counter(), node_id=name, members=members, data_dir=name, auth="none") as raft:
         while True:
             print(int(await raft.execute(b"1")), flush=True)

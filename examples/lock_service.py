@@ -1,14 +1,15 @@
 """A custom state machine with all four methods and its own encoding: locks with leases.
 
 Run it with `raftctl local up --dir DIR --state-machine lock_service.py:LockService`, and pass encoded operations to
-`RaftClient.execute`. For real work, use the built-in locks (docs/python.md).
+`RaftClient.execute`. In production, use the built-in locks (docs/python.md).
 
-A lock belongs to its owner until the owner releases it, or until another client takes it after the lease has ended.
-Replicas must agree on when that is, so they read no clock: each command carries the time `now_ms` of its client.
+A lock belongs to its owner until the owner releases it or another client takes it after the lease expires. Replicas
+must agree on when that happens, so they never read a clock. Instead, each command carries its client's time in
+`now_ms`.
 
-The clocks of two clients may differ, so the service never compares them. Another client gets the lock when it has
-waited for the length of the lease by its own clock, since its first request after the last renewal. The network may
-have delayed that request. An owner therefore renews its lease early, or stops its work some seconds before the end.
+Client clocks may be skewed, so the service never compares them. A waiting client gets the lock once a full lease period
+has passed on its own clock since its first request after the last renewal. Because the network may have delayed that
+request, an owner should renew early or stop working a few seconds before its lease expires.
 """
 
 from collections.abc import Iterable, Iterator
@@ -24,64 +25,64 @@ Milliseconds = Annotated[int, msgspec.Meta(ge=0)]
 class _Operation(msgspec.Struct, frozen=True, array_like=True, tag=True, forbid_unknown_fields=True):
     lock: str
     owner: str
-    now_ms: Milliseconds  # of a clock that nobody sets, such as time.monotonic()
+    now_ms: Milliseconds  # from a monotonic clock, such as time.monotonic()
 
 
 class Acquire(_Operation, frozen=True):
-    """Take the lock, or renew one's own, for `lease_ms`. Outcome: who holds it now.
+    """Acquire or renew the lock for `lease_ms`. Returns the current holder.
 
-    If that is another client, repeat the command: the service measures the wait from the first one to the last one.
+    If another client holds the lock, retry. The service measures the wait from the first attempt to the latest.
     """
 
     lease_ms: Milliseconds
 
 
 class Release(_Operation, frozen=True):
-    """Give the lock back if it is one's own. Outcome: who holds it now, nil if nobody."""
+    """Release the lock if the caller holds it. Returns the current holder, or nil."""
 
 
 class _Lease(msgspec.Struct, array_like=True):
     owner: str
     lease_ms: int
-    waiting_since_ms: dict[str, int]  # by client that wants the lock, on its own clock
+    waiting_since_ms: dict[str, int]  # by waiting client, on its own clock
 
 
 class _OldState(msgspec.Struct, array_like=True):
     """The state in version 0.1.0, in which all clients shared one clock."""
 
     now_ms: int
-    until_ms: dict[str, tuple[str, int]]  # by lock: its owner, and the end of the lease
+    until_ms: dict[str, tuple[str, int]]  # by lock: its owner and the lease's expiry time
 
     def leases(self) -> dict[str, _Lease]:
-        """The leases that have not ended, for the time that was left."""
+        """The unexpired leases, each with its remaining time."""
         left = {lock: (owner, until_ms - self.now_ms) for lock, (owner, until_ms) in self.until_ms.items()}
         return {lock: _Lease(owner, lease_ms, {}) for lock, (owner, lease_ms) in left.items() if lease_ms > 0}
 
 
 class LockService:
-    """Operations, queries (the name of a lock) and outcomes (an owner, nil, or [error]) are msgpack."""
+    """Operations, queries (the name of a lock) and results (an owner, nil or [error]) use msgpack."""
 
     def __init__(self) -> None:
         self._leases: dict[str, _Lease] = {}  # by lock
 
     def apply(self, operation: bytes) -> bytes:
-        """Do an encoded Acquire or Release."""
+        """Apply an encoded Acquire or Release."""
         return msgspec.msgpack.encode(self._apply(operation))
 
     def query(self, query: bytes) -> bytes:
-        """Who holds the lock of that name."""
+        """Return the holder of the named lock."""
         return msgspec.msgpack.encode(self._holder(query.decode(errors="replace")))
 
     def snapshot(self) -> Iterator[bytes]:
-        """One chunk, encoded at once: locks are few."""
+        """Encode everything as a single chunk, since there are few locks."""
         return iter([msgspec.msgpack.encode(self._leases)])
 
     def restore(self, chunks: Iterable[bytes]) -> None:
-        """Take over the state of a snapshot, also of version 0.1.0."""
+        """Restore the state from a snapshot, including one written by version 0.1.0."""
         try:
             found = msgspec.msgpack.decode(b"".join(chunks), type=dict[str, _Lease] | _OldState)
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
-            raise StorageError(f"snapshot of the locks: expected their state, found: {error}. Remove it.") from error
+            raise StorageError(f"The lock service's snapshot is invalid: {error}. Remove it.") from error
         self._leases = found if isinstance(found, dict) else found.leases()
 
     def _apply(self, encoded: bytes) -> str | list[str] | None:
@@ -103,7 +104,7 @@ class LockService:
 
 
 def _has_waited(lease: _Lease, wanted: Acquire) -> bool:
-    """Whether the client has waited for the length of the lease. If its clock started again, the wait does too."""
+    """Whether the client has waited a full lease period. If its clock was reset, the wait starts over."""
     since_ms = min(wanted.now_ms, lease.waiting_since_ms.get(wanted.owner, wanted.now_ms))
     lease.waiting_since_ms[wanted.owner] = since_ms
     return wanted.now_ms - since_ms >= lease.lease_ms

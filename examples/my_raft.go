@@ -1,4 +1,4 @@
-// Raft in one program, to be read beside Figure 2 of the paper (https://raft.github.io/raft.pdf).
+// Raft in one program, meant to be read alongside Figure 2 of the paper (https://raft.github.io/raft.pdf).
 //
 // It reads one event per line and responds with one line of JSON. docs/write-your-own.md describes both.
 package main
@@ -17,7 +17,7 @@ const (
 	heartbeatInterval  = 0.075
 )
 
-// Entry is one entry of the log. Its command is a string, or an object with the members of the cluster.
+// Entry is a log entry. Its command is a string, or an object that lists the cluster's members.
 type Entry struct {
 	Index   int             `json:"index"`
 	Term    int             `json:"term"`
@@ -40,7 +40,7 @@ type Message struct {
 	Round        int     `json:"round"`
 }
 
-// Event is one line of the input.
+// Event is one line of input.
 type Event struct {
 	Type        string          `json:"type"`
 	Random      float64         `json:"random"`
@@ -65,7 +65,7 @@ type Action struct {
 	Read    int      `json:"read"`
 }
 
-// Raft is one server. Its exported fields are one line of the output.
+// Raft is one server. Its exported fields make up one line of output.
 type Raft struct {
 	Role        string   `json:"role"`
 	CurrentTerm int      `json:"current_term"`
@@ -80,14 +80,14 @@ type Raft struct {
 
 	me                 string
 	random             float64
-	log                []Entry // log[0] is the entry before the first one
+	log                []Entry // log[0] is a sentinel that precedes the first entry
 	members            []string
 	configurationIndex int
 	votes              map[string]bool
 	nextIndex          map[string]int
 	matchIndex         map[string]int
-	round              int            // number of the newest round of AppendEntries
-	lastRound          map[string]int // the newest round that each follower has replied to
+	round              int            // number of the latest round of AppendEntries
+	lastRound          map[string]int // the latest round that each follower has replied to
 	reads              []waitingRead
 }
 
@@ -154,7 +154,7 @@ func (r *Raft) send(to string, message Message) {
 
 // -- rules for servers -------------------------------------------------------------------------------------------------
 
-// Leaders repeat their heartbeats; followers and candidates start an election (§5.2).
+// Leaders send heartbeats; followers and candidates start an election (§5.2).
 func (r *Raft) onTimer() {
 	if r.Role == "leader" {
 		r.sendToAll()
@@ -163,7 +163,7 @@ func (r *Raft) onTimer() {
 	}
 }
 
-// A message of a newer term makes this server a follower (§5.1).
+// A message with a higher term makes this server a follower (§5.1).
 func (r *Raft) onMessage(sender string, message Message) {
 	if message.Term > r.CurrentTerm {
 		r.CurrentTerm, r.VotedFor = message.Term, ""
@@ -187,7 +187,7 @@ func (r *Raft) onMessage(sender string, message Message) {
 
 func (r *Raft) becomeFollower() {
 	if r.Role == "leader" {
-		r.restartElectionTimer() // a leader's timer was that of its heartbeats
+		r.restartElectionTimer() // until now, the timer was used for heartbeats
 	}
 	r.Role = "follower"
 }
@@ -227,7 +227,7 @@ func (r *Raft) onRequestVote(candidate string, request Message) {
 	r.send(candidate, Message{Type: "VoteReply", VoteGranted: granted})
 }
 
-// With the votes of a majority, become leader. An empty entry commits those of earlier terms (§8).
+// Become leader once a majority has voted. A no-op entry commits the entries from earlier terms (§8).
 func (r *Raft) countVotes() {
 	if r.isMajority(func(server string) bool { return r.votes[server] }) {
 		r.Role = "leader"
@@ -237,7 +237,7 @@ func (r *Raft) countVotes() {
 	}
 }
 
-// Whether more than half of the members are in a set.
+// Whether the set contains a majority of the members.
 func (r *Raft) isMajority(contains func(string) bool) bool {
 	count := 0
 	for _, member := range r.members {
@@ -274,12 +274,12 @@ func (r *Raft) onAppendEntries(leader string, request Message) {
 	r.send(leader, reply)
 }
 
-// Whether the log has this entry. A snapshot has all entries before the log, which are committed (§7).
+// Whether the log contains this entry. Compacted entries are committed, so they always match (§7).
 func (r *Raft) matches(index, term int) bool {
 	return index < r.log[0].Index || r.termAt(index) == term
 }
 
-// Skip all entries of the conflicting term, so that the leader tries once for each term (§5.3).
+// Skip all entries of the conflicting term, so that the leader needs only one retry per term (§5.3).
 func (r *Raft) lastPossibleMatch(prevLogIndex int) int {
 	if prevLogIndex > r.last().Index {
 		return r.last().Index
@@ -308,7 +308,7 @@ func (r *Raft) appendAsLeader(command json.RawMessage) {
 	r.advanceCommitIndex()
 }
 
-// Send each follower the entries that it may not have, or a heartbeat.
+// Send each follower the entries that it may be missing, or a heartbeat.
 func (r *Raft) sendToAll() {
 	r.round++
 	r.setTimer(heartbeatInterval)
@@ -317,10 +317,10 @@ func (r *Raft) sendToAll() {
 	}
 }
 
-// Send the entries from nextIndex on, or a snapshot if the log does not have them any more (§7).
+// Send the entries from nextIndex on, or a snapshot if they have been compacted (§7).
 func (r *Raft) sendEntries(peer string) {
 	if r.nextIndex[peer] == 0 {
-		r.nextIndex[peer] = r.last().Index // the newest entry is of this term
+		r.nextIndex[peer] = r.last().Index // the last entry is from this term
 	}
 	start := r.nextIndex[peer] - r.log[0].Index
 	if start <= 0 {
@@ -348,7 +348,7 @@ func (r *Raft) onAppendReply(peer string, reply Message) {
 	}
 }
 
-// Commit what a majority has, but count only entries of this term (§5.4.2, Figure 8).
+// Commit entries stored on a majority, counting replicas only for the current term (§5.4.2, Figure 8).
 func (r *Raft) advanceCommitIndex() {
 	for index := r.last().Index; index > r.CommitIndex && r.termAt(index) == r.CurrentTerm; index-- {
 		if r.isMajority(func(server string) bool { return server == r.me || r.matchIndex[server] >= index }) {
@@ -364,7 +364,7 @@ func (r *Raft) advanceCommitIndex() {
 
 func (r *Raft) last() Entry { return r.log[len(r.log)-1] }
 
-// The term of an entry; -1 if the log does not have it.
+// The term of an entry; -1 if it is not in the log.
 func (r *Raft) termAt(index int) int {
 	position := index - r.log[0].Index
 	if position < 0 || position >= len(r.log) {
@@ -373,7 +373,7 @@ func (r *Raft) termAt(index int) int {
 	return r.log[position].Term
 }
 
-// Add an entry. It replaces all entries from its index on.
+// Add an entry, replacing any entries at or after its index.
 func (r *Raft) append(entry Entry) {
 	r.log = append(r.log[:entry.Index-r.log[0].Index], entry)
 	if len(r.Append) > 0 && entry.Index <= r.Append[0].Index {
@@ -385,7 +385,7 @@ func (r *Raft) append(entry Entry) {
 
 // -- linearizable reads (§8) -------------------------------------------------------------------------------------------
 
-// Before the response, a majority must confirm that this server still is the leader.
+// Before a read is served, a majority must confirm that this server is still the leader.
 func (r *Raft) onRead(read int) {
 	if r.Role == "leader" {
 		r.sendToAll()
@@ -394,7 +394,7 @@ func (r *Raft) onRead(read int) {
 	}
 }
 
-// Respond to the reads whose round a majority has replied to, after the first commit of this term.
+// Serve the reads whose round a majority has acknowledged, once an entry from this term is committed.
 func (r *Raft) respondToReads() {
 	if r.termAt(r.CommitIndex) != r.CurrentTerm {
 		return
@@ -412,7 +412,7 @@ func (r *Raft) respondToReads() {
 
 // -- snapshots (§7) ----------------------------------------------------------------------------------------------------
 
-// The node has a snapshot up to the entry `last`: keep only the entries after it (Figure 13, steps 6 and 7).
+// Keep only the entries after `last`, where the node's snapshot ends (Figure 13, steps 6 and 7).
 func (r *Raft) onSnapshot(last Entry) {
 	kept := []Entry{}
 	if r.termAt(last.Index) == last.Term {
@@ -427,7 +427,7 @@ func (r *Raft) onSnapshot(last Entry) {
 
 // -- membership changes (§6, one server at a time) ---------------------------------------------------------------------
 
-// The members in a command; nil if it is a command of a client.
+// The members listed in a configuration entry, or nil for a client command.
 func membersIn(command json.RawMessage) []string {
 	var configuration struct{ Members []string }
 	if len(command) > 0 && command[0] == '{' && json.Unmarshal(command, &configuration) == nil {
@@ -446,11 +446,11 @@ func (r *Raft) useLatestConfiguration() {
 	}
 	r.Peers = slices.DeleteFunc(slices.Clone(r.members), func(member string) bool { return member == r.me })
 	removed := func(server string, _ int) bool { return !slices.Contains(r.members, server) }
-	maps.DeleteFunc(r.nextIndex, removed) // it may return with an empty log
+	maps.DeleteFunc(r.nextIndex, removed) // it may rejoin with an empty log
 	maps.DeleteFunc(r.matchIndex, removed)
 }
 
-// One server at a time, after the last change and an entry of this term are committed.
+// Change one server at a time, and only after the previous change and an entry from this term are committed.
 func (r *Raft) mayChange(members []string) bool {
 	changes := len(r.members)
 	for _, member := range members {

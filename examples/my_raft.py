@@ -1,4 +1,4 @@
-"""Raft in one class, to be read beside Figure 2 of the paper (https://raft.github.io/raft.pdf).
+"""Raft in one class, meant to be read alongside Figure 2 of the paper (https://raft.github.io/raft.pdf).
 
 docs/write-your-own.md describes the node that the class runs on.
 """
@@ -29,7 +29,7 @@ class MyRaft:
         # Persistent state on all servers
         self.current_term = current_term
         self.voted_for = voted_for
-        self.log = log or [Entry(0, 0)]  # log[0] is the entry before the first one
+        self.log = log or [Entry(0, 0)]  # log[0] is a sentinel that precedes the first entry
 
         # Volatile state on all servers
         self.commit_index = self.log[0].index
@@ -38,9 +38,9 @@ class MyRaft:
         self.votes: set[str] = set()
         self.next_index: dict[str, int] = {}
         self.match_index: dict[str, int] = {}
-        self.round = 0  # number of the newest round of AppendEntries
-        self.last_round: dict[str, int] = {}  # the newest round that each follower has replied to
-        self.reads: dict[int, int] = {}  # each waiting read, and the round that a majority must reply to first
+        self.round = 0  # number of the latest round of AppendEntries
+        self.last_round: dict[str, int] = {}  # the latest round that each follower has replied to
+        self.reads: dict[int, int] = {}  # pending reads, each with the round that a majority must acknowledge
 
         self.use_latest_configuration()
         self.restart_election_timer()
@@ -48,14 +48,14 @@ class MyRaft:
     # -- rules for servers ---------------------------------------------------------------------------------------------
 
     def on_timer(self) -> None:
-        """Leaders repeat their heartbeats; followers and candidates start an election (§5.2)."""
+        """Leaders send heartbeats; followers and candidates start an election (§5.2)."""
         if self.role == "leader":
             self.send_to_all()
         else:
             self.start_election()
 
     def on_message(self, sender: str, message: Message) -> None:
-        """A message of a newer term makes this server a follower (§5.1)."""
+        """A message with a higher term makes this server a follower (§5.1)."""
         if message.term > self.current_term:
             self.current_term = message.term
             self.voted_for = None
@@ -72,7 +72,7 @@ class MyRaft:
                 self.on_append_reply(sender, message)
 
     def become_follower(self) -> None:
-        """A leader's timer was that of its heartbeats."""
+        """A former leader must switch from the heartbeat timer back to the election timer."""
         if self.role == "leader":
             self.restart_election_timer()
         self.role = "follower"
@@ -84,7 +84,7 @@ class MyRaft:
     # -- elections (§5.2, §5.4.1) --------------------------------------------------------------------------------------
 
     def start_election(self) -> None:
-        """Increment the term, vote for itself, restart the timer, and ask all other servers."""
+        """Increment the term, vote for ourselves, reset the timer and request votes from all peers."""
         self.restart_election_timer()
         if self.me not in self.members and self.configuration_index <= self.commit_index:
             return  # this server was removed (§6)
@@ -108,13 +108,13 @@ class MyRaft:
         self.node.send(candidate, VoteReply(self.current_term, granted))
 
     def on_vote_reply(self, voter: str, reply: VoteReply) -> None:
-        """Count the votes of this term."""
+        """Count the votes from the current term."""
         if self.role == "candidate" and reply.term == self.current_term and reply.vote_granted:
             self.votes.add(voter)
             self.count_votes()
 
     def count_votes(self) -> None:
-        """With the votes of a majority, become leader. An empty entry commits those of earlier terms (§8)."""
+        """Become leader once a majority has voted. A no-op entry commits the entries from earlier terms (§8)."""
         if self.is_majority(self.votes):
             self.role = "leader"
             self.next_index = dict.fromkeys(self.peers, self.log[-1].index + 1)
@@ -124,7 +124,7 @@ class MyRaft:
             self.append_as_leader(b"")
 
     def is_majority(self, servers: set[str]) -> bool:
-        """Whether these servers are more than half of the members."""
+        """Whether these servers form a majority of the members."""
         return 2 * len(servers & self.members) > len(self.members)
 
     # -- log replication: followers (§5.3) -----------------------------------------------------------------------------
@@ -150,11 +150,11 @@ class MyRaft:
         self.node.send(leader, AppendReply(self.current_term, True, last_new_index, request.round))
 
     def matches(self, index: int, term: int) -> bool:
-        """Whether the log has this entry. A snapshot has all entries before the log, which are committed (§7)."""
+        """Whether the log contains this entry. Compacted entries are committed, so they always match (§7)."""
         return index < self.log[0].index or self.term_at(index) == term
 
     def last_possible_match(self, request: AppendEntries) -> int:
-        """Skip all entries of the conflicting term, so that the leader tries once for each term (§5.3)."""
+        """Skip all entries of the conflicting term, so that the leader needs only one retry per term (§5.3)."""
         index = min(request.prev_log_index, self.log[-1].index)
         if index == request.prev_log_index:
             conflicting_term = self.term_at(index)
@@ -165,28 +165,28 @@ class MyRaft:
     # -- log replication: leaders (§5.3, §5.4.2) -----------------------------------------------------------------------
 
     def on_command(self, command: bytes | Configuration) -> bool:
-        """Append the command of a client, and send it to all followers."""
+        """Append a client command and send it to all followers."""
         if self.role != "leader" or (isinstance(command, Configuration) and not self.may_change(command)):
             return False
         self.append_as_leader(command)
         return True
 
     def append_as_leader(self, command: bytes | Configuration) -> None:
-        """Append an entry of this term."""
+        """Append an entry in the current term."""
         self.append(Entry(self.log[-1].index + 1, self.current_term, command))
         self.node.save()
         self.send_to_all()
         self.advance_commit_index()
 
     def send_to_all(self) -> None:
-        """Send each follower the entries that it may not have, or a heartbeat."""
+        """Send each follower the entries that it may be missing, or a heartbeat."""
         self.round += 1
         self.node.set_timer(HEARTBEAT_S)
         for peer in self.peers:
             self.send_entries(peer)
 
     def send_entries(self, peer: str) -> None:
-        """Send the entries from next_index on, or a snapshot if the log does not have them any more (§7)."""
+        """Send the entries from next_index on, or a snapshot if they have been compacted (§7)."""
         next_index = self.next_index.setdefault(peer, self.log[-1].index + 1)
         if next_index <= self.log[0].index:
             self.node.snapshot(peer)
@@ -199,7 +199,7 @@ class MyRaft:
         self.node.send(peer, request)
 
     def on_append_reply(self, peer: str, reply: AppendReply) -> None:
-        """After a success, advance the commit index; otherwise, try again with earlier entries."""
+        """On success, advance the commit index; otherwise, retry with earlier entries."""
         if self.role != "leader" or reply.term != self.current_term:
             return
         self.last_round[peer] = max(self.last_round.get(peer, 0), reply.round)
@@ -214,7 +214,7 @@ class MyRaft:
             self.send_entries(peer)
 
     def advance_commit_index(self) -> None:
-        """Commit what a majority has, but count only entries of this term (§5.4.2, Figure 8)."""
+        """Commit entries stored on a majority, counting replicas only for the current term (§5.4.2, Figure 8)."""
         for index in range(self.log[-1].index, self.commit_index, -1):
             if self.term_at(index) != self.current_term:
                 return
@@ -227,7 +227,7 @@ class MyRaft:
     # -- the log -------------------------------------------------------------------------------------------------------
 
     def term_at(self, index: int) -> int | None:
-        """The term of an entry; None if the log does not have it."""
+        """The term of an entry; None if it is not in the log."""
         position = index - self.log[0].index
         return self.log[position].term if 0 <= position < len(self.log) else None
 
@@ -246,14 +246,14 @@ class MyRaft:
     # -- linearizable reads (§8) ---------------------------------------------------------------------------------------
 
     def on_read(self, read: int) -> None:
-        """Before the response, a majority must confirm that this server still is the leader."""
+        """Before a read is served, a majority must confirm that this server is still the leader."""
         if self.role == "leader":
             self.send_to_all()
             self.reads[read] = self.round
             self.respond_to_reads()
 
     def respond_to_reads(self) -> None:
-        """Respond to the reads whose round a majority has replied to, after the first commit of this term."""
+        """Serve the reads whose round a majority has acknowledged, once an entry from this term is committed."""
         if self.term_at(self.commit_index) != self.current_term:
             return
         for read, round_ in list(self.reads.items()):
@@ -264,7 +264,7 @@ class MyRaft:
     # -- snapshots (§7) ------------------------------------------------------------------------------------------------
 
     def on_snapshot(self, last: Entry) -> None:
-        """The node has a snapshot up to the entry `last`: keep only the entries after it (Figure 13, steps 6 and 7)."""
+        """Keep only the entries after `last`, where the node's snapshot ends (Figure 13, steps 6 and 7)."""
         if self.term_at(last.index) == last.term:
             self.log = [last, *self.log[last.index - self.log[0].index + 1 :]]
         else:
@@ -283,12 +283,12 @@ class MyRaft:
                 self.configuration_index, self.members = entry.index, set(entry.command.members)
                 break
         self.peers = sorted(self.members - {self.me})
-        for removed in self.next_index.keys() - self.members:  # it may return with an empty log
+        for removed in self.next_index.keys() - self.members:  # it may rejoin with an empty log
             self.next_index.pop(removed)
             self.match_index.pop(removed, None)
 
     def may_change(self, new: Configuration) -> bool:
-        """One server at a time, after the last change and an entry of this term are committed."""
+        """Change one server at a time, and only after the previous change and an entry from this term are committed."""
         return (
             len(self.members.symmetric_difference(new.members)) <= 1
             and self.configuration_index <= self.commit_index

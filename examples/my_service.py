@@ -1,4 +1,4 @@
-"""The service above Raft: a key-value store that executes each request once. See lesson 8 in docs/write-your-own.md."""
+"""A service on top of Raft: a key-value store that executes each request once (lesson 8 in docs/write-your-own.md)."""
 
 import json
 
@@ -6,19 +6,19 @@ from raftlab.service_lesson import Node, Request
 
 
 class MyService:
-    """One server's state. It follows from the log alone, so all servers have the same one."""
+    """One server's state. It depends only on the log, so it is the same on every server."""
 
     def __init__(self, node: Node, snapshot: str = "") -> None:
         self.node = node
         self.applied = 0
         self.values: dict[str, str] = {}
         self.last: dict[str, tuple[int, str]] = {}  # by client: the number of its last request, and the response
-        self.reads: list[tuple[int, str, int]] = []  # waiting: number, key, read_index
+        self.reads: list[tuple[int, str, int]] = []  # pending: number, key, read_index
         if snapshot:
             self.applied, self.values, self.last = json.loads(snapshot)
 
     def apply(self, index: int, request: Request) -> str:
-        """Execute a committed entry, unless it is a copy of an earlier one (§8)."""
+        """Execute a committed entry, unless it is a duplicate of an earlier one (§8)."""
         self.applied = index
         number, response = self.last.get(request.client, (0, ""))
         if request.number > number:
@@ -29,12 +29,12 @@ class MyService:
         return response
 
     def read(self, read: int, key: str, read_index: int) -> None:
-        """A read sees all writes that were acknowledged before it, so it can have to wait (§8)."""
+        """A read must see every write acknowledged before it began, so it may have to wait (§8)."""
         self.reads.append((read, key, read_index))
         self.answer_reads()
 
     def answer_reads(self) -> None:
-        """Respond to the reads whose read_index is applied."""
+        """Respond to the reads whose read_index has been applied."""
         waiting = []
         for read, key, read_index in self.reads:
             if read_index <= self.applied:
@@ -44,5 +44,5 @@ class MyService:
         self.reads = waiting
 
     def snapshot(self) -> str:
-        """The values are not enough: a request can be repeated after the snapshot (§7)."""
+        """Include each client's last request, because it may be retried after the snapshot (§7)."""
         return json.dumps([self.applied, self.values, self.last])

@@ -1,4 +1,4 @@
-"""React to every change of the keys that start with config/: python on_change.py CLIENT_YAML"""
+"""React to every change to keys that start with config/: python on_change.py CLIENT_YAML"""
 
 import asyncio
 import sys

@@ -7,7 +7,7 @@ from raft_zmq import AsyncClient
 
 
 async def transfer(raft: AsyncClient, source: bytes, target: bytes, amount: int) -> bool:
-    """Return False if the source has too little. Both keys must exist and differ."""
+    """Return False if the source has insufficient funds. Both keys must exist and differ."""
     while True:
         old = await raft.get_many([source, target])
         if int(old[source]) < amount:

@@ -2,7 +2,7 @@
 #
 #   docker build --tag databases:1 examples/databases
 FROM python:3.13-slim
-# Without the first line, the package creates a database while the image is built.
+# The first line keeps the package from creating a database during the image build.
 RUN mkdir -p /etc/postgresql-common && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && groupadd --gid 10001 postgres && useradd --uid 10001 --gid 10001 --home-dir /var/lib/postgresql postgres \
  && apt-get update && apt-get install --yes --no-install-recommends postgresql redis-server \

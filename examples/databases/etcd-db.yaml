@@ -1,7 +1,7 @@
 pods: app=etcd
 port: 2379
 service: etcd-client
-image: busybox:stable   # etcd has no shell in its image
+image: busybox:stable   # the etcd image has no shell
 client:
   put: {url: "http://{node}/v3/kv/put", body: '{"key": "{key|base64}", "value": "{value|base64}"}'}
   get: {url: "http://{node}/v3/kv/range", body: '{"key": "{key|base64}"}', read: kvs.0.value|base64}

@@ -1,4 +1,4 @@
-# etcd: three members, each with a volume. They find each other by the names of their pods.
+# etcd: three members, each with a volume. They find each other by pod name.
 apiVersion: v1
 kind: Service
 metadata: {name: etcd}
@@ -23,7 +23,7 @@ spec:
       containers:
         - name: etcd
           image: gcr.io/etcd-development/etcd:v3.6.5
-          resources: {requests: {cpu: 30m}}  # otherwise, it hardly runs on a busy machine
+          resources: {requests: {cpu: 30m}}  # avoids CPU starvation on a busy machine
           command:
             - /usr/local/bin/etcd
             - --name=$(NAME)

@@ -1,4 +1,4 @@
 pods: app=postgres
 client: postgres
-secret: postgres        # user and password of the clients
-service: postgres       # some clients connect to it, as applications do
+secret: postgres        # holds the clients' username and password
+service: postgres       # some clients connect through this Service, as applications do

@@ -1,5 +1,5 @@
-# PostgreSQL with Patroni: three pods, one of them the primary. Patroni keeps its state in Endpoints of Kubernetes.
-# Applications connect to the service `postgres`. Patroni itself writes the address of the primary into it.
+# PostgreSQL with Patroni: three pods, one of them the primary. Patroni keeps its state in Kubernetes Endpoints.
+# Applications connect to the `postgres` Service, which Patroni points at the current primary.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: postgres}
@@ -40,7 +40,7 @@ data:
     restapi: {listen: "0.0.0.0:8008"}
     bootstrap:
       dcs:
-        ttl: 20             # Patroni accepts no less. A primary that vanishes is replaced after this time.
+        ttl: 20             # Patroni's minimum. An unresponsive primary is replaced after this many seconds.
         loop_wait: 2
         retry_timeout: 3
         synchronous_mode: false
@@ -90,7 +90,7 @@ spec:
       containers:
         - name: postgres
           image: databases:1
-          resources: {requests: {cpu: 30m}}  # otherwise, it hardly runs on a busy machine
+          resources: {requests: {cpu: 30m}}  # avoids CPU starvation on a busy machine
           command: [patroni, /config/patroni.yaml]
           env:
             - {name: PATRONI_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}

@@ -1,4 +1,4 @@
-# Redis with one replica and three Sentinels, which make the replica the primary when two of them miss the primary.
+# Redis with one replica and three Sentinels, which promote the replica when two of them cannot reach the primary.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: redis}
@@ -54,7 +54,7 @@ spec:
       containers:
         - name: redis
           image: databases:1
-          resources: {requests: {cpu: 30m}}  # otherwise, it hardly runs on a busy machine
+          resources: {requests: {cpu: 30m}}  # avoids CPU starvation on a busy machine
           command: [sh, /config/redis.sh]
           env: [{name: NS, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]
           ports: [{containerPort: 6379}]
@@ -77,7 +77,7 @@ spec:
       containers:
         - name: sentinel
           image: databases:1
-          resources: {requests: {cpu: 30m}}  # otherwise, it hardly runs on a busy machine
+          resources: {requests: {cpu: 30m}}  # avoids CPU starvation on a busy machine
           command: [sh, /config/sentinel.sh]
           env: [{name: NS, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}]
           volumeMounts: [{name: data, mountPath: /data}, {name: config, mountPath: /config}]

@@ -1,7 +1,7 @@
-"""Write your own Raft: what your class sends, receives and may call.
+"""Write your own Raft: the messages your class exchanges and the node methods it can call.
 
-In the paper, a candidate or a leader calls a remote procedure and gets its result. Here, the request and its reply are
-two messages. The node adds the sender, which the paper calls candidateId and leaderId.
+In the paper, a candidate or leader makes an RPC and gets back a result. Here, the request and the reply are separate
+messages. The node supplies the sender, which the paper calls candidateId or leaderId.
 """
 
 from typing import Annotated, Protocol
@@ -12,14 +12,14 @@ Natural = Annotated[int, msgspec.Meta(ge=0)]
 
 
 class Configuration(msgspec.Struct, frozen=True, tag=True):
-    """A command that changes the members of the cluster (§6). Lesson 7 uses it."""
+    """A command that changes the cluster membership (§6). Used in lesson 7."""
 
     members: tuple[str, ...]  # names of all members
-    data: bytes  # for the node: their addresses
+    data: bytes  # the members' addresses, for the node's use only
 
 
 class Entry(msgspec.Struct, frozen=True):
-    """One entry of the log (§5.3). An entry with an empty command changes nothing."""
+    """A log entry (§5.3). An entry with an empty command is a no-op."""
 
     index: int  # the first entry has index 1
     term: int
@@ -27,7 +27,7 @@ class Entry(msgspec.Struct, frozen=True):
 
 
 class RequestVote(msgspec.Struct, frozen=True, tag=True):
-    """From a candidate to the other servers (§5.2)."""
+    """Sent by a candidate to gather votes (§5.2)."""
 
     term: Natural
     last_log_index: Natural
@@ -35,29 +35,29 @@ class RequestVote(msgspec.Struct, frozen=True, tag=True):
 
 
 class VoteReply(msgspec.Struct, frozen=True, tag=True):
-    """The result of RequestVote."""
+    """The reply to RequestVote."""
 
     term: Natural
     vote_granted: bool
 
 
 class AppendEntries(msgspec.Struct, frozen=True, tag=True):
-    """From the leader to a follower (§5.3). Without entries, it is a heartbeat (§5.2)."""
+    """Sent by the leader to replicate entries (§5.3), or with no entries as a heartbeat (§5.2)."""
 
     term: Natural
     prev_log_index: Natural
     prev_log_term: Natural
     entries: tuple[Entry, ...]
     leader_commit: Natural
-    round: Natural = 0  # the reply repeats it; lesson 5 uses it
+    round: Natural = 0  # echoed in the reply; used in lesson 5
 
 
 class AppendReply(msgspec.Struct, frozen=True, tag=True):
-    """The result of AppendEntries."""
+    """The reply to AppendEntries."""
 
     term: Natural
     success: bool
-    match_index: Natural = 0  # success: the logs are equal up to here; otherwise: they may be equal up to here (§5.3)
+    match_index: Natural = 0  # the logs match up to here; on rejection, they may match up to here (§5.3)
     round: Natural = 0
 
 
@@ -65,47 +65,47 @@ Message = RequestVote | VoteReply | AppendEntries | AppendReply
 
 
 class Node(Protocol):
-    """What the node does for your class."""
+    """The node methods that your class can call."""
 
     def send(self, to: str, message: Message) -> None:
-        """Send a message. It may be lost, late or repeated."""
+        """Send a message. It may be lost, delayed or duplicated."""
 
     def set_timer(self, seconds: float) -> None:
-        """Call `on_timer` after this time. There is one timer: each call replaces the time of the last one."""
+        """Call `on_timer` after this delay. There is only one timer, so each call resets it."""
 
     def random(self, low: float, high: float) -> float:
-        """A random number between `low` and `high`. Use no other source, so that a run can be repeated."""
+        """Return a random number between `low` and `high`. Use no other source, so that runs are reproducible."""
 
     def save(self) -> None:
-        """Write `current_term`, `voted_for` and `log` to the disk. Lesson 3 needs it."""
+        """Persist `current_term`, `voted_for` and `log`. Required from lesson 3 on."""
 
     def answer_read(self, read: int) -> None:
-        """Respond to a read after the state machine has applied the entries up to `commit_index`. See lesson 5."""
+        """Respond to a read once the state machine has applied the entries up to `commit_index`. See lesson 5."""
 
     def snapshot(self, to: str) -> None:
-        """Send the newest snapshot to a follower. Call it again at each heartbeat, until the follower has it."""
+        """Send the latest snapshot to a follower. Call this again on every heartbeat until the follower has it."""
 
 
 class LearnerRaft(Protocol):
-    """What the node reads and calls. The names are those of Figure 2."""
+    """The interface that your class implements. The names follow Figure 2."""
 
     peers: list[str]  # the other members of the cluster
     role: str  # follower, candidate or leader
     current_term: int
     voted_for: str | None
-    log: list[Entry]  # log[0] is the entry before the first one
+    log: list[Entry]  # log[0] is a sentinel; real entries start at log[1]
     commit_index: int
 
     def __init__(
         self, me: str, peers: list[str], node: Node, current_term: int, voted_for: str | None, log: list[Entry]
     ) -> None:
-        """Start with the state on the disk."""
+        """Initialize from the persisted state."""
 
     def on_timer(self) -> None:
-        """The timer of `node.set_timer` has expired."""
+        """Called when the timer set by `node.set_timer` expires."""
 
     def on_message(self, sender: str, message: Message) -> None:
-        """A message has arrived."""
+        """Called when a message arrives from another server."""
 
     def on_command(self, command: bytes | Configuration) -> bool:
-        """A client sends a command. Returns False if this server is not the leader."""
+        """Called when a client submits a command. Return False if this server is not the leader."""

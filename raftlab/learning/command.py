@@ -1,4 +1,4 @@
-"""The command `raftlab grade`."""
+"""The `raftlab grade` command."""
 
 from collections.abc import Sequence
 from pathlib import Path
@@ -34,16 +34,19 @@ def _lessons(_context: click.Context, _option: click.Parameter, ranges: Sequence
     metavar="LESSONS",
     multiple=True,
     callback=_lessons,
-    help="Lessons to run instead of the course, such as 2, 1-4 or 1,3. Lesson 8 is the service above Raft.",
+    help=(
+        "Lessons to run instead of those in the course file, such as 2, 1-4 or 1,3. Lesson 8 is the service on top of "
+        "Raft."
+    ),
 )
-@click.option("--only", metavar="SCENARIO", default="", show_default=False, help="Name of the only scenario to run.")
+@click.option("--only", metavar="SCENARIO", default="", show_default=False, help="Run only this scenario.")
 @click.option("--hint", is_flag=True, help="Add a hint to the explanation of a failure.")
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as a JSON object.")
 @click.option(
     "--course",
     "course_file",
     type=click.Path(path_type=Path, dir_okay=False),
-    help=f"File with the lessons, their weights and the maximum mark (default: {NAME}, if it exists).",
+    help=f"Course file with the lessons, their weights and the maximum grade (default: {NAME}, if it exists).",
 )
 @click.option(
     "--secret",
@@ -51,12 +54,15 @@ def _lessons(_context: click.Context, _option: click.Parameter, ranges: Sequence
     default="",
     show_default=False,
     envvar="RAFTLAB_SECRET",
-    help="Seed for all details of the scenarios, so that students cannot prepare for them.",
+    help="Secret seed that varies the scenarios, so that students cannot hard-code the answers.",
 )
 @click.option(
     "--table",
     type=click.Path(path_type=Path, dir_okay=False),
-    help="CSV or Excel file for the marks of a class. FILE is then a platform's export, or a folder of submissions.",
+    help=(
+        "CSV or Excel file to write a whole class's grades to. FILE must then be an LMS export or a folder of "
+        "submissions."
+    ),
 )
 @click.option(
     "--jobs", type=click.IntRange(min=1), help="Number of submissions to grade in parallel (default: one per core)."
@@ -64,7 +70,7 @@ def _lessons(_context: click.Context, _option: click.Parameter, ranges: Sequence
 @click.option(
     "--platform",
     type=click.Choice(list(PLATFORMS)),
-    help="Grading platform whose result file to write to the current directory. The exit code is then 0.",
+    help="Write this grading platform's result file to the current directory, and exit with 0 even if scenarios fail.",
 )
 def grade(
     file: Path,
@@ -78,12 +84,13 @@ def grade(
     jobs: int | None,
     platform: str | None,
 ) -> None:
-    """Test the Raft in FILE, and explain the first broken rule.
+    """Test the Raft implementation in FILE and explain the first violated rule.
 
-    Each scenario is one point. A lesson that was not attempted gets none, and breaking a safety rule costs two thirds
-    of the lesson. FILE can also be a service above Raft (lesson 8). Exit code 1: a scenario failed.
+    Each scenario is worth one point. A lesson that was not attempted earns no points, and violating a safety rule costs
+    two thirds of the lesson's points. FILE can also be a service on top of Raft (lesson 8). The exit code is 1 if a
+    scenario fails.
     """
-    # On a platform, the current directory can be the student's.
+    # On a grading platform, the student may control the current directory.
     course = read_course(course_file or (None if platform else course_in(Path())))
     if lessons:
         course = Course(lessons, language=course.language)
@@ -96,17 +103,17 @@ def grade(
     if only:
         course = Course([each for each in course.lessons if any(each.scenarios(only=only))], language=course.language)
     if not course.lessons:
-        raise SettingsError(f"There is no scenario {only!r}. `raftlab grade {file}` prints the names.")
+        raise SettingsError(f"Unknown scenario {only!r}. Run `raftlab grade {file}` to see the names.")
     output = JsonOutput(file, course) if as_json else TextOutput(course, hint, secret, only)
     if not grade_single(file, course, output, only=only, secret=secret, platform=platform):
         raise SystemExit(1)
 
 
 def _for_file(course: Course, file: Path, *, is_chosen: bool) -> Course:
-    """A single file is either a Raft or a service, so it gets only its part of the course."""
+    """A single file is either a Raft or a service, so only the matching lessons apply."""
     if is_service(file):
         if is_chosen and SERVICE_LESSON not in course.lessons:
-            raise SettingsError(f"{file} is a service above Raft. Only lesson {SERVICE_LESSON.number} tests it.")
+            raise SettingsError(f"{file} is a service, which only lesson {SERVICE_LESSON.number} tests.")
         lessons = [SERVICE_LESSON]
     elif file.is_file() and not is_archive(file):
         lessons = [each for each in course.lessons if each != SERVICE_LESSON] or [SERVICE_LESSON]
@@ -117,8 +124,8 @@ def _for_file(course: Course, file: Path, *, is_chosen: bool) -> Course:
 
 def _grade_class(export: Path, table: Path, course: Course, secret: str, jobs: int) -> None:
     if not export.exists():
-        raise SettingsError(f"Cannot read {export}: no such file. --table needs a platform's export, or a folder.")
+        raise SettingsError(f"Cannot read {export}: no such file. --table requires an LMS export or a folder.")
     if SERVICE_LESSON not in course.lessons and are_services(export):
-        raise SettingsError(f"The classes in {export} are services above Raft. Add: --lesson {SERVICE_LESSON.number}")
+        raise SettingsError(f"The submissions in {export} are services. Add: --lesson {SERVICE_LESSON.number}")
     grade_class(export, table, course, secret, say, jobs)
-    say(f"\nThe marks are in {table}. Open {page_of(table)} to see the most common mistakes.")
+    say(f"\nThe grades are in {table}. Open {page_of(table)} to see the most common mistakes.")

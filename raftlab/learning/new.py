@@ -1,4 +1,4 @@
-"""The command `raftlab new`."""
+"""The `raftlab new` command."""
 
 import shutil
 from pathlib import Path
@@ -15,19 +15,19 @@ SUFFIXES = (".py", *LANGUAGES)
 
 @click.command()
 @click.argument("file", type=click.Path(path_type=Path, dir_okay=False))
-@click.option("--service", is_flag=True, help="Write a template for the service above Raft (lesson 8, in Python).")
+@click.option("--service", is_flag=True, help="Write a template for the service on top of Raft (lesson 8, in Python).")
 def new(file: Path, service: bool) -> None:
-    """Write a template for a Raft of your own to FILE.
+    """Write a template for your own Raft implementation to FILE.
 
-    It has the state of Figure 2 and the three methods that you write. The file extension selects the language: .py,
-    .go, .java, .rs (Rust) or .ts (TypeScript).
+    The template contains the state from Figure 2 and stubs for the three methods you implement. The file extension
+    selects the language: .py, .go, .java, .rs (Rust) or .ts (TypeScript).
     """
     if file.exists():
-        raise SettingsError(f"{file} exists already. Choose another name, or delete it first.")
+        raise SettingsError(f"{file} already exists. Choose another name, or delete it first.")
     if file.suffix not in SUFFIXES or (service and file.suffix != ".py"):
         names = ".py" if service else f"{', '.join(SUFFIXES[:-1])} or {SUFFIXES[-1]}"
-        raise SettingsError(f"The name {file} must end with {names}.")
+        raise SettingsError(f"The file name {file} must end in {names}.")
     template = TEMPLATE if file.suffix == ".py" else TEMPLATES / f"my_raft{file.suffix}"
     shutil.copyfile(SERVICE_TEMPLATE if service else template, file)
-    source = "§8 of the paper" if service else "the paper's Figure 2"
+    source = "§8 of the paper" if service else "Figure 2 of the paper"
     click.echo(f"Wrote {file}. Read {source}, implement its rules, and run:\n  raftlab grade {file}")

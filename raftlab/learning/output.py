@@ -1,4 +1,4 @@
-"""What `raftlab grade` prints."""
+"""Text and JSON output for `raftlab grade`."""
 
 import shlex
 import textwrap
@@ -22,14 +22,14 @@ PASSED, FAILED = Text("passed"), Text("FAILED")
 
 
 class TextOutput:
-    """Prints each result as soon as it is known, until one is a failure; and the points."""
+    """Prints results as they arrive, up to the first failure, and then the score."""
 
     def __init__(self, course: Course, hint: bool, secret: str, only: str) -> None:
         self._course = course
         self._lessons = {lesson.number: lesson for lesson in course.lessons}
         self._hint, self._secret, self._only = hint, secret, only
         self._lesson = 0
-        self._random_runs = 0  # that have passed in this lesson
+        self._random_runs = 0  # passed so far in this lesson
         self._failed = False
         self._left_out = (0, "")  # the lesson and the reason of the last scenario that was not applicable
 
@@ -48,7 +48,7 @@ class TextOutput:
             _print_line(FAILED, f"{result.scenario}\n")
             _explain(result.failure, result, file, self._hint, self._secret)
             if not self._only:
-                click.echo("\n" + say(Text("Counting the points …")))
+                click.echo("\n" + say(Text("Computing the score …")))
             return
         if result.not_applicable:
             self._show_left_out(result)
@@ -58,11 +58,11 @@ class TextOutput:
             self._random_runs += 1
             if self._random_runs == SEEDS:
                 _print_line(PASSED, say(Text("{0} runs with random faults", SEEDS)))
-        if self._only:  # otherwise, the lines of all scenarios would hide the failure
+        if self._only:  # output from every scenario would bury the failure
             _show_printed(result)
 
     def _show_left_out(self, result: Result) -> None:
-        """A reason that holds for several scenarios is printed once."""
+        """Print a reason only once if it applies to several scenarios."""
         before, self._left_out = self._left_out, (result.lesson, result.not_applicable)
         title = Text("not run") if result.unreadable else Text("N/A")
         if before != self._left_out:
@@ -71,7 +71,7 @@ class TextOutput:
             _paragraph(title, result.scenario, width=7)
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:  # noqa: ARG002 - for JSON
-        """The total, after one line for each lesson with the names of its first failed scenarios."""
+        """Print one line per lesson with its first failed scenarios, and then the total."""
         if self._only:
             return
         if self._failed:
@@ -89,7 +89,7 @@ class TextOutput:
         points, possible = total(marks)
         click.echo("\n" + say(Text("{points} of {possible} points", points=points, possible=possible)))
         if self._course.mark(marks) != (points, possible):
-            click.echo(say(Text("Mark: {0} of {1}", *self._course.mark(marks))))
+            click.echo(say(Text("Grade: {0} of {1}", *self._course.mark(marks))))
 
 
 class JsonOutput:
@@ -102,7 +102,7 @@ class JsonOutput:
         """Print nothing yet."""
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:
-        """The results end with the first failure."""
+        """Print the report. The list of results stops at the first failure."""
         failed = next((number for number, each in enumerate(results, 1) if each.failure), None)
         shown: Sequence[object] = results[:failed]
         if list(self._course.lessons) == [SERVICE_LESSON]:
@@ -125,7 +125,7 @@ Output = TextOutput | JsonOutput
 
 
 def _as_released(results: Sequence[Result]) -> list[dict[str, object]]:
-    """All results of lesson 8, also with the fields that they had in version 0.2.0: those of a failure."""
+    """All lesson 8 results, with the failure fields also at the top level, as in version 0.2.0."""
     rules = {each.name: Failure(problem="", rule=each.rule, hint=each.hint) for each in SERVICE_LESSON.scenarios()}
     as_dict = msgspec.structs.asdict
     return [{**as_dict(each.failure or rules[each.scenario]), **as_dict(each)} for each in results]
@@ -140,7 +140,7 @@ def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: s
         _paragraph(Text("Rule"), say(failure.rule))
     _paragraph(Text("Problem"), say(failure.problem))
     if failure.line:
-        called = "".join("\n" + say(Text("called by {0}", caller)) for caller in failure.callers)
+        called = "".join("\n" + say(Text("called from {0}", caller)) for caller in failure.callers)
         _paragraph(Text("Your code"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
     if failure.events:
         _paragraph(Text("Events"), "\n".join(map(say, failure.events)))
@@ -162,7 +162,7 @@ def _show_printed(result: Result) -> None:
 
 
 def _paragraph(title: str, text: str, width: int = TITLE_WIDTH) -> None:
-    """A title, and its text with a hanging indent."""
+    """Print a title and its text with a hanging indent."""
     lines = [wrapped for line in text.splitlines() for wrapped in _wrap(line, WIDTH - width - 3)]
     for number, line in enumerate(lines):
         click.echo(f"  {click.style((say(title) if number == 0 else '').ljust(width), bold=True)} {line}")
@@ -174,7 +174,7 @@ def _wrap(line: str, width: int) -> list[str]:
 
 
 def _continued(command: str) -> str:
-    """The command, on two lines if it is long. A shell accepts them as one."""
+    """Split a long command across two lines with a shell line continuation."""
     indent = " " * (TITLE_WIDTH + 3)
     first, option, rest = command.rpartition(" --lesson")
     return command if len(indent + command) <= WIDTH else f"{first} \\\n{indent} {option}{rest}"

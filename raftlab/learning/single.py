@@ -29,7 +29,7 @@ def grade_single(
 ) -> bool:
     """Run the scenarios, and print the results. Raises RaftLabError if the submission cannot run.
 
-    For a platform, write them to its file instead, whatever they are. Otherwise, return whether all scenarios passed.
+    With a platform, write the results to its file and return True. Otherwise, return whether all scenarios passed.
     """
     results: list[Result] = []
     problem = ""
@@ -44,7 +44,7 @@ def grade_single(
                     results.append(result)
                     output.show(result, shown)
         except RaftLabError as error:
-            is_solution = file is not None and defines_make(file)  # of the MIT lab, which is always a folder
+            is_solution = file is not None and defines_make(file)  # an MIT solution is always a folder
             if not platform and not is_solution and (submission.is_dir() or is_archive(submission)):
                 raise SettingsError(f"{error} To grade the submissions in it, add: --table marks.csv") from error
             if not platform:
@@ -63,9 +63,9 @@ def grade_single(
 
 @contextlib.contextmanager
 def _found(submission: Path, lessons: Sequence[Lesson], *, as_handed_in: bool) -> Iterator[tuple[Path, Path]]:
-    """The file that counts, and its name for the student.
+    """Yield the file to grade and the path to show to the student.
 
-    On a platform, notebooks and archives get the same points as in the table of a class.
+    On a platform, notebooks and archives score the same as they do with --table.
     """
     if not as_handed_in or not submission.is_dir():
         file = find(submission, lessons)
@@ -80,6 +80,6 @@ def _found(submission: Path, lessons: Sequence[Lesson], *, as_handed_in: bool) -
 
 
 def _summary(failure: Failure) -> str:
-    """The first broken rule, for a page that shows plain text."""
+    """The first violated rule, for a page that shows plain text."""
     place = f" Line {failure.line}: {failure.code}" if failure.line else ""
     return "\n".join(filter(None, [failure.rule, failure.problem + place]))

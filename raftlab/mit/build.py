@@ -1,7 +1,8 @@
 """Compile a solution together with one of the programs in go/.
 
 The build uses a copy in a temporary module named `lab`, so that every layout of the course looks the same to these
-programs. Edits to the copy keep the line numbers, and each file names its original for errors and stack traces.
+programs. Edits to the copy preserve line numbers, and //line directives point to the originals in errors and stack
+traces.
 """
 
 import os
@@ -20,7 +21,7 @@ from raftlab.texts import Text
 Program = Literal["server", "lessons"]
 
 GO = Path(__file__).with_name("go")
-COURSE = GO / "course"  # stand-ins for files of the course
+COURSE = GO / "course"  # stand-ins for the course's own files
 COURSE_PACKAGES = ("labrpc", "labgob", "raftapi", "tester1")
 GO_MINOR_MIN: dict[Program, int] = {"server": 21, "lessons": 25}  # testing/synctest is new in Go 1.25
 BUILD_S_MAX = 300.0  # the first build also compiles Go's standard library
@@ -45,13 +46,13 @@ def build(solution: Solution, program: Program, output: Path, environment: Mappi
         command = ["go", "build", "-mod=mod", "-trimpath", "-buildvcs=false", "-o", str(output.resolve())]
         said, code = run([*command, f"./{program}"], BUILD_S_MAX, cwd=folder, env=variables)
     if code is None:
-        said = f"the compiler has not finished within {BUILD_S_MAX:g} s."
+        said = f"the compiler timed out after {BUILD_S_MAX:g} s."
     if code != 0:
         raise SettingsError(Text("Cannot build {0}: {1}", solution.file, _with_original_paths(said, folder)))
 
 
 def _with_original_paths(said: str, folder: str) -> str:
-    """Go prints paths relative to the temporary module, and names its packages."""
+    """Rewrite Go's module-relative paths to the original files, and drop its package headers."""
     said = re.sub(r"^# .*\n", "", said, flags=re.MULTILINE)
     return re.sub(r"^\.\./[^:\n]+", lambda found: os.path.normpath(Path(folder, found[0])), said, flags=re.MULTILINE)
 
@@ -71,7 +72,7 @@ class _Module:
 
     def __init__(self, solution: Solution, root: Path, *, simulated: bool) -> None:
         self._solution, self._root, self._simulated = solution, root, simulated
-        self._names: dict[Path, str] = {}  # of the copied packages, by their original folder
+        self._names: dict[Path, str] = {}  # names of the copied packages, by original folder
         self._has_dependencies = self._has_persister = False
 
     def write(self) -> None:
@@ -82,7 +83,7 @@ class _Module:
         self._write_go_mod()
 
     def _write_go_mod(self) -> None:
-        """Keep the solution's language version, which decides the scope of loop variables."""
+        """Keep the solution's language version, which determines the scope of loop variables."""
         go_mod = self._solution.go_mod
         original = read_go(go_mod) if go_mod else ""
         found = GO_VERSION.search(original)
@@ -129,7 +130,7 @@ class _Module:
         )
 
     def _provide(self, import_path: str, importer: Path) -> str:
-        """Copy the package unless it is Go's or a dependency. Returns its new import path."""
+        """Copy the package unless it is in the standard library or a dependency. Returns its new import path."""
         if import_path == "sync" and self._simulated:
             return "lab/simsync"
         folder = self._solution.package_folder(import_path, importer)

@@ -1,4 +1,4 @@
-"""Find a solution: the Go package with the lab's function Make."""
+"""Find a solution: the Go package that defines the lab's Make function."""
 
 import os
 import re
@@ -13,14 +13,14 @@ from raftlab.texts import Text
 MAKE = re.compile(rb"^func Make\([^)]*labrpc\.ClientEnd", re.MULTILINE)
 SENDS_SNAPSHOT = re.compile(rb"^(?!\s*//).*\bSnapshotValid\b.*[:=]\s*true", re.MULTILINE)
 MODULE = re.compile(r"^module\s+\"?([^\s\"]+)", re.MULTILINE)
-DEPTH_MAX = 4  # of the package below the given folder, as in repository/labs/src/raft1
-# The course's tester is part of the package. A student may use these file names too, so the content decides.
+DEPTH_MAX = 4  # depth of the package below the given folder, as in repository/labs/src/raft1
+# The course's tester is part of the package. A student may use these file names too, so check the contents.
 TESTER_FILES = ("config.go", "test.go", "server.go", "proxy.go")
 TESTER = re.compile(rb"\*testing\.T\b|^type (rfsrv|Rfproxy) struct", re.MULTILINE)
 
 
 class Solution(msgspec.Struct, frozen=True):
-    """`file` has the function Make."""
+    """A solution. `file` defines the Make function."""
 
     file: Path
 
@@ -30,7 +30,7 @@ class Solution(msgspec.Struct, frozen=True):
 
     @property
     def go_mod(self) -> Path | None:
-        """None for the labs before 2021, and for a package that was handed in alone."""
+        """None for the labs before 2021, and for a package that was submitted on its own."""
         return next(filter(Path.is_file, (above / "go.mod" for above in (self.folder, *self.folder.parents))), None)
 
     @property
@@ -75,7 +75,9 @@ def find_solution(path: Path) -> Solution | None:
     else:
         found = list(_solutions(path, DEPTH_MAX)) if path.is_dir() else []
     if len(found) > 1:
-        problem = Text("{0} has several solutions of the MIT lab: {1}. Name one.", path, ", ".join(map(str, found)))
+        problem = Text(
+            "{0} contains several MIT lab solutions: {1}. Specify one of them.", path, ", ".join(map(str, found))
+        )
         raise SettingsError(problem)
     return Solution(found[0]) if found else None
 
@@ -87,8 +89,8 @@ def require_solution(path: Path) -> Solution:
     if not path.exists():
         raise SettingsError(f"Cannot read {path}: no such file or folder.")
     raise SettingsError(
-        f"{path} has no solution of the MIT lab: no Go file defines `func Make(peers []*labrpc.ClientEnd, …)`. "
-        "Name the folder with raft.go."
+        f"{path} contains no MIT lab solution: no Go file defines `func Make(peers []*labrpc.ClientEnd, …)`. "
+        "Specify the folder that contains raft.go."
     )
 
 

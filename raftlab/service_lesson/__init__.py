@@ -1,6 +1,6 @@
-"""Lesson 8: write the service above Raft. Each server has one, and gives it the committed entries in order.
+"""Lesson 8: write the service on top of Raft. Each server passes its committed entries to its own instance, in order.
 
-A client sends a request again if it gets no response in time. The log can then hold the request twice.
+A client retries a request that times out, so the same request can appear in the log twice.
 """
 
 from typing import Protocol
@@ -9,33 +9,33 @@ import msgspec
 
 
 class Request(msgspec.Struct, frozen=True):
-    """A command of a client. `number` counts its requests; a repeated request has the same number."""
+    """A client command. `number` is the client's sequence number, which stays the same on a retry."""
 
     client: str
     number: int
-    op: str  # put: set the value of the key; append: add to its end
+    op: str  # put: set the key's value; append: add to the end of it
     key: str
     value: str
 
 
 class Node(Protocol):
-    """What the node does for your class."""
+    """The node methods that your class can call."""
 
     def answer(self, read: int, value: str) -> None:
         """Respond to a read."""
 
 
 class Service(Protocol):
-    """What the node calls."""
+    """The interface that your class implements."""
 
     def __init__(self, node: Node, snapshot: str = "") -> None:
-        """Start without data, or with that of a snapshot."""
+        """Start empty, or restore the state from a snapshot."""
 
     def apply(self, index: int, request: Request) -> str:
-        """Execute a committed entry. Returns the response for its client: the value of the key afterwards."""
+        """Execute a committed entry. Return the response for its client, which is the key's new value."""
 
     def read(self, read: int, key: str, read_index: int) -> None:
-        """A client reads a key. Call node.answer when the entries up to `read_index` are applied (§8)."""
+        """Handle a read. Call node.answer once the entries up to `read_index` have been applied (§8)."""
 
     def snapshot(self) -> str:
-        """Return all that another server needs to continue from here (§7)."""
+        """Return all the state that another server needs to resume from here (§7)."""

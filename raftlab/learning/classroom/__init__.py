@@ -1,1 +1,1 @@
-"""Administer a class: course files, submissions, the table of marks and learning platforms."""
+"""Administer a class: course files, submissions, the grade table and LMS integration."""

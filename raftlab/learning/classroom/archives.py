@@ -1,4 +1,4 @@
-"""Unpack archives of people whom nobody has checked: into one folder only, and neither too large nor too many files."""
+"""Unpack untrusted archives safely: confined to one folder, with limits on size and file count."""
 
 import contextlib
 import os
@@ -17,17 +17,17 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.runtime.limits import environment, limit_process
 
 SUFFIXES = (".zip", ".tar", ".tgz", ".tbz", ".txz", ".gz", ".bz2", ".xz", ".7z", ".rar")
-USELESS = {"__pycache__", "__MACOSX", "node_modules", "site-packages"}  # folders that hold no work of the student
+USELESS = {"__pycache__", "__MACOSX", "node_modules", "site-packages"}  # folders that never contain student work
 FILES_MAX = 10_000
 BYTES_MAX = 100_000_000
 NAME_BYTES_MAX = 200  # file systems allow 255
-UTF_8 = 0x800  # the flag of a name in a zip file
+UTF_8 = 0x800  # zip flag for UTF-8 file names
 CONVERTER = "bsdtar"
-CONVERTED = (b"Rar!", b"7z\xbc\xaf")  # the first bytes of archives that Python cannot read
+CONVERTED = (b"Rar!", b"7z\xbc\xaf")  # magic bytes of archive formats that Python cannot read
 
 
 class Space:
-    """What may still be written. Archives inside an archive share it."""
+    """The remaining budget of files and bytes, shared by nested archives."""
 
     def __init__(self, files: int = FILES_MAX, size_bytes: int = BYTES_MAX) -> None:
         self._files, self._bytes = files, size_bytes
@@ -36,12 +36,12 @@ class Space:
     def take(self, size_bytes: int) -> None:
         """Count one more file. Raises SettingsError."""
         if not self._files or size_bytes > self._bytes:
-            raise SettingsError(f"it has more than {self._limits}.")
+            raise SettingsError(f"it contains more than {self._limits}.")
         self._files, self._bytes = self._files - 1, self._bytes - size_bytes
 
 
 def is_archive(path: Path) -> bool:
-    """Whether the name says so. Documents and Java programs are zip files too."""
+    """Decide by file extension, because documents and Java programs are zip files too."""
     return path.suffix.lower() in SUFFIXES and path.is_file()
 
 
@@ -51,7 +51,7 @@ def is_useless(name: str) -> bool:
 
 
 def unpack(archive: Path, folder: Path, space: Space) -> None:
-    """Write the files of an archive to this folder. Raises SettingsError."""
+    """Extract an archive into this folder. Raises SettingsError."""
     try:
         for name, is_program, size_bytes, read in _files(archive):
             *folders, last = name.replace("\\", "/").split("/")
@@ -71,12 +71,12 @@ def unpack(archive: Path, folder: Path, space: Space) -> None:
         if isinstance(error, SettingsError) or (isinstance(error, OSError) and error.strerror):
             reason = str(error)
         raise SettingsError(
-            f"Cannot unpack {archive.name}: {reason} Replace it with a folder with its files."
+            f"Cannot unpack {archive.name}: {reason} Replace it with a folder that contains its files."
         ) from error
 
 
 def _shortened(name: str) -> str:
-    """A name that can be written. Platforms put the task and the student before it, and its end is the kind of file."""
+    """Shorten an overlong name, keeping the start (assignment and student) and the end (file extension)."""
     whole = os.fsencode(name)
     if len(whole) <= NAME_BYTES_MAX:
         return name
@@ -84,10 +84,10 @@ def _shortened(name: str) -> str:
 
 
 def first_names(archive: Path) -> list[str]:
-    """The names at the top of a zip file, or in the only folder there. [] for anything else."""
+    """The top-level names in a zip file, or in its only folder. Returns [] for any other file."""
     if not is_zipfile(archive):
         return []
-    with contextlib.suppress(Exception), ZipFile(archive) as packed:  # a damaged one can raise anything
+    with contextlib.suppress(Exception), ZipFile(archive) as packed:  # a damaged archive can raise anything
         paths = [_name(entry).split("/") for entry in packed.infolist()]
         if len({path[0] for path in paths}) == 1:
             paths = [path[1:] for path in paths if len(path) > 1]
@@ -96,13 +96,13 @@ def first_names(archive: Path) -> list[str]:
 
 
 def _files(archive: Path) -> Iterator[tuple[str, bool, int, Callable[[], IO[bytes]]]]:
-    """The name of each file, whether it is a program, its size, and how to read it. Links are not files."""
+    """Yield each file's name, executable bit, size and opener. Links are skipped."""
     if is_zipfile(archive):
         with ZipFile(archive) as packed:
             for entry in sorted(packed.infolist(), key=lambda entry: entry.file_size):  # sources before videos
                 if not entry.is_dir() and not stat.S_ISLNK(entry.external_attr >> 16):
                     is_program = bool(entry.external_attr >> 16 & 0o100)
-                    read = partial(packed.open, entry)  # no more than this size
+                    read = partial(packed.open, entry)  # reads no more than the declared size
                     yield _name(entry), is_program, entry.file_size, read
         return
     with archive.open("rb") as file:
@@ -115,15 +115,17 @@ def _files(archive: Path) -> Iterator[tuple[str, bool, int, Callable[[], IO[byte
 
 @contextlib.contextmanager
 def _as_tar(archive: Path) -> Iterator[tarfile.TarFile]:
-    """Let libarchive convert the archive. Only its output is used, so that all limits apply. Raises SettingsError."""
+    """Convert the archive to a tar stream with libarchive, so that our limits still apply. Raises SettingsError."""
     program = shutil.which(CONVERTER)
     if not program:
-        raise SettingsError("this form needs the program bsdtar, for example from the package libarchive-tools.")
+        raise SettingsError(
+            "this format requires bsdtar, which is in the libarchive-tools package on Debian and Ubuntu."
+        )
     command = [program, "-cf", "-", f"@{archive.resolve()}"]
     with (
         subprocess.Popen(
             command,
-            env={**environment(), "LC_ALL": "C.UTF-8"},  # otherwise, names with accents are errors
+            env={**environment(), "LC_ALL": "C.UTF-8"},  # otherwise, non-ASCII names cause errors
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
@@ -138,12 +140,12 @@ def _as_tar(archive: Path) -> Iterator[tarfile.TarFile]:
 
 def _read(tar: tarfile.TarFile, member: tarfile.TarInfo) -> IO[bytes]:
     content = tar.extractfile(member)
-    assert content is not None  # a regular file has one
+    assert content is not None  # always true for a regular file
     return content
 
 
 def _name(entry: ZipInfo) -> str:
-    """The name of the file. Without a flag, Python reads cp437, but many programs write UTF-8."""
+    """The entry's name. Python assumes cp437 unless the UTF-8 flag is set, but many programs omit that flag."""
     if not entry.flag_bits & UTF_8:
         with contextlib.suppress(UnicodeError):
             return entry.filename.encode("cp437").decode()

@@ -1,4 +1,4 @@
-"""The page beside the table of a class: the most common mistakes, and the marks."""
+"""The HTML summary written next to the grade table: the most common mistakes and the grades."""
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -29,7 +29,7 @@ def render(export: Path, rows: Sequence[Row], course: Course) -> str:
 
 
 def _mistakes(lesson: Lesson, rows: Sequence[Row]) -> Iterator[tuple[int, int, str, str]]:
-    """For each broken rule: the submissions that break it, those that attempted the lesson, its name and its text."""
+    """For each violated rule, yield the number of violations and attempts, and the scenario's name and rule."""
     prefix = f"{lesson.number}."
     attempted = [row for row in rows if row[column(lesson)] not in ("", "0") or f" {prefix}" in f" {row[BROKEN]}"]
     for scenario in lesson.scenarios():

@@ -1,4 +1,4 @@
-"""The rows of a class while it is graded."""
+"""Update the grade table while a class is being graded."""
 
 import hashlib
 import os
@@ -31,26 +31,26 @@ from raftlab.learning.lessons.syllabus import rounded
 
 
 def earlier_of(table: Path) -> Path:
-    """The table with the rows that were replaced."""
+    """The file that keeps replaced rows."""
     return table.with_name(f"{table.stem}-earlier{table.suffix}")
 
 
 def unsaved_of(table: Path) -> Path:
-    """The table with the rows of a run that could not write the other one."""
+    """The fallback file used when the table cannot be written."""
     return table.with_name(f"{table.stem}-unsaved{table.suffix}")
 
 
 def digest_of(submission: Submission, rules: str) -> str:
     """STUDENT-FILES.RULES, where `rules` identifies the grader, the course and the secret.
 
-    It begins with a letter, so that no spreadsheet takes it for a number.
+    It starts with a letter so that spreadsheets do not parse it as a number.
     """
     student = hashlib.sha256(os.fsencode(submission.id or submission.name)).hexdigest()[:12]
     return f"x{student}-{fingerprint(submission.files)}.{rules}"
 
 
 class ClassRows:
-    """Adds rows to the table, which is read again before each change, because its teacher can edit it meanwhile."""
+    """Adds rows to the table, rereading it before each change in case the teacher has edited it."""
 
     def __init__(
         self, table: Path, columns: Sequence[str], submissions: Iterable[Submission], report: Callable[[str], None]
@@ -60,7 +60,7 @@ class ClassRows:
         self._file, self._columns, self._report = table, columns, report
         self._texts = [printable(name) for each in submissions for name in (each.name, each.entry)]
         self._replaced: list[tuple[Row, Row]] = []  # each row before and after
-        self._is_reported = False  # whether the table cannot be written, and the teacher knows it
+        self._is_reported = False  # whether a write error has already been reported
         saved, unsaved = (self._read(file).rows for file in (table, unsaved_of(table)))
         self._known = {row[DIGEST]: row for row in [*unsaved, *saved] if row[DIGEST]}
 
@@ -69,12 +69,12 @@ class ClassRows:
         return digest in self._known
 
     def keep(self, submission: Submission, digest: str) -> Row:
-        """Use the row of an earlier run."""
+        """Reuse the row from an earlier run."""
         self._put(digest, submission, self._known[digest])
         return self._known[digest]
 
     def add(self, submission: Submission, row: Row) -> Row:
-        """Add a new row, and save the table, so that the next run continues from here after an interruption."""
+        """Add a row and save the table, so that an interrupted run can resume from here."""
         self._put(row[DIGEST], submission, row)
         try:
             self._save({})
@@ -85,7 +85,7 @@ class ClassRows:
         return row
 
     def finish(self, cells: Mapping[str, Row]) -> None:
-        """Save all rows, with these new cells by digest. Raises SettingsError if only another file can have them."""
+        """Save all rows with these extra cells (by digest). Raises SettingsError if the fallback file was needed."""
         for digest, row in self.by_digest.items():
             row.update(cells[digest])
         other = unsaved_of(self._file)
@@ -95,12 +95,12 @@ class ClassRows:
             unsaved = MarkTable(other, self._columns)
             unsaved.rows = list(self.by_digest.values())
             unsaved.save()
-            raise SettingsError(f"{error} Then run the command again: it takes the points from {other}.") from error
+            raise SettingsError(f"{error} Then run the command again to recover the grades from {other}.") from error
         other.unlink(missing_ok=True)
         for remark in _changes(self._replaced, earlier_of(self._file)):
             self._report(remark)
         if gone := [row[NAME] for row in table.rows if row[DIGEST] and row[DIGEST] not in self.by_digest]:
-            self._report(f"The table also has rows without a submission: {', '.join(gone)}")
+            self._report(f"The table also contains rows with no matching submission: {', '.join(gone)}")
 
     def _put(self, digest: str, submission: Submission, row: Row) -> None:
         self.by_digest[digest] = row
@@ -114,7 +114,7 @@ class ClassRows:
         replaced = []
         for digest, row in self.by_digest.items():
             submission = self._submissions[digest]
-            names = printable(submission.name), printable(submission.entry)  # in tables of all versions
+            names = printable(submission.name), printable(submission.entry)  # current and older name formats
             earlier = table.row_of(digest, names, self.by_digest.keys() - {digest})
             if earlier is None:
                 table.rows.append(row)
@@ -139,12 +139,12 @@ class ClassRows:
 
 
 def _regraded(before: Row, new: Row) -> Row:
-    """The new cells of a row. A teacher's correction stays, unless the student has handed in different work."""
+    """The regraded row. A teacher's correction is kept unless the student has submitted different work."""
     row = {**{column(each): "" for each in ALL_LESSONS if column(each) in before}, **new, NAME: before[NAME]}
     old_maximum, maximum = number(before[POSSIBLE]), number(new[POSSIBLE])
     if _has_other_scale(before, new):
         row[PREVIOUS] = text_cell(f"{before[POINTS]} of {before[POSSIBLE]}")
-    files, dot, _ = before[DIGEST].partition(".")  # older digests do not tell the files from the rules
+    files, dot, _ = before[DIGEST].partition(".")  # older digests do not separate files and rules
     is_same_work = not dot or new[DIGEST].startswith(files)
     has_same_points = all(before[name] == new[name] for name in filter(LESSON.match, new))
     if _is_corrected(before) and (is_same_work or has_same_points):
@@ -156,7 +156,7 @@ def _regraded(before: Row, new: Row) -> Row:
 
 
 def _has_other_scale(before: Row, new: Row) -> bool:
-    """Tables from before version 0.3.0 have no computed points, and they counted differently."""
+    """Tables from before version 0.3.0 have no computed points, and were scored differently."""
     return bool(before[POSSIBLE]) and (not before[COMPUTED] or number(before[POSSIBLE]) != number(new[POSSIBLE]))
 
 
@@ -167,11 +167,11 @@ def _is_corrected(row: Row) -> bool:
 
 
 def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str]:
-    """What the teacher must know about the rows that were graded again."""
+    """Messages for the teacher about regraded rows."""
     if not replaced:
         return
     if any(_has_other_scale(*each) for each in replaced):
-        yield (f'The scale has changed, so old and new points differ. The column "{PREVIOUS}" has the old ones.')
+        yield (f'The scale has changed, so old and new grades differ. The "{PREVIOUS}" column keeps the old ones.')
     changed = [
         f"{old[NAME]} had {old[POINTS]}"
         for old, new in replaced
@@ -179,4 +179,4 @@ def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str
     ]
     yield f"The replaced rows are in {earlier}." + (f" Changed points: {', '.join(changed)}." if changed else "")
     if kept := [f"{new[NAME]} {new[POINTS]} (computed: {new[COMPUTED]})" for _, new in replaced if _is_corrected(new)]:
-        yield f"Your corrections stay, converted to the current maximum. Check them: {', '.join(kept)}"
+        yield f"Your corrections were kept and scaled to the current maximum. Check them: {', '.join(kept)}"

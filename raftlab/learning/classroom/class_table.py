@@ -1,4 +1,4 @@
-"""Grade the submissions of a class: a table for a spreadsheet, and a page beside it."""
+"""Grade a whole class, producing a spreadsheet and an HTML summary."""
 
 import contextlib
 import shutil
@@ -47,21 +47,21 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES, PROGRAMS
 
 PROBLEM_CHARACTERS_MAX = 1000
-REVIEW = "Review:"  # begins the problem of a submission with scenarios that could not run
-# The code that decides the points. It can differ between two commits with the same version number.
+REVIEW = "Review:"  # prefix that flags a submission with scenarios that could not run
+# The code that determines the score. It can differ between commits with the same version number.
 GRADERS = (Path(raftlab.__file__).parent, Path(raft_zmq.__file__).parent)
 
 Report = Callable[[str], None]
-Job = tuple[Submission, str, bool]  # with its digest, and whether the table has its row already
+Job = tuple[Submission, str, bool]  # with its digest, and whether the table already has its row
 
 
 def grade_class(export: Path, table: Path, course: Course, secret: str, report: Report, jobs: int = 1) -> None:
-    """Grade all submissions in a folder or an archive. Rows of unchanged submissions stay. Raises SettingsError."""
+    """Grade all submissions in a folder or an archive. Unchanged submissions keep their rows. Raises SettingsError."""
     own = (table, page_of(table), earlier_of(table), unsaved_of(table), PROGRAMS.parent, Path(COURSE_FILE))
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
         found = read_export(export, Path(scratch), own)
         if not found.submissions:
-            raise SettingsError(f"{export} has no submissions. Expected Python files, programs or folders with them.")
+            raise SettingsError(f"{export} contains no submissions. Expected source files, programs or folders.")
         check_closed(table)
         check_target(page_of(table), class_page.TEMPLATE.read_bytes().partition(b"{{")[0], "the page of a table")
         for warning in newer_copies(table):
@@ -75,15 +75,15 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
     if count := sum(map(bool, remarks)):
         report(
             f"Submissions that are nearly identical to another one or to the public example: {count}. "
-            f'The column "{SIMILAR}" names the sources. No points were taken for it.'
+            f'The "{SIMILAR}" column lists the matches. No points were deducted.'
         )
-    if doubtful := [row[NAME] for row in rows.by_digest.values() if row[PROBLEM].startswith(REVIEW)]:
+    if to_review := [row[NAME] for row in rows.by_digest.values() if row[PROBLEM].startswith(REVIEW)]:
         report(
-            f"Review these marks: {', '.join(doubtful)}. The lessons cannot read their RPCs, so some scenarios could "
-            f'not run and earned no points. The column "{PROBLEM}" has the reason and the fix.'
+            f"Review these grades: {', '.join(to_review)}. Their RPCs were not recognized, so some scenarios could "
+            f'not run and earned no points. The "{PROBLEM}" column gives the reason and the fix.'
         )
     for reason, names in found.left_out.items():
-        report(f"Not graded, because {reason}: {', '.join(map(printable, names))}")
+        report(f"Not graded because {reason}: {', '.join(map(printable, names))}")
     write(page_of(table), class_page.render(export, list(rows.by_digest.values()), course).encode())
 
 
@@ -94,7 +94,7 @@ def page_of(table: Path) -> Path:
 def _grade_all(
     rows: ClassRows, submissions: Sequence[Submission], course: Course, secret: str, report: Report, jobs: int
 ) -> list[tuple[str, Runs]]:
-    """Add a row for each submission. Returns the digest of each one, and what is compared with the others."""
+    """Add a row for each submission. Returns each submission's digest and its token runs for the similarity check."""
     rules = fingerprint([("", folder) for folder in GRADERS], as_line(course), secret)
     todo: list[Job] = []
     for submission in submissions:
@@ -112,14 +112,14 @@ def _grade_all(
 
 
 def _tools() -> str:
-    """The end of the digest of a submission that has not run: another compiler or unpacker may change that."""
+    """A digest suffix for submissions that did not run, so that installing a compiler or bsdtar regrades them."""
     programs = filter(None, map(shutil.which, [CONVERTER, *(language.compiler for language in LANGUAGES.values())]))
     versions = [(Path(program).name, Path(program).stat().st_size) for program in programs]
     return f"{zlib.crc32(str(versions).encode()):08x}"
 
 
 def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, float]:
-    """The new row if one is needed, the runs of tokens, and the seconds that it took. It can run in a worker."""
+    """Return the new row (if needed), the token runs and the elapsed seconds. May run in a worker process."""
     submission, digest, is_known = job
     began_s = time.monotonic()
     graded = grading.grade(submission, course.lessons, secret, only_reads=is_known)
@@ -158,7 +158,7 @@ def _first_problem(results: Sequence[Result], marks: Sequence[LessonMarks], secr
 
 
 def _broken_rules(results: Sequence[Result]) -> str:
-    """After the first failure, a cluster mostly fails for the same reason, and not for the rule that it tests."""
+    """List the violated rules. Cluster failures after the first are omitted, because they usually share its cause."""
     failures = [(result, result.failure) for result in results if result.failure and result.failure.attempted]
     return " ".join(
         f"{result.lesson}.{result.scenario}"

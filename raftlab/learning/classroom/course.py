@@ -1,5 +1,6 @@
-"""The command `raftlab course`: the files for students and grading platforms, and the marks for a gradebook."""
+"""The `raftlab course` command: create files for students and autograders, and export grades to an LMS."""
 
+import hashlib
 import re
 from pathlib import Path
 
@@ -18,7 +19,7 @@ from raftlab.learning.new import SERVICE_TEMPLATE, TEMPLATE
 from raftlab.texts import Text, translate
 
 FILES = Path(__file__).with_name("course_files")
-PLACES = {  # in the folder of the course
+PLACES = {  # destinations in the course folder
     "README.md": "README.md",
     "TASK.md": "TASK.md",
     "TAREA.md": "TAREA.md",
@@ -28,9 +29,11 @@ PLACES = {  # in the folder of the course
     "gradescope/run_autograder": "gradescope/run_autograder",
     "gradescope/gitattributes": "gradescope/.gitattributes",
 }
-SECOND_README = "COURSE.md"  # in a repository that has one
+SECOND_README = "COURSE.md"  # used if the repository already has a README.md
+# SHA-256 of my_service.py as version 0.2.0 wrote it. An unedited copy contains no work, so it may be replaced.
+RELEASED_TEMPLATE = "dfee9eb78bfa978e60d72bee3469b163c8bc8314b3d3c64a0ecdf80b6cf730b0"
 SECTIONS = ("5.1, 5.2", "5.3, 5.4.1", "Figure 2", "5.4.2, Figure 8", "8", "7, Figure 13", "6", "8")
-NEW = (  # for the class
+NEW = (  # what each lesson adds to the student's class
     "`on_timer`, `on_message`",
     "`on_command`",
     "`node.save()`",
@@ -40,13 +43,13 @@ NEW = (  # for the class
     "`Configuration`",
     "`my_service.py`",
 )
-# The part of a file that depends on the course. A teacher can edit all the rest.
+# The part of a file that depends on the course. The teacher can edit everything else.
 GENERATED = re.compile(rf"^[^\n]*begin: from {re.escape(NAME)}.*?end: from {re.escape(NAME)}[^\n]*", re.M | re.S)
 
 
 @click.group()
 def course() -> None:
-    """Prepare a Raft course, and return the students' marks."""
+    """Set up a Raft course and return grades to students."""
 
 
 @course.command()
@@ -56,23 +59,23 @@ def course() -> None:
     metavar="ADDRESS",
     default="",
     show_default=False,
-    help="Address of this package for pip, such as git+https://… (default: where this copy came from).",
+    help="URL that pip can install this package from, such as git+https://… (default: where this copy came from).",
 )
-@click.option("--lesson", "lessons", metavar="LESSONS", multiple=True, help="Lessons of the course (default: 1-7).")
-@click.option("--maximum", type=float, metavar="MARK", help="Best mark (default: the sum of the points).")
+@click.option("--lesson", "lessons", metavar="LESSONS", multiple=True, help="Lessons to include (default: 1-7).")
+@click.option("--maximum", type=float, metavar="MARK", help="Maximum grade (default: the sum of the points).")
 def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | None) -> None:
-    """Write the course file, the task sheet, the template and the autograders to FOLDER, which can be a repository.
+    """Write the course file, task sheet, template and autograders to FOLDER, which may be an existing repository.
 
-    README.md there says how to use them, or COURSE.md if there is another README.md. After you edit raft-course.yaml,
-    run the command again: it updates only the parts that depend on that file.
+    Instructions are written to README.md, or to COURSE.md if a README.md already exists. After you edit
+    raft-course.yaml, rerun the command to update only the parts that depend on that file.
     """
     chosen = _course(folder, lessons, maximum)
     is_update = course_in(folder) is not None
     package = package or (_package_of(folder) if is_update else "") or address()
     if not package:
         raise SettingsError(
-            "This copy was installed from a local path, where students cannot get it. Add the address for pip: "
-            "--package git+https://…"
+            "This copy was installed from a local path that students cannot access. Specify a URL for pip: --package "
+            "git+https://…"
         )
     contents = _contents(chosen, package)
     readme = "README.md"
@@ -83,19 +86,21 @@ def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | N
         contents = {place: _updated(folder / place, text) for place, text in contents.items()}
     elif others := [place for place, text in contents.items() if _is_other(folder / place, text)]:
         raise SettingsError(
-            f"{folder} has other files with these names: {', '.join(others)}. Move or delete them first."
+            f"{folder} already contains files with these names: {', '.join(others)}. Move or delete them first."
         )
     else:
         contents[NAME] = as_file(chosen)
     for place, text in contents.items():
         _write(folder / place, text)
-    say(f"{'Updated' if is_update else 'Wrote'} the files of the course. Start with {folder / readme}.")
+    say(f"{'Updated' if is_update else 'Wrote'} the course files. Start with {folder / readme}.")
 
 
 def _course(folder: Path, lessons: tuple[str, ...], maximum: float | None) -> Course:
     if file := course_in(folder):
         if lessons or maximum is not None:
-            raise SettingsError(f"{file} exists already. Edit it, and run the command without --lesson and --maximum.")
+            raise SettingsError(
+                f"{file} already exists. Edit it, and rerun the command without --lesson and --maximum."
+            )
         return read_course(file)
     try:
         return CourseFile(list(lessons) or "1-7", maximum=maximum).course()
@@ -104,14 +109,14 @@ def _course(folder: Path, lessons: tuple[str, ...], maximum: float | None) -> Co
 
 
 def _package_of(folder: Path) -> str:
-    """The address for pip in the task sheet of an earlier run, or ""."""
+    """The pip URL from an existing task sheet, or ""."""
     sheet = folder / "TASK.md"
     found = re.search('pip install "(.+)"', read_text(sheet)) if sheet.is_file() else None
     return found[1] if found else ""
 
 
 def _contents(chosen: Course, package: str) -> dict[str, str]:
-    """The files of a new course, by their places."""
+    """The contents of a new course's files, by relative path."""
     texts = {
         "@PACKAGE@": package,
         "@COURSE@": as_line(chosen),
@@ -128,7 +133,7 @@ def _contents(chosen: Course, package: str) -> dict[str, str]:
 
 
 def _updated(file: Path, new: str) -> str:
-    """The file with the generated part of the new text; "" if nothing is to change. Raises SettingsError."""
+    """The file's text with its generated part refreshed, or "" if it has none. Raises SettingsError."""
     if not file.exists():
         return new
     part = GENERATED.search(new)
@@ -136,7 +141,7 @@ def _updated(file: Path, new: str) -> str:
         return ""
     text, count = GENERATED.subn(lambda _: part[0], read_text(file))
     if not count:
-        raise SettingsError(f'Cannot update {file}: it lacks the line "begin: from {NAME}". Move or delete it first.')
+        raise SettingsError(f'Cannot update {file}: the line "begin: from {NAME}" is missing. Move or delete it first.')
     return text
 
 
@@ -158,23 +163,27 @@ def _write(file: Path, text: str) -> None:
     metavar="COLUMN",
     default="",
     show_default=False,
-    help="Column for the feedback (default: the platform's own).",
+    help="Column to write the feedback to (default: the LMS's feedback column).",
 )
 def grades(marks: Path, file: Path, column: str, feedback: str) -> None:
-    """Copy the marks of MARKS into COLUMN of FILE, for the import into a learning platform.
+    """Copy the grades from MARKS into COLUMN of FILE, for import into your LMS.
 
-    MARKS is the table of `raftlab grade --table`, with your corrections. FILE is the file of grades that Moodle, Canvas
-    or Blackboard exports. The result is a new file beside it, with the marks converted to the maximum that FILE states.
+    MARKS is the table written by `raftlab grade --table`, including your corrections. FILE is the gradebook exported
+    from Moodle, Canvas or Blackboard. The result is written to a new file next to it, with the grades scaled to the
+    maximum given in FILE.
     """
     filled, remarks = fill(marks, file, column, feedback)
     for remark in remarks:
         say(remark)
-    say(f"Wrote {filled}. Import it into the platform.")
+    say(f"Wrote {filled}. Import it into your LMS.")
 
 
 def _is_other(file: Path, text: str) -> bool:
-    """Whether this would replace a file that somebody has written."""
-    return file.exists() and (not file.is_file() or file.read_bytes().replace(b"\r\n", b"\n") != text.encode())
+    """Whether writing this text would overwrite someone's work."""
+    if not file.is_file():
+        return file.exists()
+    content = file.read_bytes().replace(b"\r\n", b"\n")
+    return content != text.encode() and hashlib.sha256(content).hexdigest() != RELEASED_TEMPLATE
 
 
 def _table(chosen: Course, language: str) -> str:
@@ -187,4 +196,4 @@ def _table(chosen: Course, language: str) -> str:
     for lesson, (_, share) in zip(chosen.lessons, chosen.shares(marks), strict=True):
         name, place = f"{lesson.number}. {translate(lesson.title, language)}", lesson.number - 1
         rows.append(f"| {name} | {SECTIONS[place]} | {NEW[place]} | {lesson.points} | {rounded(share)} |")
-    return "\n".join([*rows, "", translate(Text("The maximum mark is {0}.", chosen.mark(marks)[1]), language)])
+    return "\n".join([*rows, "", translate(Text("The maximum grade is {0}.", chosen.mark(marks)[1]), language)])

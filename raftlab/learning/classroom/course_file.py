@@ -1,4 +1,4 @@
-"""The course file, in which a teacher selects the lessons, their weights and the maximum mark."""
+"""The course file, in which a teacher selects the lessons, their weights and the maximum grade."""
 
 from pathlib import Path
 from typing import Annotated, Any
@@ -17,9 +17,9 @@ class CourseFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The fields of the file."""
 
     lessons: Annotated[int | str | list[int | str], msgspec.Meta(description="lessons such as 1-4 or [1, 3]")] = "1-7"
-    weights: Any = None  # `__post_init__` explains its mistakes better than msgspec would
+    weights: Any = None  # `__post_init__` gives better error messages than msgspec
     maximum: Annotated[
-        float | None, msgspec.Meta(description=f"a number such as 10 or 7.5, above 0 and up to {MARK_MAX}")
+        float | None, msgspec.Meta(description=f"a number such as 10 or 7.5, greater than 0 and at most {MARK_MAX}")
     ] = None
     language: Annotated[str | None, msgspec.Meta(description=" or ".join(LANGUAGES))] = None
 
@@ -27,13 +27,15 @@ class CourseFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         self.course()
 
     def course(self) -> Course:
-        """Raises ValueError, which begins with the name of the wrong field."""
+        """Raises ValueError with a message that starts with the invalid field's name."""
         try:
             lessons = select(self.lessons if isinstance(self.lessons, list) else [self.lessons])
         except ValueError as error:
             raise ValueError(f"lessons: {error}") from None
         if self.maximum is not None and not 0 < self.maximum <= MARK_MAX:
-            raise ValueError(f"maximum: expected a number above 0 and up to {MARK_MAX}, found {self.maximum:g}.")
+            raise ValueError(
+                f"maximum: expected a number greater than 0 and at most {MARK_MAX}, found {self.maximum:g}."
+            )
         language = (self.language or language_of_terminal()).lower()
         if language not in LANGUAGES:
             raise ValueError(f"language: expected {' or '.join(LANGUAGES)}, found {self.language}.")
@@ -51,7 +53,7 @@ def _weights(given: Any, numbers: list[int]) -> dict[int, float]:
     values = weights.values()
     if sorted(weights) != numbers or not any(values) or not all(0 <= each <= MARK_MAX for each in values):
         example = dict.fromkeys(numbers, 1)
-        raise ValueError(f"weights: expected a number for each lesson of the course, such as {example}; found {given}.")
+        raise ValueError(f"weights: expected a number for each lesson in the course, such as {example}; found {given}.")
     return weights
 
 
@@ -64,7 +66,7 @@ def read_course(file: Path | None) -> Course:
 
 
 def course_in(folder: Path) -> Path | None:
-    """The course file of this folder, if it has one."""
+    """The course file in this folder, if there is one."""
     return folder / NAME if (folder / NAME).exists() else None
 
 
@@ -79,9 +81,9 @@ def as_file(course: Course) -> str:
     weights = {lesson.number: lesson.points for lesson in course.lessons}
     maximum = f"maximum: {rounded(course.maximum)}" if course.maximum else "# maximum: 10"
     return (
-        "# After a change, update the task sheet and the autograders: raftlab course new .\n"
+        "# After editing, update the task sheet and autograders with: raftlab course new .\n"
         f"lessons: {list(weights)}\n"
         f"# weights: {weights}\n"
-        f"{maximum}  # the best mark (default: the sum of the weights)\n"
-        f"language: {course.language}  # of the feedback: {' or '.join(LANGUAGES)}\n"
+        f"{maximum}  # maximum grade (default: the sum of the weights)\n"
+        f"language: {course.language}  # feedback language: {' or '.join(LANGUAGES)}\n"
     )

@@ -1,12 +1,12 @@
-"""Turn what a learning platform exports into submissions, one for each student.
+"""Split an LMS export into submissions, one per student.
 
-| Platform | Names in its export | Known from |
+| Platform | Names in its export | Source |
 |---|---|---|
 | Moodle | `Ana García_48213_assignsubmission_file/my_raft.py`, with the number of the participant or of a group; before version 4 with `_` before the slash, or without folders | `mod/assign/classes/downloader.php` of moodle/moodle |
 | Canvas | `garciaana_LATE_55_991_my_raft.py`: user and file. A file that replaced another one is `my_raft-1.py` | `lib/content_zipper.rb` of instructure/canvas-lms |
-| Blackboard | `Task_ana_attempt_2026-01-31-10-00-00_my_raft.py`, and without the last name a text about the attempt | the README of kwurst/bb-file-cleanup |
-| Gradescope | `submission_311/my_raft.py`; `submission_metadata.yml` has the students | `otter/grade/metadata.py` of ucbds-infra/otter-grader |
-| GitHub Classroom | `task-submissions/task-ana/my_raft.py`; `classroom_roster.csv` has the names behind the accounts | `cmd/gh-classroom/clone/student-repos` of github/gh-classroom |
+| Blackboard | `Task_ana_attempt_2026-01-31-10-00-00_my_raft.py`, plus a text file that describes the attempt, named without the last part | the README of kwurst/bb-file-cleanup |
+| Gradescope | `submission_311/my_raft.py`; `submission_metadata.yml` lists the students | `otter/grade/metadata.py` of ucbds-infra/otter-grader |
+| GitHub Classroom | `task-submissions/task-ana/my_raft.py`; `classroom_roster.csv` maps accounts to names | `cmd/gh-classroom/clone/student-repos` of github/gh-classroom |
 
 In any other folder, each file, folder or archive is a submission.
 """  # noqa: E501
@@ -28,45 +28,45 @@ from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
 from raftlab.learning.classroom.submissions import Files, has_expected_name, has_raft, is_submission
 
-FOLDERS_MAX = 3  # around all submissions
+FOLDERS_MAX = 3  # levels of wrapper folders around the submissions
 FILES_MAX = 100_000
 BYTES_MAX = 4_000_000_000
 NO_SOURCE = "they are not source files"
-EARLIER = "the student has a later attempt"
+EARLIER = "the student submitted a later attempt"
 
 MOODLE = re.compile(r"(?P<name>[^_]+)(_(?P<id>\d+))?_assignsubmission_[a-z]+(_(?P<file>.*))?")
 CANVAS = re.compile(
     r"((LATE_)?(?P<anonymous>anon_[^\W_]+)|(?P<name>\w+?)(_LATE)?_(?P<id>\d+))_((?P<number>\d+)_(?P<file>.+)|(?P<typed>(text|link)\.html))"
 )
 CANVAS_COPY = re.compile(r"-\d+(?=\.\w+$)")
-BLACKBOARD = re.compile(r"(?P<learner>.+)_[^\W\d_]+_(?P<attempt>\d{4}(-\d\d){5})(_(?P<file>.+)|\.txt)")
-BLACKBOARD_NAME = re.compile(r"[^:]+:\s*(?P<name>.+?)\s*\((?P<id>[^()]+)\)")  # begins the text about the attempt
+BLACKBOARD = re.compile(r"(?P<student>.+)_[^\W\d_]+_(?P<attempt>\d{4}(-\d\d){5})(_(?P<file>.+)|\.txt)")
+BLACKBOARD_NAME = re.compile(r"[^:]+:\s*(?P<name>.+?)\s*\((?P<id>[^()]+)\)")  # first line of the attempt's text file
 GRADESCOPE_NAMES = "submission_metadata.yml"
 GITHUB_NAMES = "classroom_roster.csv"
-DOCUMENT_MARKS = re.compile(r"^(---|\.\.\.)\s*$", re.MULTILINE)  # some exports have them between two submissions
-RUBY_TAG = re.compile(r"(?<=[:-] )!(binary|ruby/\S+)")  # for example before output that is no text
+DOCUMENT_MARKS = re.compile(r"^(---|\.\.\.)\s*$", re.MULTILINE)  # some exports have these between submissions
+RUBY_TAG = re.compile(r"(?<=[:-] )!(binary|ruby/\S+)")  # for example, before binary output
 
 
 class Submission(msgspec.Struct, frozen=True, kw_only=True):
-    """What a student has handed in."""
+    """The work submitted by one student or group."""
 
-    name: str  # of the student; if the platform names nobody, of the file or folder
-    id: str = ""  # of the student on the platform
+    name: str  # the student's name, or the file or folder name if the export has none
+    id: str = ""  # the student's ID in the LMS
     files: Files
     entry: str  # the first file or folder in the export
 
 
 class Export(msgspec.Struct):
-    """The submissions of a class, and the names of all other files by the reason why they are none."""
+    """A class's submissions, and the names of the skipped files, grouped by reason."""
 
     submissions: list[Submission]
     left_out: dict[str, list[str]]
 
 
 def read_export(export: Path, scratch: Path, own: Iterable[Path] = ()) -> Export:
-    """Find the submissions in a folder or an archive, or the one in any other file. Raises SettingsError.
+    """Find the submissions in a folder or archive. Any other file is a single submission. Raises SettingsError.
 
-    `scratch` gets the files of archives. Files of our `own` are not submissions.
+    Archives are extracted into `scratch`. The paths in `own` are our own files, and are skipped.
     """
     reader = _Reader(scratch, {path.resolve() for path in own})
     if export.is_dir() or is_archive(export) or not is_submission(export):
@@ -82,7 +82,7 @@ def read_export(export: Path, scratch: Path, own: Iterable[Path] = ()) -> Export
 
 
 def _distinguish(submission: Submission) -> Submission:
-    """Add to the name what others with the same one do not have."""
+    """Make a duplicate name unique by adding the ID or folder."""
     folder = submission.files[0][1].parent.name if submission.files else ""
     name = f"{submission.name} {submission.id}" if submission.id else f"{folder}/{submission.name}"
     return msgspec.structs.replace(submission, name=name)
@@ -97,25 +97,25 @@ class _Reader:
         self._unpacked: dict[Path, Path] = {}
 
     def read(self, folder: Path, depth: int = 0, outer: Sequence[Path] = ()) -> None:
-        """Add the submissions in this folder. `outer`: the files around it, which can have their names."""
+        """Add the submissions in this folder. `outer` lists the files in parent folders, which may include a roster."""
         entries = self._entries(folder)
-        learners = _learners(entries) or _github([*filter(Path.is_file, outer), *entries])
-        plain = [path for path in entries if path not in learners and is_submission(path)]
-        classes = [] if learners or depth == FOLDERS_MAX else self._classes(plain)
+        students = _students(entries) or _github([*filter(Path.is_file, outer), *entries])
+        plain = [path for path in entries if path not in students and is_submission(path)]
+        classes = [] if students or depth == FOLDERS_MAX else self._classes(plain)
         for path in classes:
             self.read(self.inside(path), depth + 1, [*outer, *entries])
         single = [path for path in plain if path not in classes]
-        self._add(learners)
+        self._add(students)
         self.add_single(single)
-        used = {*learners, *plain, folder / GRADESCOPE_NAMES, folder / GITHUB_NAMES}
+        used = {*students, *plain, folder / GRADESCOPE_NAMES, folder / GITHUB_NAMES}
         self.left_out[NO_SOURCE] += [path.name for path in entries if path not in used]
 
     def add_single(self, paths: Iterable[Path]) -> None:
         """Add each of these files and folders as a submission."""
-        self._add({path: _Part(learner=path.name, name=_text(path), file=_file_name(path)) for path in paths})
+        self._add({path: _Part(student=path.name, name=_text(path), file=_file_name(path)) for path in paths})
 
     def inside(self, path: Path) -> Path:
-        """This folder, or the one with the files of this archive. Raises SettingsError."""
+        """Return a folder as is, or extract an archive and return its folder. Raises SettingsError."""
         if path.is_dir():
             return path
         if path not in self._unpacked:
@@ -130,16 +130,16 @@ class _Reader:
         return [path for path in entries if path.resolve() not in self._own]
 
     def _classes(self, paths: list[Path]) -> list[Path]:
-        """The exports of platforms among these files and folders, or the folders around all submissions."""
+        """The LMS exports among these paths, or the wrapper folders that contain the submissions."""
         try:
             exports = [path for path in paths if self._is_export(path)]
             return exports or (paths if all(self._is_class(path, len(paths)) for path in paths) else [])
         except OSError:
-            return []  # the row of the one that cannot be read says why
+            return []  # the error is reported in that submission's row
 
     def _is_export(self, path: Path) -> bool:
         if path.is_dir():
-            return bool(_learners(self._entries(path)))
+            return bool(_students(self._entries(path)))
         names = archives.first_names(path) if is_archive(path) else []
         return GRADESCOPE_NAMES in names or any(
             names and 2 * sum(pattern.fullmatch(name) is not None for name in names) >= len(names)
@@ -147,25 +147,25 @@ class _Reader:
         )
 
     def _is_class(self, path: Path, of: int = 1) -> bool:
-        """Whether this holds several submissions, and is none itself. `of`: the number of such files and folders."""
+        """Whether this path contains several submissions. `of` is the number of candidate paths at its level."""
         if not path.is_dir() and not is_archive(path):
             return False
         try:
             entries = self._entries(self.inside(path))
         except SettingsError:
-            return False  # it gets a row, which says why
+            return False  # the error is reported in its row
         if len(entries) == 1 and (self._is_export(entries[0]) or self._is_class(entries[0])):
             return True
         if rafts := [each for each in entries if each.is_file() and has_raft(each)]:
             return of == 1 and len(rafts) > 1 and not any(map(has_expected_name, rafts))
         return sum(has_raft(each) if each.is_dir() else of == 1 and is_archive(each) for each in entries) > 1
 
-    def _add(self, learners: "dict[Path, _Part]") -> None:
-        """Put the files of each student together. Of several attempts, only the last one counts."""
-        by_learner = defaultdict(list)
-        for path, part in learners.items():
-            by_learner[part.learner].append((part, path))
-        for parts in by_learner.values():
+    def _add(self, students: "dict[Path, _Part]") -> None:
+        """Group the files by student, keeping only the latest attempt."""
+        by_student = defaultdict(list)
+        for path, part in students.items():
+            by_student[part.student].append((part, path))
+        for parts in by_student.values():
             last = max(part.attempt for part, _ in parts)
             files = [(part.file, path) for part, path in parts if part.attempt == last and not part.is_about]
             self.left_out[EARLIER] += [path.name for part, path in parts if part.attempt != last]
@@ -173,36 +173,36 @@ class _Reader:
             self.found.append(Submission(name=first.name, id=first.id, files=files, entry=path.name))
 
 
-# -- what the names say ------------------------------------------------------------------------------------------------
+# -- parsing file names ------------------------------------------------------------------------------------------------
 
 
 class _Part(msgspec.Struct, frozen=True, kw_only=True):
-    """One file or folder of a student."""
+    """One file or folder in a student's submission."""
 
-    learner: str  # the same for all parts of a submission
+    student: str  # the same for all parts of a submission
     name: str
     id: str = ""
     file: str = ""  # its name on the student's machine; "" for a folder
-    number: str = ""  # of the file on the platform
+    number: str = ""  # the file's ID in the LMS
     attempt: str = ""
-    is_about: bool = False  # whether the platform wrote it
+    is_about: bool = False  # whether it is metadata generated by the LMS
 
 
-def _learners(entries: Sequence[Path]) -> dict[Path, _Part]:
-    """The parts of submissions, if the export is of a known platform."""
+def _students(entries: Sequence[Path]) -> dict[Path, _Part]:
+    """The parts of submissions, if the export comes from a known LMS."""
     for read in (_gradescope, _github):
         if found := read(entries):
             return found
     for read_name in (_moodle, _blackboard, _canvas):
         parts = {path: part for path in entries if (part := read_name(path))}
         parts = _of_canvas(parts) if read_name is _canvas else parts
-        if 2 * len(parts) >= max(len(entries), 1):  # a single name can look like it by accident
+        if 2 * len(parts) >= max(len(entries), 1):  # a single name could match by accident
             return parts
     return {}
 
 
 def _text(path: Path) -> str:
-    """The name as others write it. macOS takes accents apart."""
+    """The file name in NFC, because macOS decomposes accented letters."""
     return unicodedata.normalize("NFC", path.name)
 
 
@@ -216,7 +216,7 @@ def _moodle(path: Path) -> _Part | None:
         return None
     number = match["id"] or ""
     return _Part(
-        learner=f"{match['name']}_{number}", name=match["name"], id=number, file=match["file"] or _file_name(path)
+        student=f"{match['name']}_{number}", name=match["name"], id=number, file=match["file"] or _file_name(path)
     )
 
 
@@ -226,18 +226,18 @@ def _canvas(path: Path) -> _Part | None:
         return None
     name = match["name"] or match["anonymous"]
     file, number = match["typed"] or match["file"], match["number"] or path.name
-    return _Part(learner=f"{name}_{match['id']}", name=name, id=match["id"] or "", file=file, number=number)
+    return _Part(student=f"{name}_{match['id']}", name=name, id=match["id"] or "", file=file, number=number)
 
 
 def _of_canvas(parts: dict[Path, _Part]) -> dict[Path, _Part]:
-    """Give back the names that Canvas has changed. {} for names that only look like its own: lab_3_2026_ana.py."""
-    repeated = len(parts) - len({part.number for part in parts.values()})  # a few can be copies of the teacher
-    if 2 * repeated >= len({part.learner for part in parts.values()}):
+    """Undo Canvas's renaming. Returns {} for names that only resemble its format, such as lab_3_2026_ana.py."""
+    repeated = len(parts) - len({part.number for part in parts.values()})  # a few may be the teacher's copies
+    if 2 * repeated >= len({part.student for part in parts.values()}):
         return {}
     first = {path: CANVAS_COPY.sub("", part.file) for path, part in parts.items()}  # my_raft-1.py replaced my_raft.py
-    times = Counter((parts[path].learner, name) for path, name in first.items())
+    times = Counter((parts[path].student, name) for path, name in first.items())
     return {
-        path: msgspec.structs.replace(part, file=first[path]) if times[part.learner, first[path]] == 1 else part
+        path: msgspec.structs.replace(part, file=first[path]) if times[part.student, first[path]] == 1 else part
         for path, part in parts.items()
     }
 
@@ -246,35 +246,35 @@ def _blackboard(path: Path) -> _Part | None:
     match = BLACKBOARD.fullmatch(_text(path))
     if not match or path.is_dir():
         return None
-    part = _Part(learner=match["learner"], name=match["learner"].rpartition("_")[2], attempt=match["attempt"])
+    part = _Part(student=match["student"], name=match["student"].rpartition("_")[2], attempt=match["attempt"])
     if match["file"]:
         return msgspec.structs.replace(part, file=match["file"])
-    # It comes before the files of the attempt, so its name counts.
-    learner = BLACKBOARD_NAME.match(path.read_text(encoding="utf-8-sig", errors="replace"))
-    named = {"name": learner["name"], "id": learner["id"]} if learner else {}
+    # This file sorts before the attempt's other files, so the name found here is used.
+    student = BLACKBOARD_NAME.match(path.read_text(encoding="utf-8-sig", errors="replace"))
+    named = {"name": student["name"], "id": student["id"]} if student else {}
     return msgspec.structs.replace(part, is_about=True, **named)
 
 
-class _Learner(msgspec.Struct, rename=lambda name: f":{name}"):
-    """Ruby writes its names with a colon."""
+class _Submitter(msgspec.Struct, rename=lambda name: f":{name}"):
+    """A Gradescope submitter. The keys are Ruby symbols, so they start with a colon."""
 
     name: Any = ""
     sid: Any = ""
     email: Any = ""
 
 
-class _Learners(msgspec.Struct):
-    learners: list[_Learner] = msgspec.field(name=":submitters", default=[])
+class _Submitters(msgspec.Struct):
+    students: list[_Submitter] = msgspec.field(name=":submitters", default=[])
 
 
 def _gradescope(entries: Sequence[Path]) -> dict[Path, _Part]:
-    """The folders that the metadata names, with all members of a group."""
+    """The folders listed in the metadata, each with all members of its group."""
     file = next((path for path in entries if path.name == GRADESCOPE_NAMES), None)
     if not file:
         return {}
     try:
         text = RUBY_TAG.sub("", DOCUMENT_MARKS.sub("", read_text(file)))
-        known = msgspec.yaml.decode(text, type=dict[str, _Learners])
+        known = msgspec.yaml.decode(text, type=dict[str, _Submitters])
     except Exception as error:  # the YAML library raises errors of many types
         problem = " ".join(str(error).split())
         raise SettingsError(
@@ -282,18 +282,18 @@ def _gradescope(entries: Sequence[Path]) -> dict[Path, _Part]:
         ) from error
     parts = {}
     for path in entries:
-        if people := known[path.name].learners if path.name in known else ():
+        if people := known[path.name].students if path.name in known else ():
             parts[path] = _of_group(path, {str(one.sid or one.email): str(one.name or one.email) for one in people})
     return parts
 
 
 def _of_group(path: Path, names: dict[str, str]) -> _Part:
     """The submission of the students with these IDs and names."""
-    return _Part(learner=path.name, name=", ".join(names.values()), id=", ".join(names), file=_file_name(path))
+    return _Part(student=path.name, name=", ".join(names.values()), id=", ".join(names), file=_file_name(path))
 
 
 def _github(entries: Sequence[Path]) -> dict[Path, _Part]:
-    """The repositories of the students in a roster. Their names end with the account, or with the group."""
+    """The repositories of the students in a roster. Each name ends in the account or group name."""
     owners: defaultdict[str, dict[str, str]] = defaultdict(dict)
     for row in (row for file in entries if file.suffix.lower() == ".csv" for row in _rows(file)):
         if account := row.get("github_username") or row.get("username"):
@@ -307,7 +307,7 @@ def _github(entries: Sequence[Path]) -> dict[Path, _Part]:
     times = Counter(tasks.values())
     return {
         path: _of_group(path, owners[found[path]])
-        for path, task in tasks.items()  # beside task-ana, task-maria-li is not the repository of li
+        for path, task in tasks.items()  # next to task-ana, task-maria-li does not belong to li
         if not any(task.startswith(f"{other}-") and times[other] >= times[task] for other in times)
     }
 

@@ -1,4 +1,4 @@
-"""The feedback for a student: one paragraph with the points of each lesson and its first failure."""
+"""The feedback for a student: one paragraph with each lesson's score and first failure."""
 
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -8,11 +8,11 @@ from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.texts import Text, translate
 
 TITLE = Text("Automated feedback:")
-PART_CHARACTERS_MAX = 500  # a student's program decides how long a problem is
+PART_CHARACTERS_MAX = 500  # the student's program controls the length of error messages
 
 
 def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], problem: str, language: str) -> str:
-    """`problem`: why the submission did not run to its end, or ""."""
+    """Build the feedback. `problem` is the reason that grading did not finish, or ""."""
     parts = [TITLE, problem]
     for each in marks if results else ():
         points = Text("Lesson {0} ({1}): {2} of {3} points", each.lesson, each.title, each.points, each.possible)
@@ -22,7 +22,7 @@ def feedback(marks: Sequence[LessonMarks], results: Sequence[Result], problem: s
 
 
 def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
-    """The sentences about the first failure of an attempted lesson, or about the one that cost most."""
+    """Describe the first safety violation in an attempted lesson, or otherwise its first failure."""
     yield marks.warning
     failed = [(each.scenario, each.failure) for each in results if each.lesson == marks.lesson and each.failure]
     if not failed or not marks.attempted:

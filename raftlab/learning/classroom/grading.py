@@ -1,4 +1,4 @@
-"""Grade one submission of a class. Whatever it contains, the others must be graded too."""
+"""Grade one submission in a class. Nothing that it contains may prevent the others from being graded."""
 
 import contextlib
 import shutil
@@ -26,20 +26,20 @@ from raftlab.texts import Text, changed, said
 
 
 class Graded(msgspec.Struct):
-    """What is known about a submission."""
+    """The outcome of grading a submission."""
 
     results: list[Result] = []
     problem: str = ""  # why some scenarios have no result
-    runs: Runs = frozenset()  # of its sources, for the comparison with others
+    runs: Runs = frozenset()  # token runs for the similarity check
 
 
 def by_file(lessons: Sequence[Lesson]) -> list[list[Lesson]]:
-    """The lessons for the Raft, and those for the service, which is another file."""
+    """Split the lessons into those for the Raft file and those for the service file."""
     return [list(some) for _, some in groupby(lessons, key=lambda lesson: lesson.kind)]
 
 
 def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -> Path:
-    """The file that these lessons grade. `missing`: why the folder lacks files. Raises SettingsError."""
+    """The file that these lessons grade. `missing` explains any files that were left out. Raises SettingsError."""
     try:
         return find_service(folder) if lessons[0].kind == SERVICE else find_raft(folder)
     except SettingsError as error:
@@ -47,7 +47,7 @@ def find(folder: Path, lessons: Sequence[Lesson], missing: Sequence[str] = ()) -
 
 
 def grade(submission: Submission, lessons: Sequence[Lesson], secret: str, *, only_reads: bool = False) -> Graded:
-    """Run the lessons. `only_reads`: only read the sources."""
+    """Run the lessons or, with `only_reads`, just read the sources."""
     graded = Graded()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         with _noting_problem(graded), _limit_time(SUBMISSION_S_MAX):
@@ -71,7 +71,7 @@ def _sources(file: Path) -> list[Path]:
 
 
 def run(file: Path, lessons: Sequence[Lesson], secret: str) -> Iterator[Result]:
-    """Run the lessons in a folder of their own, and delete the build afterwards."""
+    """Run the lessons in a scratch folder, and delete the build afterwards."""
     program = file if defines_make(file) else built(file)
     try:
         with (
@@ -95,7 +95,7 @@ def _noting_problem(graded: Graded) -> Iterator[None]:
 
 
 class TooLongError(BaseException):
-    """A submission takes too long. Nothing that handles the errors of students may catch it."""
+    """A submission timed out. This is a BaseException so that handlers for student errors do not catch it."""
 
 
 @contextlib.contextmanager

@@ -1,4 +1,4 @@
-"""The table with the marks of a class, which its teacher can edit in a spreadsheet program."""
+"""The grade table for a class, which the teacher can edit in a spreadsheet program."""
 
 import os
 import re
@@ -12,14 +12,14 @@ from raftlab.learning.lessons.grade import Lesson
 
 NAME, POINTS, POSSIBLE, DIGEST, ID = "submission", "points", "possible", "digest", "id"
 PROBLEM, BROKEN = "first problem", "broken rules"
-# Older tables lack these columns, so their names must not be ones that a teacher has chosen for other purposes.
+# Older tables lack these columns, so their names must be unlikely to clash with a teacher's own columns.
 COMPUTED, SIMILAR, FEEDBACK, PREVIOUS = "computed points", "similar to", "automated feedback", "previous scale"
-HEADER = (NAME, POINTS, DIGEST)  # a teacher can delete one of them
-FORMULA = ("=", "+", "-", "@", "\t", "\r")  # a spreadsheet calculates a cell that begins with one of them
+HEADER = (NAME, POINTS, DIGEST)  # any two identify the header row
+FORMULA = ("=", "+", "-", "@", "\t", "\r")  # spreadsheets treat cells that start with these as formulas
 LESSON = re.compile(r"(\d+)\. ")
 NUMBER = re.compile(r"[0-9]{1,9}([.,][0-9]+)?")
-NUMBER_OR_DATE = re.compile(r"[\d\s.,/:+eE-]*\d[\d\s.,/:+eE-]*")  # spreadsheets change such a name
-# To a number, a date such as 1-Mar, or ### in a narrow column.
+NUMBER_OR_DATE = re.compile(r"[\d\s.,/:+eE-]*\d[\d\s.,/:+eE-]*")  # spreadsheets reformat these
+# What such a name becomes: a number, a date such as 1-Mar, or ### in a narrow column.
 CHANGED_NAME = re.compile(r"(?=.*[\d#])[\d\s.,/:+#-]*([^\W\d]{1,9}\.?)?[\d\s.,/:+#-]*")
 
 Row = dict[str, str]
@@ -40,12 +40,12 @@ def number(cell: str) -> float | None:
 
 
 class MarkTable:
-    """Our columns, those of the teacher, and whatever is above them. Rows and columns keep their places."""
+    """Our columns, the teacher's columns and any rows above the header. Row and column order is preserved."""
 
     def __init__(
         self, file: Path, columns: Sequence[str], names: Iterable[str] = (), *, calculated: bool = False
     ) -> None:
-        """Read the file, if it exists. `names`: texts that it probably has. Raises SettingsError."""
+        """Read the file, if it exists. `names` are strings it probably contains. Raises SettingsError."""
         self._file = file
         self._sheet = read_sheet(file, HEADER, [*names, "§"], calculated=calculated)
         cells = [[_repaired(cell) for cell in row] for row in self._sheet.cells]
@@ -53,14 +53,14 @@ class MarkTable:
         starts = (place for place, row in enumerate(cells) if len(set(HEADER) & set(map(_key, row))) > 1)
         start = next(starts, None)
         if start is None and any(map(any, cells)):
-            raise SettingsError(f"{file} exists, and has other columns than a table of marks. Choose another name.")
+            raise SettingsError(f"{file} already exists and is not a grade table. Choose another name.")
         header = [] if start is None else cells[start]
-        header += [""] * (max(map(len, cells[start or 0 :]), default=0) - len(header))  # remarks without a header
+        header += [""] * (max(map(len, cells[start or 0 :]), default=0) - len(header))  # columns without a header
         lessons = {key for key in map(_key, header) if key.isdecimal()}
         if lessons and not lessons & keys.keys():
-            raise SettingsError(f"{file} exists, and has the marks of other lessons. Choose another name.")
+            raise SettingsError(f"{file} already exists and contains grades for other lessons. Choose another name.")
         self._titles = cells[: start or 0]
-        self._columns: dict[str, str] = {}  # what the header says, by our name for the column
+        self._columns: dict[str, str] = {}  # header text, by our name for the column
         for place, text in enumerate(header):
             name = keys.get(_key(text), text)
             self._columns[name if name and name not in self._columns else f"column {place + 1}"] = text
@@ -71,41 +71,41 @@ class MarkTable:
         ]
 
     def row_of(self, digest: str, names: Iterable[str], others: Container[str]) -> Row | None:
-        """The row of the same submission, or an earlier one of the same student.
+        """The row for this submission, or for an earlier submission by the same student.
 
-        `names`: those that the student has had in tables of all versions. Version 0.2.0 had digests without "-".
-        `others`: digests of the other submissions.
+        `names` lists the student's name as each version wrote it; version 0.2.0's digests contain no "-". `others`
+        holds the digests of the other submissions.
         """
-        learner, _, _ = digest.rpartition("-")
+        student, _, _ = digest.rpartition("-")
         free = [row for row in self.rows if row[DIGEST] not in others]
         return (
             next((row for row in free if row[DIGEST] == digest), None)
-            or next((row for row in free if row[DIGEST].rpartition("-")[0] == learner), None)
+            or next((row for row in free if row[DIGEST].rpartition("-")[0] == student), None)
             or next((row for row in free if "-" not in row[DIGEST] and has_name(row, names)), None)
         )
 
     def save(self) -> None:
-        """Write the file in the form that it had. Raises SettingsError."""
+        """Write the file in its original format. Raises SettingsError."""
         for row in self.rows:
             self._columns |= {column: column for column in row if column not in self._columns}
             for column in (POINTS, POSSIBLE, COMPUTED):
                 if self._sheet.has_decimal_comma and number(row[column]) is not None:
-                    row[column] = row[column].replace(".", ",")  # Excel would take 7.5 for a date
+                    row[column] = row[column].replace(".", ",")  # Excel would read 7.5 as a date
         rows = [[row.get(column, "") for column in self._columns] for row in self.rows]
         cells = [*self._titles, list(self._columns.values()), *rows]
-        if cells != self._sheet.cells:  # a workbook that we write lacks the values of its formulas
+        if cells != self._sheet.cells:  # rewriting a workbook drops its cached formula values
             write(self._file, self._sheet.encode(cells))
 
 
 def _key(text: str) -> str:
-    """What a header means: the number of a lesson, or any other text in lower case."""
+    """Normalize a header to its lesson number, or otherwise to lowercase text."""
     text = " ".join(text.split()).casefold()
     lesson = LESSON.match(text)
     return lesson[1] if lesson else text
 
 
 def _repaired(text: str) -> str:
-    """Undo what a program does that takes UTF-8 for the code page of Windows: José becomes JosÃ©."""
+    """Repair UTF-8 that was misread as Windows-1252, which turns José into JosÃ©."""
     if text.isascii():
         return text
     try:
@@ -116,18 +116,18 @@ def _repaired(text: str) -> str:
 
 
 def printable(name: str) -> str:
-    """The name of a file as text on one line. It can have bytes that are no text, and commands for a terminal."""
+    """A file name as one printable line, without undecodable bytes or terminal control characters."""
     text = os.fsencode(name).decode(errors="replace")
     return "".join(letter for letter in " ".join(text.split()) if letter.isprintable())
 
 
 def text_cell(text: str) -> str:
-    """Text that no spreadsheet calculates."""
+    """Escape text so that spreadsheets do not evaluate it as a formula."""
     return f"'{text}" if text.startswith(FORMULA) else text
 
 
 def has_name(row: Row, names: Iterable[str]) -> bool:
-    """Whether the row is that of a student with one of these names, in any form that a program gives them."""
+    """Whether the row has one of these names, allowing for reformatting by a spreadsheet."""
     cell = plain(row[NAME])
     return any(cell in (name, name.lstrip("0") if name.isdecimal() else name) for name in map(plain, names))
 
@@ -137,7 +137,7 @@ def plain(name: str) -> str:
 
 
 def restored(cell: str, name: str) -> str:
-    """The name, if a spreadsheet has changed it. What a teacher typed stays."""
+    """Restore a name that a spreadsheet has mangled, but keep a teacher's deliberate edits."""
     letters = [(one, other, unicodedata.normalize("NFD", other)[0]) for one, other in zip(cell, name, strict=False)]
     lacks_letters = len(cell) == len(name) and all(one in (other, letter, "?") for one, other, letter in letters)
     is_number = NUMBER_OR_DATE.fullmatch(name.removeprefix("'")) and CHANGED_NAME.fullmatch(cell.removeprefix("'"))

@@ -1,4 +1,4 @@
-"""Result files of grading platforms.
+"""Result files for grading platforms.
 
 Gradescope: https://gradescope-autograders.readthedocs.io/en/latest/specs/
 Classroom 50: https://github.com/foundation50/classroom50/wiki/Advanced-Autograding
@@ -30,7 +30,7 @@ class Outcome(msgspec.Struct, frozen=True):
     summary: str
 
     def lessons(self) -> Iterator[tuple[LessonMarks, tuple[float, float], str]]:
-        """Each applicable lesson, with its share of the mark and its feedback."""
+        """Each applicable lesson, with its share of the grade and its feedback."""
         for each, share in zip(self.marks, self.course.shares(self.marks), strict=True):
             remark = Text("Lesson {0}: {1}.", each.lesson, each.remark) if each.remark else ""
             failed = Text("Failed: {0}.", ", ".join(each.failed)) if each.failed and each.attempted else ""
@@ -63,7 +63,7 @@ def _gradescope(outcome: Outcome) -> dict[str, Any]:
 
 
 def _classroom50(outcome: Outcome) -> dict[str, Any]:
-    """The runner of Classroom 50 sets the variables. Its schema has only whole scores, so tests keep their points."""
+    """The runner sets these variables. The schema allows only integer scores, so tests report unweighted points."""
     points, possible = (int(each + 0.5) for each in outcome.course.mark(outcome.marks))
     graded_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     commit = _variable("COMMIT_URL")
@@ -95,7 +95,7 @@ def _classroom50(outcome: Outcome) -> dict[str, Any]:
 
 
 def _committed_at() -> str:
-    """When the submission was committed, which is the same in each run."""
+    """When the submission was committed, which is the same on every run."""
     command = ["git", "show", "--no-patch", "--format=%cd", "--date=format-local:%Y-%m-%dT%H:%M:%SZ", "HEAD"]
     try:
         done = subprocess.run(command, capture_output=True, text=True, env={**os.environ, "TZ": "UTC"})
@@ -107,7 +107,7 @@ def _committed_at() -> str:
 def _variable(name: str) -> str:
     value = os.environ.get(name, "")
     if not value:
-        raise SettingsError(f"The environment variable {name} is missing. The runner of Classroom 50 sets it.")
+        raise SettingsError(f"The environment variable {name} is not set. The Classroom 50 runner normally sets it.")
     return value
 
 

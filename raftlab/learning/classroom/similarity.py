@@ -1,6 +1,6 @@
-"""Point out submissions that are nearly identical to the public example or to each other. It changes no mark.
+"""Flag submissions that are nearly identical to the public example or to each other. Grades are not affected.
 
-A source is compared by its runs of tokens, without comments, layout, strings and the spelling of names.
+Sources are compared by runs of tokens (n-grams), ignoring comments, layout, string contents and identifier names.
 """
 
 import keyword
@@ -19,9 +19,9 @@ EXAMPLES = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[3] / "e
 PUBLIC = ("my_raft.py", "my_raft.go", "my_service.py")
 
 RUN_TOKENS = 12
-SHARE_MIN = 0.8  # of the runs of a submission that the other source has too
-RUNS_MIN = 150  # shorter solutions resemble each other without copying
-SOURCE_BYTES_MAX = 1 << 18  # that are compared
+SHARE_MIN = 0.8  # fraction of a submission's runs that must also occur in the other source
+RUNS_MIN = 150  # shorter solutions resemble each other even without copying
+SOURCE_BYTES_MAX = 1 << 18  # longer sources are truncated
 NAMES_MAX = 3
 
 KEYWORDS = {*keyword.kwlist, "func", "fn", "let", "var", "const", "switch", "case", "match", "range", "new"}
@@ -33,7 +33,7 @@ Runs = frozenset[int]
 
 
 def runs_of(source: Path) -> Runs:
-    """The hashes of what the author has added to the template."""
+    """The hashes of the source's token runs, excluding those in the templates."""
     return _all_runs(source) - _template_runs()
 
 
@@ -52,7 +52,7 @@ def _template_runs() -> Runs:
 
 
 def similar(submissions: list[tuple[str, Runs]]) -> list[str]:
-    """For each submission, the sources that have most of it, such as "Ana (93%)", or ""."""
+    """For each submission, the sources that contain most of its code, such as "Ana (93%)", or ""."""
     examples = [("the public example", runs_of(EXAMPLES / name)) for name in PUBLIC if (EXAMPLES / name).exists()]
     sources = [*examples, *submissions]
     owners = defaultdict(list)
@@ -64,7 +64,7 @@ def similar(submissions: list[tuple[str, Runs]]) -> list[str]:
         shared = Counter(owner for run in runs for owner in owners[run] if owner != number)
         shares = {owner: count / len(runs) for owner, count in shared.items() if count >= SHARE_MIN * len(runs)}
         public = {owner: share for owner, share in shares.items() if owner < len(examples)}
-        # Two copies of the example say nothing about each other.
+        # Two copies of the example are no evidence that one student copied from the other.
         remarks.append(_remark(public or shares, sources) if len(runs) >= RUNS_MIN else "")
     return remarks
 

@@ -1,4 +1,4 @@
-"""Read and write a table in the form in which a spreadsheet program has saved it."""
+"""Read and write tables, preserving the format in which a spreadsheet program saved them."""
 
 import contextlib
 import csv
@@ -19,15 +19,15 @@ from raft_zmq.text_file import HEAD_BYTES, encoding_of
 
 DELIMITERS = ",;\t|"
 BYTE_ORDER_MARK = b"\xef\xbb\xbf"
-# Excel saves a CSV file in the code page of its Windows or Mac, and does not say in which one.
+# Excel saves CSV files in the system's code page, and does not record which one it used.
 CODE_PAGES = (
     *("cp1252", "cp1250", "cp1251", "cp1253", "cp1254", "cp1255", "cp1256", "cp1257", "cp1258", "cp874"),
     *("cp932", "cp936", "cp949", "cp950", "mac_roman", "mac_latin2", "cp437", "cp850", "latin-1"),
 )
-STRAY = re.compile("[\udc80-\udcff]")  # what Python makes of a byte that is not UTF-8
+STRAY = re.compile("[\udc80-\udcff]")  # surrogate escapes for bytes that are not valid UTF-8
 INNER_SYMBOL = re.compile(r"[^\W\d][^\w\x00-\x7f\u2019\u3000-\u303f\uff00-\uff20]+[^\W\d]")  # but no apostrophe
 ACCENTS = re.compile("[\xc0-\u024f]{4}")
-LOCKS = (".~lock.{}#", "~${}")  # of LibreOffice and Excel
+LOCKS = (".~lock.{}#", "~${}")  # lock files of LibreOffice and Excel
 PLAIN_NUMBER = re.compile(r"(0|[1-9][0-9]{0,11})(\.[0-9]?[1-9])?")
 EXCEL = ".xlsx"
 
@@ -37,10 +37,10 @@ Cells = list[list[str]]
 def read_sheet(
     file: Path, header: Iterable[str], names: Iterable[str], *, calculated: bool = False
 ) -> "TextSheet | ExcelSheet":
-    """Read a table, which can be missing. Raises SettingsError.
+    """Read a table, which need not exist yet. Raises SettingsError.
 
-    `header`: words that most headers have, in lower case. `names`: texts that the table probably has.
-    `calculated`: with the values of formulas, as far as the file has them.
+    `header` lists lowercase words expected in the header row, and `names` lists strings that the table probably
+    contains. With `calculated`, formulas are replaced by their cached values where available.
     """
     suffix = file.suffix.lower()
     try:
@@ -54,14 +54,14 @@ def read_sheet(
     except Exception as error:  # a damaged file can raise anything
         reason = str(error) if isinstance(error, SettingsError) else f"it is not a table ({error})."
         raise SettingsError(f"Cannot read {file}: {reason} Choose another name, or save the table again.") from error
-    raise SettingsError(f"{file}: expected a name that ends with .csv or {EXCEL}. Save the table in such a file.")
+    raise SettingsError(f"{file}: expected a .csv or {EXCEL} file. Save the table in one of these formats.")
 
 
 def newer_copies(file: Path) -> list[str]:
-    """A warning for each copy in another format, which spreadsheet programs recommend when they save a table."""
+    """Warn about newer copies in other formats, which spreadsheet programs suggest when saving a CSV file."""
     copies = [file.with_suffix(suffix) for suffix in (".csv", EXCEL, ".xls", ".ods", ".numbers")]
     return [
-        f"{copy} is newer than {file}, but corrections in it do not count. Save them in {file}."
+        f"{copy} is newer than {file}, but corrections made there are ignored. Save them to {file}."
         for copy in copies
         if copy.exists() and file.exists() and copy.stat().st_mtime > file.stat().st_mtime
     ]
@@ -71,7 +71,7 @@ def check_closed(file: Path) -> None:
     """Raise SettingsError if another program has the file open, or if it cannot be written."""
     for lock in (file.with_name(name.format(file.name)) for name in LOCKS):
         if lock.exists():
-            raise SettingsError(f"{file} is open in another program. Close it there. If it is not open, delete {lock}.")
+            raise SettingsError(f"{file} is open in another program. Close it or, if it is not open, delete {lock}.")
     try:
         if file.exists():
             file.open("r+b").close()
@@ -81,23 +81,23 @@ def check_closed(file: Path) -> None:
 
 
 def write(file: Path, content: bytes) -> None:
-    """Replace the file at once, so that an interruption leaves the last one. Raises SettingsError."""
+    """Replace the file atomically, so that an interruption leaves the old version intact. Raises SettingsError."""
     try:
         with replacing(file.resolve()) as new:
             new.write_bytes(content)
-            with contextlib.suppress(OSError):  # the file is new, or its disk has no rights
+            with contextlib.suppress(OSError):  # the file is new, or its file system has no permissions
                 shutil.copymode(file, new)
     except OSError as error:
         raise SettingsError(_unwritable(file, error)) from error
 
 
 def _unwritable(file: Path, error: OSError) -> str:
-    fix = "Close it in other programs, such as Excel." if isinstance(error, PermissionError) else "Correct the path."
+    fix = "Close it in other programs, such as Excel." if isinstance(error, PermissionError) else "Check the path."
     return f"Cannot write {file}: {error.strerror}. {fix}"
 
 
 class TextSheet:
-    """A file with a delimiter between the cells."""
+    """A delimited text file, such as CSV or TSV."""
 
     def __init__(self, content: bytes, header: Sequence[str], names: Iterable[str]) -> None:
         self._encoding = encoding_of(content[:HEAD_BYTES])
@@ -118,7 +118,7 @@ class TextSheet:
         self.cells: Cells = list(csv.reader(io.StringIO(lines), delimiter=self._delimiter, skipinitialspace=True))
 
     def encode(self, cells: Cells) -> bytes:
-        """The text in the same encoding, or in UTF-8 if that one lacks a character."""
+        """Encode the cells in the original encoding, or in UTF-8 if it cannot represent them."""
         output = io.StringIO()
         csv.writer(output, delimiter=self._delimiter, lineterminator=self._line_end).writerows(cells)
         try:
@@ -128,7 +128,7 @@ class TextSheet:
 
 
 def _resembles_header(header: Sequence[str], line: str) -> tuple[int, int]:
-    """A title can have the same words, but it has fewer cells."""
+    """Score a line as a header candidate. A title row may contain the same words, but has fewer cells."""
     cells = line.split(max(DELIMITERS, key=line.count))
     return _words_in(header, line), min(3, sum(bool(cell.strip('" ')) for cell in cells))
 
@@ -142,7 +142,7 @@ def _from_windows(stray: re.Match[str]) -> str:
 
 
 def _decode(content: bytes, names: Iterable[str]) -> tuple[str, str]:
-    """The code page in which most of these names are in the text, or fewest words look garbled; and the text."""
+    """Guess the code page that yields the most known names and the fewest garbled words. Return it and the text."""
     texts = {}
     for page in CODE_PAGES:
         with contextlib.suppress(UnicodeDecodeError):
@@ -158,7 +158,7 @@ def _decode(content: bytes, names: Iterable[str]) -> tuple[str, str]:
 
 
 def _is_garbled(word: str) -> bool:
-    """Whether a word mixes scripts, has a symbol or a capital inside, or is a row of accented Latin letters."""
+    """Whether a word mixes scripts, contains a stray symbol or capital, or has a long run of accented Latin letters."""
     if word.isascii():
         return False
     if INNER_SYMBOL.search(word) or ACCENTS.search(word) or not word.isprintable():
@@ -173,12 +173,12 @@ def _script(letter: str) -> str:
 
 
 class ExcelSheet:
-    """The sheet of a workbook that has the header. Formats, formulas and other sheets stay."""
+    """The worksheet that contains the header. Formatting, formulas and other sheets are preserved."""
 
     has_decimal_comma = False
 
     def __init__(self, content: bytes, header: Sequence[str], calculated: bool) -> None:
-        from openpyxl import Workbook, load_workbook  # slow to import, and missing in a browser
+        from openpyxl import Workbook, load_workbook  # slow to import, and unavailable in the browser
 
         if not content:
             self._book = Workbook()
@@ -199,7 +199,7 @@ class ExcelSheet:
                 row[:] = [value or formula for formula, value in zip(row, texts, strict=True)]
 
     def encode(self, cells: Cells) -> bytes:
-        """The workbook. Numbers that read back the same are numbers, and all other new cells are strings."""
+        """Serialize the workbook. New cells are stored as numbers if they round-trip exactly, otherwise as strings."""
         for row, texts in enumerate(cells, 1):
             for column, text in enumerate(texts, 1):
                 cell = self._sheet.cell(row, column)

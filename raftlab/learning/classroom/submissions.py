@@ -1,4 +1,4 @@
-"""Find in a submission the file with the Raft, whatever form it has."""
+"""Find the file to grade in a submission, however it is packaged."""
 
 import contextlib
 import hashlib
@@ -17,17 +17,17 @@ from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
 from raftlab.mit.solution import defines_make
 
 SOURCES = (".py", *LANGUAGES)
-NESTED_MAX = 3  # archives inside each other
-TEST = re.compile(r"(^|/)(tests?/|test_)")  # it can repeat the class
-NOT_OWN = {"examples", "artifacts", "gradescope"}  # with our solution, copies of earlier builds, scripts of a course
+NESTED_MAX = 3  # depth of nested archives
+TEST = re.compile(r"(^|/)(tests?/|test_)")  # tests may contain a copy of the class
+NOT_OWN = {"examples", "artifacts", "gradescope"}  # our solution, old builds and course scripts
 HAS_RAFT = re.compile(rb"^[ \t]+(async[ \t]+)?def[ \t]+on_message\b", re.MULTILINE)
 HAS_SERVICE = re.compile(rb"^[ \t]+def[ \t]+apply\b", re.MULTILINE)
 SENDS = re.compile(rb"\.send\b")  # the template does not
 NOTEBOOK_COMMAND = re.compile(r"^([ \t]*)(%%?[a-z].*|!(?!=).*)$", re.MULTILINE)  # such as !pip install
-OTHER_LANGUAGE = re.compile(r"\s*%%(?!time|capture)")  # a cell with a script for a shell, for example
+OTHER_LANGUAGE = re.compile(r"\s*%%(?!time|capture)")  # for example, a shell script cell
 WRITES_FILE = re.compile(r"\s*%%(write)?file +(?P<appends>(-a|--append) +)?(.*/)?(?P<name>\w[\w.-]*) *\n")
 
-Files = Sequence[tuple[str, Path]]  # each under the name that the student gave it; a folder has the name ""
+Files = Sequence[tuple[str, Path]]  # each with its original name, or "" for a folder
 
 
 class _Cell(msgspec.Struct):
@@ -39,19 +39,19 @@ class _Notebook(msgspec.Struct):
     cells: list[_Cell]
 
 
-# -- what a student has handed in --------------------------------------------------------------------------------------
+# -- collecting the submitted files ------------------------------------------------------------------------------------
 
 
 def is_submission(path: Path) -> bool:
-    """Whether this can be all that a student has handed in."""
+    """Whether this path could be a complete submission."""
     try:
         return path.is_dir() or is_archive(path) or is_program_file(path) or source_name(path) != ""
     except OSError:
-        return True  # its row says why it cannot be read
+        return True  # the error is reported in its row
 
 
 def source_name(path: Path) -> str:
-    """The name that this source file should have, or "". Browsers, mail and Windows add .txt."""
+    """The name that this source file should have, or "". Browsers, mail clients and Windows may append .txt."""
     name = path.stem if path.suffix.lower() == ".txt" else path.name
     if Path(name).suffix.lower() in (*SOURCES, ".ipynb"):
         return name
@@ -59,7 +59,7 @@ def source_name(path: Path) -> str:
 
 
 def gather(files: Files, folder: Path) -> list[str]:
-    """Copy a submission to this folder as it was on the student's machine. Returns why parts of it are missing."""
+    """Recreate the student's original files in this folder. Returns the reasons for any files left out."""
     space = Space()
     problems = [links.strip() for _, source in files if source.is_dir() and (links := _links(source))]
     for place, path in sorted(_places(files), key=lambda each: each[1].stat().st_size):  # sources before videos
@@ -91,7 +91,7 @@ def gather(files: Files, folder: Path) -> list[str]:
 
 
 def _places(files: Files) -> Iterator[tuple[Path, Path]]:
-    """Each single file, after its place in the submission."""
+    """Yield the relative path and the source path of each file in the submission."""
     for name, source in files:
         if source.is_dir():
             yield from ((path.relative_to(source), path) for path in _files(source))
@@ -100,7 +100,7 @@ def _places(files: Files) -> Iterator[tuple[Path, Path]]:
 
 
 def _write_cells(notebook: Path) -> None:
-    """Write the files that cells write, and a script of the others, without the commands that only Jupyter knows."""
+    """Extract the %%writefile cells to files, and the other code cells to a script without Jupyter magics."""
     cells = msgspec.json.decode(notebook.read_bytes(), type=_Notebook).cells
     written: dict[str, str] = {}
     code = []
@@ -112,26 +112,26 @@ def _write_cells(notebook: Path) -> None:
             code.append(NOTEBOOK_COMMAND.sub(r"\1pass  # \2", text))
     for name, text in [*written.items(), (f"{notebook.stem}.py", "\n\n".join(code))]:
         script = notebook.with_name(name)
-        if script.exists():  # the file that the student has handed in counts
+        if script.exists():  # a submitted file takes precedence
             script = notebook.with_name(f"{notebook.name} {name}")
         script.write_text(text, encoding="utf-8")
 
 
 def fingerprint(files: Files, *context: str) -> str:
-    """A digest of all files, and of what else decides the points."""
+    """A digest of all files, and of everything else that affects the score."""
     digest = hashlib.sha256("\0".join(context).encode())
-    with contextlib.suppress(OSError):  # a file or folder that cannot be read gets a row, which says so
+    with contextlib.suppress(OSError):  # the error is reported in the submission's row
         for place, path in _places(files):
             digest.update(os.fsencode(place) + b"\0")
             digest.update(hashlib.sha256(path.read_bytes()).digest())
     return digest.hexdigest()[:16]
 
 
-# -- the file that counts ----------------------------------------------------------------------------------------------
+# -- choosing the file to grade ----------------------------------------------------------------------------------------
 
 
 def find_raft(submission: Path) -> Path:
-    """The file with the Raft. Raises SettingsError."""
+    """The file that contains the Raft implementation. Raises SettingsError."""
     if not submission.is_dir():
         return submission
     files = _own_files(submission)
@@ -145,7 +145,7 @@ def find_raft(submission: Path) -> Path:
         [path for path in files if path.suffix.lower() in LANGUAGES],
         [path for path in files if is_program_file(path)],  # after the source that it was built from
         rafts,
-        [path for path in scripts if not is_service(path)],  # the error of such a file names what it lacks
+        [path for path in scripts if not is_service(path)],  # loading these reports what is missing
     )
 
 
@@ -161,14 +161,14 @@ def has_raft(path: Path) -> bool:
 
 
 def find_service(submission: Path) -> Path:
-    """The file with the service of lesson 8. Raises SettingsError."""
+    """The file that contains the lesson 8 service. Raises SettingsError."""
     if not submission.is_dir():
         return submission
     return _choose(submission, [path for path in _own_files(submission) if is_service(path)], method="apply")
 
 
 def is_service(file: Path) -> bool:
-    """Whether the file has a service of lesson 8 and no Raft. It is not executed."""
+    """Whether the file defines a lesson 8 service but no Raft. The file is not executed."""
     if file.suffix.lower() != ".py" or not file.is_file():
         return False
     text = file.read_bytes()
@@ -176,7 +176,7 @@ def is_service(file: Path) -> bool:
 
 
 def are_services(folder: Path) -> bool:
-    """Whether the submissions have services of lesson 8, and none has a Raft in any language."""
+    """Whether the submissions contain lesson 8 services, and no Raft in any language."""
     files = list(_files(folder)) if folder.is_dir() else []
     rafts = (
         HAS_RAFT.search(path.read_bytes()) if path.suffix.lower() == ".py" else is_submission(path) for path in files
@@ -185,7 +185,7 @@ def are_services(folder: Path) -> bool:
 
 
 def _own_files(submission: Path) -> list[Path]:
-    """The files of the student, who may have worked in a copy of this project."""
+    """The student's own files, excluding ours in case the submission is a copy of this project."""
     files = list(_files(submission))
     own = [path for path in files if not NOT_OWN & set(path.relative_to(submission).parts)]
     has_work = any(source_name(path) or is_program_file(path) for path in own)
@@ -193,7 +193,7 @@ def _own_files(submission: Path) -> list[Path]:
 
 
 def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_message") -> Path:
-    """The file of the first kind that the submission has. Copies count once, and old/raft.py not beside raft.py."""
+    """Pick a file from the first nonempty group, ignoring duplicates and old/raft.py if raft.py exists."""
     found = next((kind for kind in kinds if kind), ())
     for is_better in (lambda path: not TEST.search(path.relative_to(submission).as_posix()), has_expected_name):
         found = [path for path in found if is_better(path)] or found
@@ -211,23 +211,23 @@ def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_messag
 
 
 def _links(folder: Path) -> str:
-    """A sentence about the links in this folder, which `_files` leaves out, or ""."""
+    """A sentence that lists the symlinks in this folder, which `_files` skips, or ""."""
     names = ", ".join(path.name for path in sorted(folder.iterdir()) if path.is_symlink())
-    return f" Links do not count, because they can lead to the work of others: {names}." if names else ""
+    return f" Symlinks are ignored because they could point to someone else's work: {names}." if names else ""
 
 
 def has_expected_name(path: Path) -> bool:
-    """Whether the file has the name of the template."""
+    """Whether the file has the same name as a template."""
     return path.stem in ("my_raft", "my_service")
 
 
 def _is_main(source: Path) -> bool:
-    """Whether the program starts in this file, and not in another one that imports it."""
+    """Whether this file contains the program's entry point."""
     return LANGUAGES[source.suffix.lower()].main.search(source.read_bytes()) is not None
 
 
 def _files(folder: Path) -> Iterator[Path]:
-    """All files that people may have written, in order. Links could lead out of the folder."""
+    """All files that a student may have written, sorted. Symlinks are skipped because they could escape the folder."""
     for path in sorted(folder.iterdir()):
         if is_useless(path.name) or path.is_symlink():
             continue

@@ -1,4 +1,4 @@
-"""Print for a teacher's terminal."""
+"""Word-wrapped terminal output for the teacher's commands."""
 
 import textwrap
 
@@ -8,6 +8,6 @@ WIDTH = 80
 
 
 def say(text: str) -> None:
-    """Print the text within the width, without breaking a word."""
+    """Print the text, wrapped at word boundaries."""
     for line in text.split("\n"):
         click.echo(textwrap.fill(line, WIDTH, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))

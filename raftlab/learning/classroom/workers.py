@@ -1,4 +1,4 @@
-"""Run a function for many items on several cores."""
+"""Map a function over items in parallel worker processes."""
 
 import multiprocessing
 import os
@@ -22,7 +22,7 @@ def cores() -> int:
 
 
 def in_order(function: Callable[[Item], Outcome], items: Sequence[Item], jobs: int) -> Generator[Outcome, None, None]:
-    """Yield the outcomes in the order of the items. Closing the generator ends all workers. Raises SettingsError."""
+    """Yield the results in input order. Closing the generator terminates all workers. Raises SettingsError."""
     jobs = min(jobs, len(items))
     if jobs <= 1:
         yield from map(function, items)
@@ -37,8 +37,8 @@ def in_order(function: Callable[[Item], Outcome], items: Sequence[Item], jobs: i
                 yield future.result()
         except BrokenProcessPool:
             raise SettingsError(
-                "A grading process was killed, perhaps for lack of memory. The finished rows are saved. "
-                "Run the command again with fewer --jobs."
+                "A grading process was killed, possibly because it ran out of memory. Finished rows were saved. Run "
+                "the command again with a lower --jobs."
             ) from None
         except BaseException:
             for worker in set(multiprocessing.active_children()) - others:

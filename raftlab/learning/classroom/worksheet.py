@@ -1,4 +1,4 @@
-"""The file of grades that a learning platform exports: its columns for the mark and the feedback, and its maximum."""
+"""A gradebook file exported from an LMS: its grade column, feedback column and maximum grade."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -8,7 +8,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom.mark_table import number, plain
 from raftlab.learning.classroom.spreadsheet import ExcelSheet, read_sheet, write
 
-# Of Moodle and Blackboard. Canvas has none, and an assignment there can have any name.
+# Feedback headers in Moodle and Blackboard. Canvas has none, and its assignments can have any name.
 FEEDBACK = re.compile(r"feedback comments|comentarios de retroalimentación|feedback to (learner|user|student)")
 MOODLE_MAXIMUM = re.compile(r"maximum grade|calificación máxima")
 MOODLE_PARTICIPANT = re.compile(r"\D+ \d+")
@@ -20,7 +20,7 @@ class Worksheet:
     """`people` are the rows below the header; `target` and `feedback` are positions in them."""
 
     def __init__(self, file: Path, column: str, feedback: str, names: Iterable[str]) -> None:
-        """`names`: strings that the file probably has. Raises SettingsError."""
+        """`names` are strings that the file probably contains. Raises SettingsError."""
         self._file = file
         self._sheet = read_sheet(file, [column.casefold()], [*names, column])
         width = max(map(len, self._sheet.cells), default=0)
@@ -31,11 +31,11 @@ class Worksheet:
         known = (place for place, name in enumerate(self.header) if FEEDBACK.fullmatch(plain(name)))
         self.feedback = self._place(feedback) if feedback else next(known, None)
         if self.feedback == self.target:
-            raise SettingsError(f"{file}: the column {column!r} cannot hold both the mark and the feedback.")
+            raise SettingsError(f"{file}: the column {column!r} cannot hold both the grade and the feedback.")
         self.maximum = self._maximum()
 
     def save_filled(self) -> Path:
-        """Write a copy beside the file. Platforms import a text file only if its first line is the header."""
+        """Write a copy next to the file. Title rows are dropped from text files, which must start with the header."""
         filled = self._file.with_name(f"{self._file.stem}-filled{self._file.suffix}")
         titles = self._titles if isinstance(self._sheet, ExcelSheet) else []
         write(filled, self._sheet.encode([*titles, self.header, *self.people]))
@@ -45,18 +45,18 @@ class Worksheet:
         found = _places(self.header, column)
         if len(found) != 1:
             names = ", ".join(self.header)
-            raise SettingsError(f"{self._file}: expected one column {column!r}, found {len(found)}. It has: {names}")
+            raise SettingsError(f"{self._file}: expected one column {column!r}, found {len(found)}. Columns: {names}")
         return found[0]
 
     def _maximum(self) -> float | None:
-        """The best mark on the platform, if the file states it."""
+        """The maximum grade in the LMS, if the file specifies it."""
         if found := BLACKBOARD_MAXIMUM.search(self.header[self.target]):
             return number(found[1])
         people = [row for row in self.people if any(row)]
         for row in people:
             if plain(row[0]) == CANVAS_MAXIMUM:
                 return number(row[self.target])
-        # Moodle has it in each row, in the next column.
+        # Moodle repeats it in every row, in the next column.
         after = self.target + 1
         maxima = {number(row[after]) for row in people if after < len(row)}
         is_moodle = all(MOODLE_PARTICIPANT.fullmatch(row[0].strip()) for row in people)
@@ -66,13 +66,13 @@ class Worksheet:
 
 
 def _resembles_header(row: Sequence[str], column: str) -> tuple[bool, int]:
-    """A title above the header can begin with the name of the column too, but it has fewer cells."""
+    """Score a row as a header candidate. A title row may also start with the column name, but has fewer cells."""
     cells = sum(bool(cell.strip()) for cell in row)
     return cells > 1 and bool(_places(row, column)), min(cells, 3)
 
 
 def _places(header: Sequence[str], column: str) -> list[int]:
-    """The columns with this name. Platforms add numbers to it: "Raft (12345)"."""
+    """The columns with this name. Platforms may append an ID, as in "Raft (12345)"."""
     names, wanted = [plain(name) for name in header], plain(column)
     found = [place for place, name in enumerate(names) if name == wanted]
     return found or [place for place, name in enumerate(names) if name.startswith(wanted)]

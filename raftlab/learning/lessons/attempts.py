@@ -1,6 +1,6 @@
-"""Find out whether a program has any code for a lesson. Each function looks for the least that could work.
+"""Detect whether a program attempts a lesson. Each function checks for the bare minimum of behavior.
 
-Without that code, some scenarios would still pass: the node commits an entry for each read, for example.
+This is needed because some scenarios pass without any code: for example, the node can serve reads through the log.
 """
 
 import contextlib
@@ -15,7 +15,7 @@ MEMBERS = Configuration(("n1", "n2", "n3", "n4"), b"new")
 
 
 def elects(lab: Lab) -> bool:
-    """It reacts to a vote request, or to a timeout."""
+    """Whether the program reacts to a vote request or a timeout."""
     server = lab.server()
     server.receive("n2", RequestVote(1, 0, 0))
     server.time_out()
@@ -23,7 +23,7 @@ def elects(lab: Lab) -> bool:
 
 
 def appends(lab: Lab) -> bool:
-    """It appends an entry, as a follower or as the leader."""
+    """Whether the program appends an entry, as a follower or as the leader."""
     follower = lab.server(1, term=1)
     follower.receive("n2", append(1, (1, 1), 1))
     follower.wait(REACTION_S)
@@ -33,9 +33,9 @@ def appends(lab: Lab) -> bool:
 
 
 def saves(lab: Lab) -> bool:
-    """It calls node.save."""
+    """Whether the program calls node.save."""
     server = lab.server(1, term=1)
-    with contextlib.suppress(RuleBrokenError):  # it sends what it has not saved
+    with contextlib.suppress(RuleBrokenError):  # it may send before saving
         server.receive("n2", append(1, (1, 1), 1))
     with contextlib.suppress(RuleBrokenError):
         server.receive("n2", RequestVote(2, 2, 1))
@@ -45,12 +45,12 @@ def saves(lab: Lab) -> bool:
 
 
 def commits(lab: Lab) -> bool:
-    """It commits an entry as the leader."""
+    """Whether the program commits an entry as the leader."""
     return _leader(lab).raft.commit_index > 0
 
 
 def reads(lab: Lab) -> bool:
-    """It responds to a read."""
+    """Whether the program responds to a read."""
     server = _leader(lab)
     if not hasattr(server.raft, "on_read"):
         return False
@@ -61,7 +61,7 @@ def reads(lab: Lab) -> bool:
 
 
 def compacts(lab: Lab) -> bool:
-    """It changes its log after a snapshot."""
+    """Whether the program compacts its log after a snapshot."""
     server = lab.server(1, 1, 1, term=1)
     before = list(server.raft.log)
     if hasattr(server.raft, "on_snapshot"):
@@ -70,7 +70,7 @@ def compacts(lab: Lab) -> bool:
 
 
 def reconfigures(lab: Lab) -> bool:
-    """It changes its peers, even if only after the commit or with the next configuration."""
+    """Whether the program updates its peers, even if only after the commit or with the next configuration."""
     follower = lab.server(1, term=1)
     follower.receive("n2", AppendEntries(1, 1, 1, (Entry(2, 1, MEMBERS),), 2))
     follower.receive("n2", AppendEntries(1, 2, 1, (Entry(3, 1, MEMBERS),), 3))
@@ -81,12 +81,12 @@ def reconfigures(lab: Lab) -> bool:
 
 
 def applies(lab: Lab) -> bool:
-    """The service responds to a put."""
+    """Whether the service responds to a put."""
     return bool(lab.program(None, "").apply(1, Request("c1", 1, "put", "x", "a")))
 
 
 def _leader(lab: Lab) -> Solo:
-    """A server that gets as far as it can towards a leader with a committed command."""
+    """Drive a server as far as possible toward being a leader with a committed command."""
     server = lab.server()
     with contextlib.suppress(RuleBrokenError):
         server.lead()

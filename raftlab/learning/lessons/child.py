@@ -1,4 +1,4 @@
-"""Run a student's class in processes of its own, which cannot change what the lessons find."""
+"""Run a student's class in separate processes, so that it cannot tamper with the results."""
 
 import contextlib
 import re
@@ -29,9 +29,9 @@ SOURCE_BYTES_MAX = 16 << 20
 
 @contextlib.contextmanager
 def in_child(file: Path, runs: Path | None = None, scratch: Path | None = None, kind: Kind = RAFT) -> Iterator[Examine]:
-    """Do the same as `examine` with the class in this file, whose servers run in processes of their own.
+    """Like `examine`, but run each server of the class in this file in its own process.
 
-    With a `scratch` folder, they write their files there.
+    If `scratch` is given, the servers use it as their working directory.
     """
     if solution := find_solution(file):
         with examining(solution) as examine_solution:
@@ -51,14 +51,14 @@ def _reject_maelstrom(file: Path) -> None:
 
 def _runs_as_server(file: Path, like: str) -> Text:
     return Text(
-        "{0} does not implement the interface of these lessons. Test it as a server: {1}",
+        "{0} does not implement the interface that these lessons require. Test it as a server instead: {1}",
         file,
         f"raftlab server new --like {like} {shlex.quote(str(file))}",
     )
 
 
 def check_file(file: Path, *, only_follows: bool = False) -> None:
-    """Raise SettingsError if servers with this class cannot agree on a command, and name the first missing rule."""
+    """Raise SettingsError, naming the first missing rule, if this class cannot commit a command in a cluster."""
     if find_solution(file):
         raise SettingsError(_runs_as_server(file, "mit"))
     run = replication.follower_copies_log if only_follows else _agree
@@ -70,8 +70,8 @@ def check_file(file: Path, *, only_follows: bool = False) -> None:
         results = (result for lesson in LESSONS[:2] for result in run_lesson(examine, lesson))
         failure = next((result.failure for result in results if result.failure), failure)
     place = f"Line {failure.line}: " if failure.line else ""
-    problem = f"The Raft in {file} is not complete. {place}{failure.problem}"
-    raise SettingsError(f"{problem} Write the missing rules with the help of: raftlab grade {file}")
+    problem = f"The Raft in {file} is incomplete. {place}{failure.problem}"
+    raise SettingsError(f"{problem} To see which rules are missing, run: raftlab grade {file}")
 
 
 def _agree(lab: Lab) -> None:
@@ -79,6 +79,6 @@ def _agree(lab: Lab) -> None:
 
 
 def _tolerate(run: Callable[[Lab], None], lab: Lab) -> None:
-    """Accept a class that breaks a rule on purpose: the checks of a real cluster find it."""
+    """Tolerate a class that violates a rule on purpose, so that the checks on a real cluster can catch it."""
     with contextlib.suppress(InvariantError):
         run(lab)

@@ -1,4 +1,4 @@
-"""A simulated cluster with the verbs of the MIT 6.5840 labs. All invariants of Raft are checked in every step."""
+"""A simulated cluster with the operations of the MIT 6.5840 tester. Raft's invariants are checked after every step."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -20,7 +20,7 @@ from raftlab.texts import Text
 
 ELECTION_S = 1.0  # twice the maximum election timeout: time for two elections
 LEADER_S = 10.0  # simulated time in which a majority must elect a leader …
-AGREE_S = 10.0  # … and in which a command must be committed, or at least copied to more servers
+AGREE_S = 10.0  # … and in which a command must be committed, or at least replicated to more servers
 RETRY_S = 2.0  # time after which an uncommitted command is proposed again
 REPLIES = ("AppendReply", "VoteReply", "SnapshotReply")
 MESSAGES_PER_S_MAX = 2_000  # in simulated time; the lessons need less than 1,000
@@ -32,7 +32,7 @@ class Cluster:
 
     def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:
         self.events: list[str] = []
-        self.faults: list[Fault] = []  # servers that were disconnected or crashed, in the words of docs/experiments.md
+        self.faults: list[Fault] = []  # servers that were disconnected or crashed, named as in docs/experiments.md
         self.world = World.cluster(servers, seed=seed, make_raft=make_raft, **options)
         self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
         self.rng = self.world.rng
@@ -45,7 +45,7 @@ class Cluster:
         self.world.watchers.append(self._limit_messages)
 
     def note(self, what: str) -> None:
-        """Add a line to the events of the run: the faults and commands, not the messages."""
+        """Add a line to the run's event list, which shows faults and commands but not messages."""
         self.events.append(Text("{0} s  {1}", f"{self.world.now_s:6.2f}", what))
 
     def _limit_messages(self, _server: Server) -> None:
@@ -76,7 +76,7 @@ class Cluster:
         self._cut()
 
     def connect(self, *names: str) -> None:
-        """Connect these servers again (default: all)."""
+        """Reconnect these servers (default: all)."""
         self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
         self.connected |= set(names or self.names)
         self._end("partition", names or self.names)
@@ -87,7 +87,7 @@ class Cluster:
         self.world.network.cut(split([sorted(self.connected), *alone]))
 
     def mute(self, name: str) -> None:
-        """Drop all messages from this server, which still receives those of the others."""
+        """Drop all outgoing messages from this server. Incoming messages still arrive."""
         self.note(Text("all messages from {0} are dropped", name))
         self.world.network.cut(one_way(name, self.names, deaf=False), keep_in_flight=True)
 
@@ -95,8 +95,8 @@ class Cluster:
         return self.world.servers[name].up
 
     def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
-        """Lose a tenth of the messages, and delay the others."""
-        self.note("the network loses and delays messages")
+        """Drop and delay messages (by default, 10% are dropped)."""
+        self.note("the network drops and delays messages")
         self.world.network.conditions = conditions
 
     def reliable(self) -> None:
@@ -111,7 +111,7 @@ class Cluster:
                 self.world.crash(name)
 
     def restart(self, *names: str) -> None:
-        """Start these servers again, connected."""
+        """Restart and reconnect these servers."""
         for name in names:
             self.world.restart(name)
         self._end("kill", names)
@@ -120,7 +120,7 @@ class Cluster:
     # -- elections -----------------------------------------------------------------------------------------------------
 
     def leaders(self) -> list[Server]:
-        """The connected leaders of the newest term that has one."""
+        """The connected leaders in the latest term that has a leader."""
         leaders = [server for server in self._up() if server.core.status().role.value == "leader"]
         newest = max((server.core.status().term for server in leaders), default=0)
         return [server for server in leaders if server.core.status().term == newest]
@@ -133,7 +133,7 @@ class Cluster:
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
         deadline_s = self.world.now_s + LEADER_S
-        problem = "{0} of {1} servers are connected, but did not elect a leader within {2} s."
+        problem = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         while True:
             expect(self.world.now_s < deadline_s, problem, len(self._up()), len(self.names), LEADER_S)
             terms = [server.core.status().term for server in self._up()]
@@ -146,7 +146,7 @@ class Cluster:
         return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
 
     def others(self, name: str) -> list[str]:
-        """The servers after this one, in the order of their names; the first follows the last."""
+        """The other servers in name order, starting after this one and wrapping around."""
         place = self.names.index(name)
         return self.names[place + 1 :] + self.names[:place]
 
@@ -184,10 +184,10 @@ class Cluster:
         return sum(server.replica.last_applied >= index for server in self.world.servers.values() if server.up)
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        """Propose a command until this number of servers has applied it. Returns its index."""
+        """Propose a command until this many servers have applied it. Returns its index."""
         command = command or self.command()
         missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
-        problem = "{0} servers are connected, but did not all apply a command within {1} s."
+        problem = "The {0} connected servers did not all apply a command within {1} s."
         while True:
             expect(self.world.now_s < deadline_s, problem, servers, AGREE_S)
             if self._missing() < missing:  # a leader may send one entry with each heartbeat
@@ -203,15 +203,17 @@ class Cluster:
                 self.wait(0.005)
 
     def _missing(self) -> int:
-        """How many entries of the longest log the other servers do not have."""
+        """The total number of entries by which the connected servers lag behind the longest log."""
         indexes = [server.core.log.last_index for server in self._up()]
         return sum(max(indexes) - index for index in indexes)
 
     def copied(self) -> None:
-        """Wait until all connected servers have all entries, without another command."""
+        """Wait until all connected servers have caught up, without proposing another command."""
         deadline_s = self.world.now_s + AGREE_S
         while self._missing():
-            expect(self.world.now_s < deadline_s, "A follower did not get the newest entries within {0} s.", AGREE_S)
+            expect(
+                self.world.now_s < deadline_s, "A follower did not receive the latest entries within {0} s.", AGREE_S
+            )
             self.wait(0.01)
 
     def wait_applied(self, name: str) -> None:
@@ -221,12 +223,12 @@ class Cluster:
         self.world.run(until=lambda: server.replica.last_applied >= last)
 
     def some(self, count: int, servers: int) -> None:
-        """Agree on this number of commands, one after the other."""
+        """Commit this many commands, one at a time."""
         for _ in range(count):
             self.one(servers)
 
     def finish(self) -> None:
-        """Agree on a last command, and check that each operation of the clients took effect once."""
+        """Commit a final command, and check that the client history is linearizable."""
         world = self.world
         world.clients_stopped = True
         self.one(len(self.names))
@@ -250,7 +252,7 @@ class Cluster:
         return self.names[-1]
 
     def members(self) -> list[str]:
-        """The members according to the leader; [] without one."""
+        """The members according to the leader; [] if there is no leader."""
         leader = self.world.leader()
         return [voter.node_id for voter in leader.core.status().membership.voters] if leader else []
 
@@ -261,7 +263,7 @@ class Cluster:
 
     def change(self, *names: str) -> None:
         """Add or remove one member, and wait until the change is committed."""
-        self.note(Text("change the members to {0}", ", ".join(names)))
+        self.note(Text("change the membership to {0}", ", ".join(names)))
         deadline_s = self.world.now_s + AGREE_S
         while True:
             if leader := self.world.leader():
@@ -281,9 +283,9 @@ class Cluster:
         return self.world.network.sent_bytes.total()
 
     def longest_log(self) -> int:
-        """The most entries that any server has on its disk."""
+        """The most entries that any server has on disk."""
         return max(len(server.disk.log.entries) for server in self.world.servers.values())
 
     def calls(self) -> int:
-        """Number of requests sent. The labs count a remote call and its reply as one."""
+        """Number of requests sent. The MIT labs count an RPC and its reply as one."""
         return sum(count for kind, count in self.world.network.messages.items() if kind not in REPLIES)

@@ -1,6 +1,6 @@
-"""Change the names, terms and indexes that a single server sees, so that nobody can know them before.
+"""Randomize the names, terms and indexes that a single server sees, so that they cannot be hard-coded.
 
-The server has a few more entries at the start of its log, and its terms are higher. The scenario does not notice it.
+The server sees extra entries at the start of its log, and higher terms. This is transparent to the scenario.
 """
 
 import random
@@ -12,7 +12,7 @@ from raftlab.learning.runtime.program import Channel, Response, Send, SendSnapsh
 
 ENTRIES_MAX = 40
 TERMS_MAX = 1000
-FIRST_TERM = 1  # of the additional entries
+FIRST_TERM = 1  # term of the extra entries
 
 
 class Disguise:
@@ -26,7 +26,7 @@ class Disguise:
         names = {f"n{place}": f"n{number}" for place, number in enumerate(rng.sample(range(1, 100), 9), 1)}
         self._hide = _ToServer(names, self._added, terms)
         self._reveal = _FromServer({name: known for known, name in names.items()}, -self._added, -terms)
-        self._start: Entry | None = None  # the log starts with it if it has no snapshot
+        self._start: Entry | None = None  # log[0], unless there is a snapshot
 
     def ask(self, event: dict[str, Any]) -> Response:
         event = dict(event)
@@ -70,13 +70,13 @@ class Disguise:
             kept = reveal.entries(state.log)
             state.log = [self._start, *kept] if self._start and state.log[0].index <= self._added else kept
         if state.append and state.append[0].index <= self._added and self._start:
-            state.log = [self._start]  # a wrong server has removed additional entries
+            state.log = [self._start]  # a buggy server has deleted some of the extra entries
             state.append = [entry for entry in state.append if entry.index > self._added]
         state.append = [*map(reveal.entry, state.append)]
 
 
 class _Translation:
-    """One direction. Each number grows or shrinks by the same amount, but not below 0, whatever a server sends."""
+    """One direction of the mapping. Numbers are shifted by a fixed offset and clamped at 0."""
 
     def __init__(self, names: Mapping[str, str], entries: int, terms: int) -> None:
         self._names, self._entries, self._terms = names, entries, terms
@@ -94,7 +94,7 @@ class _Translation:
         return max(0, index + self._entries)
 
     def last(self, index: int, term: int) -> tuple[int, int]:
-        """The index and term of an entry, which can be the one before the first."""
+        """Translate the index and term of an entry, which may be the sentinel."""
         raise NotImplementedError
 
     def command(self, command: bytes | Configuration) -> bytes | Configuration:
@@ -124,17 +124,17 @@ class _Translation:
 
 class _ToServer(_Translation):
     def last(self, index: int, term: int) -> tuple[int, int]:
-        """The entry before the first one is the last additional one."""
+        """The sentinel maps to the last extra entry."""
         return self.index(index), self.term(term) if index else FIRST_TERM
 
 
 class _FromServer(_Translation):
     def last(self, index: int, term: int) -> tuple[int, int]:
-        """Keep a wrong term wrong: the additional entries have the first one."""
+        """Map extra entries to the sentinel only if their term is correct, so that a wrong term stays wrong."""
         if not self.index(index) and term == (FIRST_TERM if index else 0):
             return 0, 0
         return self.index(index), self.term(term)
 
     def entries(self, entries: Iterable[Entry]) -> list[Entry]:
-        """Without the additional ones."""
+        """Translate the entries, dropping the extra ones."""
         return [self.entry(entry) for entry in entries if self.index(entry.index)]

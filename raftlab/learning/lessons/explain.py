@@ -1,4 +1,4 @@
-"""Run one scenario, and explain its failure: the rule, what happened, and the line of the student's file."""
+"""Run one scenario, and explain its failure: the rule, what happened, and the offending line."""
 
 import inspect
 import linecache
@@ -23,7 +23,7 @@ from raftlab.simulator.checker import ViolationError
 from raftlab.texts import Text, said
 
 EVENTS_MAX = 12
-HIDDEN = Text("Your class breaks this rule in a hidden scenario.")
+HIDDEN = Text("Your class violates this rule in a hidden scenario.")
 CALLERS_MAX = 3
 
 
@@ -33,15 +33,15 @@ class Failure(msgspec.Struct, kw_only=True):
     problem: str
     rule: str
     hint: str
-    file: str = ""  # that has the line, if it is not the graded one
-    line: int = 0  # of the student's file; 0 if no single line decided
-    code: str = ""  # that line
-    callers: list[str] = []  # the lines that led to it, the nearest first
-    events: list[str] = []  # the events before
-    page: str = ""  # file that shows the whole run of a cluster
-    alone: bool = False  # whether a single server failed, and not a cluster
-    invariant: str = ""  # id of the broken rule in raftlab/rules.py, if it is there
-    unsafe: bool = False  # whether it breaks a safety rule that the lesson teaches
+    file: str = ""  # the file containing the line, if it is not the graded file
+    line: int = 0  # in the student's file; 0 if no single line is responsible
+    code: str = ""  # the source of that line
+    callers: list[str] = []  # the call stack, innermost first
+    events: list[str] = []  # the events leading up to the failure
+    page: str = ""  # HTML report of the cluster's run
+    alone: bool = False  # whether a single server failed, rather than a cluster
+    invariant: str = ""  # ID of the violated rule in raftlab/rules.py, if it is listed there
+    unsafe: bool = False  # whether it violates a safety rule that the lesson teaches
     attempted: bool = True  # whether the program has any code for the lesson
 
 
@@ -53,12 +53,12 @@ class Result(msgspec.Struct, kw_only=True):
     seconds: float = 0.0
     failure: Failure | None = None
     not_applicable: str = ""  # why the scenario has neither passed nor failed
-    unreadable: bool = False  # whether the program's RPCs are that reason; only then it stays in the maximum
-    printed: list[str] = []  # the last lines that the class has printed; the first one is … if there were more
+    unreadable: bool = False  # skipped for unrecognized RPCs, so it still counts toward the maximum
+    printed: list[str] = []  # the last lines of output, starting with … if truncated
 
 
 def scenario_of(function: Callable[[Lab], None]) -> Scenario:
-    """Use the docstring of the function, and its name in the style of the MIT labs: InitialElection."""
+    """Build a scenario from a function's docstring and name it in MIT style, such as InitialElection."""
     rule, _, hint = (inspect.getdoc(function) or "").partition("\n\nHint: ")
     name = "".join(part.capitalize() for part in function.__name__.split("_")).replace("Rpc", "RPC")
     return Scenario(name, rule, " ".join(hint.split()), function)
@@ -70,9 +70,9 @@ def fails(new_raft: NewRaft, lesson: int, scenario: Scenario) -> bool:
 
 
 def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | None = None) -> Result:
-    """Run the scenario. If it breaks a rule, run it again to find the line that decided.
+    """Run the scenario. If it violates a rule, rerun it with tracing to find the offending line.
 
-    The folder `runs` gets the page of a failed cluster.
+    If a cluster fails, its report is written to the `runs` folder.
     """
     lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
@@ -86,7 +86,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
             error = _run(scenario, lab)
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone
-    if not scenario.secret:  # the class could print its details
+    if not scenario.secret:  # printed output could leak the hidden details
         result.printed = lab.program.record.printed()
     return result
 
@@ -94,7 +94,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
 def _run(scenario: Scenario, lab: Lab) -> Exception | None:
     try:
         scenario.run(lab)
-    except Exception as error:  # noqa: BLE001 - a class can also confuse the simulator
+    except Exception as error:  # noqa: BLE001 - a class can also crash the simulator
         return error
     return None
 
@@ -102,16 +102,16 @@ def _run(scenario: Scenario, lab: Lab) -> Exception | None:
 def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path | None) -> Failure:
     if error is None:
         problem = Text(
-            "The scenario failed once and then passed. Use node.random, and no other source of randomness or time."
+            "The scenario failed once and then passed. Use only node.random for randomness, and do not read the clock."
         )
-        return Failure(problem=problem, rule=Text("A run must be repeatable."), hint="")
+        return Failure(problem=problem, rule=Text("Runs must be deterministic."), hint="")
     failure = _describe(error, scenario, lab)
     if scenario.secret:
         return msgspec.structs.replace(failure, problem=HIDDEN if failure.rule else failure.problem, events=[])
     if runs and not scenario.brief and lab.made and isinstance(cluster := lab.made[-1], Cluster):
         section, _, claim = scenario.rule.partition(": ")
         broken = Violation(rule=f"The rule of {scenario.name}", section=section, claim=claim, what=failure.problem)
-        if not failure.rule:  # an exception has ended the scenario
+        if not failure.rule:  # an exception aborted the scenario
             broken = Violation(rule=f"The scenario {scenario.name}", what=failure.problem)
         violation = error.violation if isinstance(error, ViolationError) else broken
         failure.page = run_page.write(runs / scenario.name, cluster, violation)
@@ -135,40 +135,40 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
         case ViolationError() if isinstance(made, Cluster):
             failure.invariant, failure.rule = error.rule.id, error.rule.text
             failure.hint = error.rule.hint or scenario.hint
-            server = made.world.servers.get(error.violation.node)  # None if the clients have found it
+            server = made.world.servers.get(error.violation.node)  # None if the violation is in the client history
             if server and hasattr(server.core, "learner"):
                 lines = server.core.learner.lines.get(error.rule.decided, [])
         case TooManyMessagesError():
             failure.hint = Text(
-                "Send one reply to each request. After a reply, send messages only if the other server needs more "
-                "entries."
+                "Send exactly one reply per request. After receiving a reply, send another message only if that "
+                "server needs more entries."
             )
             for (sent, method, received, decisive), _ in program.record.sends.most_common(1):
                 lines, problem = decisive, failure.problem
-                failure.problem = Text("{0} Most of them: {1} sends {2}.", problem, method, sent)
+                failure.problem = Text("{0} The main source: {1} sends {2}.", problem, method, sent)
                 if received:
                     failure.problem = Text(
-                        "{0} Most of them: {1} sends {2} for each {3}.", problem, method, sent, received
+                        "{0} The main source: {1} sends {2} for each {3}.", problem, method, sent, received
                     )
-                if sent == "AppendReply":  # a leader repeats a request at once only if it was rejected
+                if sent == "AppendReply":  # a leader retries immediately only after a rejection
                     failure.hint = Text(
                         "If you reject AppendEntries, match_index must be less than prev_log_index; 0 always works."
                     )
         case ProgramError():
-            failure.rule, failure.hint, lines = "", error.hint, error.lines  # no rule of the paper is broken
+            failure.rule, failure.hint, lines = "", error.hint, error.lines  # no Raft rule was violated
             if isinstance(made, Cluster):
                 failure.events += [event for name in made.names if (event := _interrupted_event(made, name))]
         case _ if not isinstance(error, RaftLabError):
             failure.rule, failure.problem = "", Text("The lab raised {0}: {1}", type(error).__name__, error)
             failure.hint = Text(
-                "Check the types of the values that you give to node. Otherwise, it is a bug in the lab."
+                "Check the types of the values you pass to the node. If they are correct, this is a bug in raftlab."
             )
     show_lines(failure, lines, str(program.path))
     return failure
 
 
 def _interrupted_event(cluster: Cluster, name: str) -> str:
-    """The event that the class of this server was handling when it raised an exception, or ""."""
+    """The event that this server's class was handling when it raised an exception, or ""."""
     if not isinstance(core := cluster.world.servers[name].core, Adapter) or core.calling is None:
         return ""
     (method, arguments), raft = core.calling, core.learner
@@ -180,7 +180,7 @@ def _interrupted_event(cluster: Cluster, name: str) -> str:
 
 
 def show_lines(failure: Failure, lines: Sequence[int], file: str) -> None:
-    """Add the line that decided, which is the first one, and its callers."""
+    """Add the offending line, which comes first in `lines`, and its callers."""
     failure.line, *callers = lines or [0]
     failure.code = linecache.getline(file, failure.line).strip()
     failure.callers = [

@@ -33,7 +33,7 @@ from raftlab.learning.runtime.kinds import RAFT, SERVICE, Kind
 from raftlab.texts import Text
 
 SEEDS = 4
-INCLUDED = {  # tests of the MIT 6.5840 labs, and the scenario that does the same and more
+INCLUDED = {  # MIT 6.5840 tests, each mapped to the scenario that subsumes it
     "BasicAgree": "RPCBytes",
     "FollowerFailure": "FailNoAgree",
     "LeaderFailure": "FailNoAgree",
@@ -47,21 +47,21 @@ INCLUDED = {  # tests of the MIT 6.5840 labs, and the scenario that does the sam
     "SnapshotInstallCrash": "SnapshotInstall",
     "SnapshotInstallUnCrash": "SnapshotInstall",
 }
-NOT_ATTEMPTED = Text("Your class has no code for this lesson yet.")
+NOT_ATTEMPTED = Text("Your class does not implement this lesson yet.")
 RANDOM_NAME = re.compile("Random([1-9][0-9]{0,8})")
 
 
 class Lesson(msgspec.Struct, frozen=True):
-    """One part of Raft: named scenarios, then random faults. Each scenario is one point."""
+    """One part of Raft: named scenarios, then runs with random faults. Each scenario is worth one point."""
 
     number: int
     title: str
     functions: tuple[Callable[[Lab], None], ...]
     faults: Random | RandomLog
     is_attempted: Callable[[Lab], bool]
-    teaches: tuple[rules.Rule, ...] = ()  # the safety rules among those that the simulator checks
-    premature: tuple[rules.Rule, ...] = ()  # rules that it does not check yet
-    kind: Kind = RAFT  # of the class that it tests
+    teaches: tuple[rules.Rule, ...] = ()  # the simulator's safety rules that this lesson teaches
+    premature: tuple[rules.Rule, ...] = ()  # rules that this lesson does not check yet
+    kind: Kind = RAFT  # the kind of class under test
 
     @property
     def points(self) -> int:
@@ -73,7 +73,7 @@ class Lesson(msgspec.Struct, frozen=True):
         for scenario in map(scenario_of, self.functions):
             if INCLUDED.get(only, only) in ("", scenario.name):
                 yield msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature))
-        further = RANDOM_NAME.fullmatch(only)  # also one that gives no point, such as Random57
+        further = RANDOM_NAME.fullmatch(only)  # includes ungraded seeds, such as Random57
         for seed in [int(further[1])] if further else [] if only else range(1, SEEDS + 1):
             yield self.random(seed, self.faults.draw(f"{secret}{seed}"), secret)
 
@@ -94,7 +94,7 @@ class Lesson(msgspec.Struct, frozen=True):
 
 
 def _scenarios(lesson: ModuleType) -> tuple[Callable[[Lab], None], ...]:
-    """The public functions of the file, in their order."""
+    """The public functions of the module, in definition order."""
     return tuple(
         each
         for each in vars(lesson).values()
@@ -196,15 +196,15 @@ def run_all(
 
 
 class _Grading:
-    """The lessons of one program. Each result is the same, whichever other lessons were asked for."""
+    """Grades one program. A lesson's results do not depend on which other lessons were selected."""
 
     def __init__(self, examine: Examine, secret: str, explain: bool) -> None:
         self._examine, self._secret = examine, secret
         self._explain = explain  # until a failure has been shown
-        self._failures: dict[int, list[Failure]] = {}  # by the number of each lesson that has run
+        self._failures: dict[int, list[Failure]] = {}  # by lesson number, for the lessons run so far
 
     def run(self, lesson: Lesson, only: str = "", *, is_shown: bool = True) -> Iterator[Result]:
-        """Run the scenarios of a lesson, but none after the first failure if the lesson was not attempted."""
+        """Run a lesson's scenarios, skipping the rest after the first failure if the lesson was not attempted."""
         failures: list[Failure] = []
         for scenario in lesson.scenarios(self._secret, only):
             began_s = time.monotonic()
@@ -224,16 +224,16 @@ class _Grading:
         self._failures[lesson.number] = failures
 
     def _is_attempted(self, lesson: Lesson) -> bool:
-        """A program that raises an exception instead has attempted the lesson."""
+        """A program that raises an exception counts as having attempted the lesson."""
         failure = self._examine(lesson, lesson.probe()).failure
         return failure is None or failure.problem != NOT_ATTEMPTED
 
     def _examine_fairly(self, lesson: Lesson, scenario: Scenario) -> Result:
-        """Run a scenario, and again with help if a mistake of an earlier lesson may have made it fail."""
+        """Run a scenario, and retry with assistance if a mistake from an earlier lesson may have caused the failure."""
         result = self._examine(lesson, scenario)
         failure = result.failure
         if failure is None or not failure.rule or (failure.alone and not failure.invariant):
-            return result  # no help changes an exception, or the reply of a single server
+            return result  # assistance cannot change an exception or a single server's reply
         earlier = {each.number: self._failures_of(each) for each in LESSONS[: lesson.number - 1]}
         failures = [failure for each in earlier.values() for failure in each]
         helped = frozenset(number for number, each in earlier.items() if each and number <= SAVE_LESSON)
@@ -243,7 +243,7 @@ class _Grading:
             scenario = msgspec.structs.replace(scenario, helped=helped, ignored=scenario.ignored | ignored)
             result = self._examine(lesson, scenario)
         if failure := result.failure:
-            # A cluster of unsafe servers can break any rule.
+            # A cluster of unsafe servers can violate any rule.
             is_own = failure.alone or not _has_unsafe(failures)
             failure.unsafe = is_own and (
                 failure.invariant in _ids(lesson.teaches) if failure.invariant else failure.unsafe
@@ -251,7 +251,7 @@ class _Grading:
         return result
 
     def _failures_of(self, lesson: Lesson) -> list[Failure]:
-        """A lesson that nobody asked for runs only when a result depends on it."""
+        """Run an unselected lesson on demand, when another result depends on it."""
         if lesson.number not in self._failures:
             list(self.run(lesson, is_shown=False))
         return self._failures[lesson.number]
@@ -262,7 +262,7 @@ def _has_unsafe(failures: Iterable[Failure]) -> bool:
 
 
 def examine(new_raft: NewRaft, lesson: Lesson, scenario: Scenario, runs: Path | None = None) -> Result:
-    """Run a scenario, and explain its failure with few faults. The folder `runs` gets the page of a failed cluster."""
+    """Run a scenario and, if it fails, minimize its faults. A failed cluster's report is written to `runs`."""
     result = attempt(new_raft, lesson.number, scenario, runs)
     if not result.failure or not scenario.seed or scenario.secret or scenario.brief:
         return result

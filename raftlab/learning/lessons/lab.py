@@ -1,4 +1,4 @@
-"""What a scenario can use: single servers and clusters that run the student's class."""
+"""The fixtures available to a scenario: single servers and clusters that run the student's class."""
 
 import math
 import random
@@ -21,26 +21,26 @@ from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.program import Program
 
 ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
-TIMER_S_MAX = 10.0  # a longer timer is meant in milliseconds
-JITTER_S = 0.15  # that the node adds to election timeouts if lesson 1 has failed
+TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
+JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
 
 
 class Scenario(msgspec.Struct, frozen=True):
     """A test of a student's class."""
 
     name: str
-    rule: str  # of the paper, with its section
+    rule: str  # the paper's rule, with its section
     hint: str
     run: Callable[["Lab"], None]
     seed: int = 0
-    secret: str = ""  # changes all details that a class could know before
-    helped: frozenset[int] = frozenset()  # failed earlier lessons, whose duties the node takes over as far as it can
-    brief: bool = False  # whether a failure of a cluster needs no line and no page
-    ignored: frozenset[str] = frozenset()  # ids of rules that another lesson grades
+    secret: str = ""  # randomizes every detail that a class could hard-code
+    helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for
+    brief: bool = False  # skip tracing and the report when a cluster fails
+    ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
 
 
 class Follower(Program):
-    """A server that starts no election, because its timer ends only after a message: then, it may have to reply."""
+    """A server that never starts an election: its timer fires only right after a message, in case it defers replies."""
 
     _heard_s = -math.inf
 
@@ -60,9 +60,9 @@ class Follower(Program):
 
 
 class Forgiving(Program):
-    """A server whose timer may be in milliseconds. Only one scenario takes a point for that."""
+    """A server whose timer may be in milliseconds. Only one scenario deducts a point for that."""
 
-    milliseconds: ClassVar[list[float]]  # each such value
+    milliseconds: ClassVar[list[float]]  # the values that were treated as milliseconds
 
     def _set_timer(self, seconds: float) -> None:
         if seconds > TIMER_S_MAX:
@@ -72,14 +72,14 @@ class Forgiving(Program):
 
 
 class WithElectionTimer(Program):
-    """A server whose node starts the election timer and randomizes it, because the class may do neither."""
+    """A server whose election timer is started and randomized for it, in case the class does neither."""
 
     def __init__(self, me: str, peers: list[str], node: Node, *state: Any, **named: Any) -> None:
         node.set_timer(node.random(TIMER_S, TIMER_S + JITTER_S))
         super().__init__(me, peers, node, *state, **named)
 
     def _set_timer(self, seconds: float) -> None:
-        is_election_timeout = self.role != "leader" and seconds >= JITTER_S  # a shorter one is a tick
+        is_election_timeout = self.role != "leader" and seconds >= JITTER_S  # a shorter timer is a tick
         super()._set_timer(seconds + self._node.random(0, JITTER_S) if is_election_timeout else seconds)
 
 
@@ -90,7 +90,7 @@ class Lab:
         self.scenario = scenario
         self.made: list[Solo | Cluster | Services] = []
         self.program = program.with_record(watched=watched)
-        self.milliseconds: list[float] = []  # values of node.set_timer that were taken for them
+        self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
         self._starts_timer = lesson > ELECTION_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
 
@@ -110,7 +110,7 @@ class Lab:
         return solo
 
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> Cluster:
-        """A simulated cluster. With `built_in` servers, which run the Raft of this project, the others only follow."""
+        """A simulated cluster. If some servers are `built_in` (this project's Raft), the rest act only as followers."""
         scenario = self.scenario
         variants: list[type[Program]] = [WithElectionTimer] if ELECTION_LESSON in scenario.helped else []
         student = factory(self._program(*[Follower] if built_in else variants), save_always=self._save_always)
@@ -130,7 +130,7 @@ class Lab:
         return cluster
 
     def services(self) -> Services:
-        """A log, and servers with the student's service."""
+        """A log, and servers that run the student's service."""
         services = Services(self.program, self.scenario.secret)
         self.made.append(services)
         return services

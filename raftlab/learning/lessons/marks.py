@@ -1,4 +1,4 @@
-"""The points of one submission, by lesson. The terminal, the table, the platforms and the web page all count here."""
+"""Scoring by lesson, shared by the terminal, the grade table, the grading platforms and the web page."""
 
 import math
 from collections.abc import Iterable, Sequence
@@ -9,30 +9,30 @@ from raftlab.learning.lessons.explain import Result
 from raftlab.learning.lessons.grade import Lesson
 from raftlab.texts import Text
 
-UNSAFE_DIVISOR = 3  # a program that breaks a safety rule of a lesson keeps a third of its points there
+UNSAFE_DIVISOR = 3  # violating one of a lesson's safety rules leaves a third of its points
 
 
 class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
-    """The points of one lesson."""
+    """The score for one lesson."""
 
     lesson: int
     title: str
     points: int
-    possible: int  # without the scenarios that are not applicable
+    possible: int  # excluding the scenarios that are not applicable
     failed: tuple[str, ...]  # names of the scenarios
     attempted: bool = True
     unsafe: bool = False
-    not_run: tuple[str, ...] = ()  # names of the scenarios for which the program's RPCs were unreadable
-    why_not_run: str = ""  # for the first of them
+    not_run: tuple[str, ...] = ()  # scenarios skipped because the program's RPCs were not recognized
+    why_not_run: str = ""  # the reason for the first of them
 
     @property
     def warning(self) -> str:
-        """Why scenarios that have not failed earn no points, and what to do about it; or ""."""
+        """Explain why skipped scenarios earn no points and how to fix it; "" if none were skipped."""
         if not self.not_run:
             return ""
         return Text(
-            "Scenarios that could not run earn no points ({0} in lesson {1}). {2} "
-            "Make the RPCs work as in Figure 2, with its field names, or ask the teacher to review the mark.",
+            "Scenarios that could not run earn no points ({0} in lesson {1}). {2} Make your RPCs and their field "
+            "names follow Figure 2, or ask your teacher to review the grade.",
             len(self.not_run),
             self.lesson,
             self.why_not_run,
@@ -40,16 +40,16 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def remark(self) -> str:
-        """Why the points are not the number of passed scenarios, or ""."""
+        """Why the score differs from the number of passed scenarios, or ""."""
         if not self.possible:
             return Text("not applicable")
         if not self.attempted:
             return Text("not attempted")
-        return Text("breaks a safety rule, so a third of the points count") if self.unsafe else ""
+        return Text("violates a safety rule, so only a third of the points count") if self.unsafe else ""
 
 
 def marks_of(results: Iterable[Result], lessons: Sequence[Lesson], only: str = "") -> list[LessonMarks]:
-    """Count the points. A scenario without a result has none."""
+    """Count the points. A scenario without a result earns none."""
     results = list(results)
     return [_count([each for each in results if each.lesson == lesson.number], lesson, only) for lesson in lessons]
 
@@ -76,6 +76,6 @@ def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
 
 
 def total(marks: Iterable[LessonMarks]) -> tuple[int, int]:
-    """The points, and the possible ones."""
+    """Return the points earned and the points possible."""
     marks = list(marks)
     return sum(each.points for each in marks), sum(each.possible for each in marks)

@@ -1,4 +1,4 @@
-"""Random faults for a lesson. A failed run is repeated with fewer faults, until each of them is needed."""
+"""Random faults for a lesson. A failing run is shrunk until every remaining fault is needed to reproduce it."""
 
 import random
 import time
@@ -15,7 +15,7 @@ from raftlab.texts import Text
 
 STEPS = 30
 SHRINK_S_MAX = 3.0
-RULE = "Figure 3: whatever fails, no rule is broken; and after all faults have ended, the servers agree (§5.4)."
+RULE = "Figure 3: safety holds under any faults, and the servers reach agreement once the faults clear (§5.4)."
 
 NETWORK = ("disconnect", "disconnect", "connect", "mute", "delay")
 COMMANDS = ("command", "command", "command_everywhere")
@@ -28,7 +28,7 @@ class Step(msgspec.Struct, frozen=True):
     """One fault or command, and the pause after it."""
 
     action: str
-    choice: float  # from 0 to 1: the server
+    choice: float  # selects the server; between 0 and 1
     pause_s: float
 
 
@@ -38,8 +38,8 @@ class Random(msgspec.Struct, frozen=True):
     actions: tuple[str, ...]
     options: dict[str, Any] = {}
     rule: ClassVar = RULE
-    hint: ClassVar = "Read the last faults in the list, and decide what each server must do."
-    replicates: bool = True  # whether the servers must agree on a command at the end, and not only on a leader
+    hint: ClassVar = "Look at the last few faults in the event list, and work out what each server should have done."
+    replicates: bool = True  # whether the servers must agree on a command at the end, not just on a leader
 
     def draw(self, seed: object) -> list[Step]:
         rng = random.Random(f"{seed}/learning")
@@ -47,7 +47,7 @@ class Random(msgspec.Struct, frozen=True):
         return [Step(rng.choice(self.actions), rng.random(), rng.expovariate(1 / pause_s)) for _ in range(STEPS)]
 
     def play(self, steps: Sequence[Step], lab: Lab) -> None:
-        """Do the steps, end all faults, and check that the cluster agrees."""
+        """Run the steps, clear all faults, and check that the cluster agrees."""
         grows = "add_member" in self.actions
         cluster = lab.cluster(5 if lab.scenario.seed % 3 == 0 and not grows else 3, **self.options)
         for _ in range(NEW_MEMBERS if grows else 0):
@@ -66,7 +66,7 @@ class Random(msgspec.Struct, frozen=True):
 
 
 def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequence[Any]:
-    """The fewest steps found that still fail, within a limited time."""
+    """Find the smallest failing subset of the steps within a time budget."""
     until_s = time.monotonic() + SHRINK_S_MAX
     return fewest(steps, lambda fewer: time.monotonic() < until_s and fails(fewer))
 
@@ -92,13 +92,13 @@ def _add_member(cluster: Cluster, _name: str) -> None:
     members = cluster.members()
     if members and len(members) < len(cluster.names):
         names = cluster.names[: len(members) + 1]
-        cluster.note(Text("change the members to {0}", ", ".join(names)))
+        cluster.note(Text("change the membership to {0}", ", ".join(names)))
         cluster.propose_members(*names)
 
 
 def _add_remaining_members(cluster: Cluster) -> None:
     for size in range(len(cluster.names) - NEW_MEMBERS + 1, len(cluster.names) + 1):
-        cluster.one(1)  # a leader accepts a change only after it has committed an entry of its term
+        cluster.one(1)  # a leader accepts a change only after it has committed an entry from its own term
         if len(cluster.members()) <= size:
             cluster.change(*cluster.names[:size])
 

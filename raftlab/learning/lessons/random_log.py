@@ -1,4 +1,4 @@
-"""Random logs for lesson 8, which repeat requests, and servers that fail."""
+"""Random runs for lesson 8, with duplicate requests and server restarts."""
 
 import random
 from collections.abc import Sequence
@@ -13,22 +13,22 @@ STEPS = 24
 
 
 class Step(msgspec.Struct, frozen=True):
-    """One entry of the log, and the server that applies it."""
+    """One log entry, and the server that applies it."""
 
     client: str
     op: str
     key: str
-    repeats: float  # from 0 to 1: an earlier request; 0 for a new one
+    repeats: float  # selects an earlier request to duplicate (0 to 1); 0 for a new request
     server: int
-    reads: str  # this key, or none if it is ""
-    restarts: bool  # with the newest snapshot
+    reads: str  # the key to read, or ""
+    restarts: bool  # from the latest snapshot
 
 
 class RandomLog(msgspec.Struct, frozen=True):
     """The random runs of the lesson."""
 
-    rule: ClassVar = "§8: each request counts once, and reads see the newest write, even after failures."
-    hint: ClassVar = "Read the events of the server that is named, from its start on."
+    rule: ClassVar = "§8: each request takes effect exactly once, and reads see the latest write, even after failures."
+    hint: ClassVar = "Trace the events of the server named in the problem, beginning with its last start."
 
     def draw(self, seed: object) -> list[Step]:
         rng = random.Random(f"{seed}/services")

@@ -1,4 +1,4 @@
-"""Write the page of a failed scenario, which shows its whole run: the servers, the faults and each message."""
+"""Write the HTML report for a failed scenario, showing the servers, faults and messages of the whole run."""
 
 import shutil
 from pathlib import Path
@@ -15,7 +15,7 @@ from raftlab.simulator.run_folder import write_run
 
 
 def write(folder: Path, cluster: Cluster, violation: Violation) -> str:
-    """Replace the folder with the files of this run. Returns the path of the page, or the reason why there is none."""
+    """Replace the folder's contents with this run. Return the report's path, or the reason it was not written."""
     world = cluster.world
     try:
         shutil.rmtree(folder, ignore_errors=True)

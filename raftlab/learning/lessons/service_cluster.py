@@ -1,4 +1,4 @@
-"""Servers that apply one log. Each has the student's service."""
+"""Servers that apply a shared log, each with its own instance of the student's service."""
 
 from random import Random
 from typing import NamedTuple
@@ -16,28 +16,28 @@ class Services:
     def __init__(self, program: type[ServiceProgram], secret: str = "") -> None:
         self.events: list[str] = []
         self.log: list[Request] = []
-        self.method = "__init__"  # which handles the last event
+        self.method = "__init__"  # the method that handled the last event
         self.program = program
         self._numbers: dict[str, int] = {}
-        self._mark = str(Random(secret).randint(1, 1000)) if secret else ""  # so that nobody can know the requests
+        self._mark = str(Random(secret).randint(1, 1000)) if secret else ""  # makes the requests unpredictable
 
     def start(self, name: str, snapshot: str = "", applied: int = 0) -> "Server":
-        """Start a server, or start it again with a snapshot."""
+        """Start a server, or restart it from a snapshot."""
         self.note(
             "__init__",
-            Text("{0} starts with a snapshot up to entry {1}", name, applied)
+            Text("{0} starts from a snapshot up to entry {1}", name, applied)
             if applied
-            else Text("{0} starts without data", name),
+            else Text("{0} starts with no data", name),
         )
         return Server(self, name, snapshot, applied)
 
     def note(self, method: str, event: str) -> None:
-        """The next event is for this method."""
+        """Record an event and the method that will handle it."""
         self.method = method
         self.events.append(event)
 
     def request(self, client: str, op: str, key: str, value: str) -> Request:
-        """A new request. It is in the log after `commit`."""
+        """Create a request. Call `commit` to add it to the log."""
         self._numbers[client] = self._numbers.get(client, 0) + 1
         return Request(client + self._mark, self._numbers[client], op, key, value + self._mark)
 
@@ -46,14 +46,14 @@ class Services:
 
 
 class Read(NamedTuple):
-    """A read without a response."""
+    """A pending read."""
 
     key: str
     read_index: int
 
 
 class Server:
-    """One server of the cluster, and the node of its service."""
+    """One server in the cluster, which acts as the `Node` for its service."""
 
     def __init__(self, cluster: Services, name: str, snapshot: str, applied: int) -> None:
         self.name = name
@@ -67,25 +67,26 @@ class Server:
         self._service = cluster.program(self, snapshot)
 
     def apply(self) -> None:
-        """Apply the entries that are new for this server, and compare each response."""
+        """Apply the entries that this server has not applied yet, and check each response."""
         for index in range(self.applied + 1, len(self._cluster.log) + 1):
             request = self._cluster.log[index - 1]
             self.applied = index
             expected = self._reference.apply(request)
             what = f"{request.op} {request.key} {request.value!r}"
-            applies = "{0} applies entry {1}: {2}, request {3} of {4}"
+            applies = "{0} applies entry {1}: {2}, request {3} from {4}"
             self._cluster.note("apply", Text(applies, self.name, index, what, request.number, request.client))
             found = self._service.apply(index, request)
-            problem = "{0} responded {1} to entry {2}; expected {3}."
+            problem = "{0} returned {1} for entry {2}; expected {3}."
             expect(expected in (None, found), problem, self.name, repr(found), index, repr(expected))
 
     def read(self, key: str, read_index: int | None = None) -> None:
-        """Read a key. By default, the newest entry of the log must be visible."""
+        """Read a key. By default, the last log entry must be visible."""
         index = len(self._cluster.log) if read_index is None else read_index
         self._read_count += 1
         self._reads[self._read_count] = Read(key, index)
         self._cluster.note(
-            "read", Text("{0} gets read {1} of {2} with read_index {3}", self.name, self._read_count, key, index)
+            "read",
+            Text("{0} receives read {1} for key {2} with read_index {3}", self.name, self._read_count, key, index),
         )
         self._service.read(self._read_count, key, index)
 
@@ -93,17 +94,20 @@ class Server:
         """Check the response to a read."""
         read = self._reads.pop(number, None)
         if read is None:
-            raise RuleBrokenError(Text("{0} answered read {1}, which does not wait for a response.", self.name, number))
-        found = Text("{0} answered read {1} after entry {2}", self.name, number, self.applied)
+            raise RuleBrokenError(Text("{0} answered read {1}, which is not pending.", self.name, number))
+        found = Text("{0} answered read {1} after applying entry {2}", self.name, number, self.applied)
         expect(self.applied >= read.read_index, "{0}; it must wait for entry {1}.", found, read.read_index, unsafe=True)
         allowed = self._reference.values_since(read.read_index, read.key)
-        problem = "{0} answered {1} to a read of {2}; expected {3}."
+        problem = "{0} returned {1} for a read of {2}; expected {3}."
         expect(value in allowed, problem, self.name, repr(value), read.key, repr(max(allowed)))
 
     def check_reads(self) -> None:
         for number, read in self._reads.items():
             problem = Text(
-                "{0} has not answered read {1}, though entry {2} is applied.", self.name, number, read.read_index
+                "{0} has not answered read {1} even though it has applied entry {2}.",
+                self.name,
+                number,
+                read.read_index,
             )
             raise RuleBrokenError(problem)
 

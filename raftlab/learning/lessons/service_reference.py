@@ -1,17 +1,17 @@
-"""A correct service, which the lesson compares with that of the student."""
+"""The reference implementation that the student's service is compared against."""
 
 from raftlab.service_lesson import Request
 
 
 class Reference:
-    """Each request counts once. A repeated one gets the response of the first time."""
+    """Executes each request once. A duplicate gets the original response."""
 
     def __init__(self) -> None:
         self.history: list[dict[str, str]] = [{}]  # the values after each entry
         self._last: dict[str, tuple[int, str]] = {}  # by client: the number of its last request, and the response
 
     def apply(self, request: Request) -> str | None:
-        """Return the response, or None if the client does not wait for one: it has sent a later request."""
+        """Return the response, or None if the client has already moved on to a later request."""
         values = dict(self.history[-1])
         self.history.append(values)
         number, response = self._last.get(request.client, (0, ""))

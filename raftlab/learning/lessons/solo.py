@@ -1,4 +1,4 @@
-"""One server alone. The scenario plays all others, and checks one rule of Figure 2 at a time."""
+"""A single server under test. The scenario plays its peers and checks one rule of Figure 2 at a time."""
 
 import math
 import random
@@ -24,26 +24,27 @@ from raftlab.rules import PROMISE_IS_DURABLE
 from raftlab.texts import Text
 
 ME = "n1"
-MESSAGE_S = 0.001  # simulated time of a message
-REACTION_S = 0.05  # in which a server must react; shorter than any election timeout
-HEARTBEAT_S = 0.5  # in which a leader must send the next messages
-TIMER_S = 0.3  # of a server that has set no timer
-ELECTION_S = 10.0  # in which a server without a leader must start an election
-COPY_S = 3.0  # in which a follower must get a few entries, even if only heartbeats send them
+MESSAGE_S = 0.001  # simulated message latency
+REACTION_S = 0.05  # deadline for reacting to an event; shorter than any election timeout
+HEARTBEAT_S = 0.5  # deadline for a leader's next messages
+TIMER_S = 0.3  # default for a server that has not set a timer
+ELECTION_S = 10.0  # deadline for a server without a leader to start an election
+COPY_S = 3.0  # deadline for replicating a few entries, even if only heartbeats carry them
 
-# Rules that each scenario needs, with their hints
+# Rules that apply in every scenario, with their hints
 REPLIES = (
-    "Rules for Servers, Followers (§5.2): respond to requests of candidates and leaders.",
+    "Rules for Servers, Followers (§5.2): respond to requests from candidates and leaders.",
     "Reply even when you reject a request.",
 )
 SAVES = (
-    "Figure 2, persistent state: a server syncs terms, votes and entries before it sends a message about them.",
+    "Figure 2, persistent state: a server persists its term, vote and entries before sending messages that depend on "
+    "them.",
     PROMISE_IS_DURABLE.hint,
 )
 
 
 class Follower:
-    """Another server, which copies the log of n1 and replies to each request."""
+    """A simulated peer that replicates n1's log and replies to every request."""
 
     def __init__(self, terms: Sequence[int]) -> None:
         self.terms = [0, *terms]  # by index
@@ -59,41 +60,41 @@ class Follower:
         return AppendReply(request.term, True, previous + len(request.entries), request.round)
 
     def install(self, last: Entry) -> AppendReply:
-        """Replace the log by a snapshot."""
+        """Replace the log with a snapshot."""
         self.terms[:] = [last.term] * (last.index + 1)
         return AppendReply(last.term, True, last.index)
 
 
 class Solo:
-    """The server n1 of the student's class. It implements `Node`, and records what the class does.
+    """Runs the student's class as n1. Implements `Node` and records what the class does.
 
-    Time passes only in `wait` and in the checks: a rule does not say how often a class uses its timer.
+    Time passes only in `wait` and in the checks, because the rules do not say how often a class may use its timer.
     """
 
     def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
         self._new_raft = new_raft
-        self._starts_timer = starts_timer  # if the class does not, which takes points only in lesson 1
+        self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
         self._save_always = save_always  # otherwise, a message must wait for `save`
         self._random = random.Random(1)
         self._sender = self._received = ""
         self._now_s = 0.0
         self._timer_s = math.inf
         self.has_saved = False
-        self._replies: deque[tuple[str, AppendReply]] = deque()  # of the followers
+        self._replies: deque[tuple[str, AppendReply]] = deque()  # from the followers
         self.events: list[str] = []
-        self.sent: list[tuple[str, Message]] = []  # since the last event of the scenario
-        self.method = "__init__"  # which handles the last event
+        self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
+        self.method = "__init__"  # the method that handled the last event
         self.followers: dict[str, Follower] = {}
-        self.snapshots: list[str] = []  # followers that are to get a snapshot
+        self.snapshots: list[str] = []  # followers for which the class has requested a snapshot
         self.completed_reads: list[int] = []
-        self.commit_index_of_read = 0  # of the last one
+        self.commit_index_of_read = 0  # when the last read was served
         self.raft: LearnerRaft
-        self._correct_lines: dict[str, list[int]] = {}  # of the constructor, by the attribute that they set
+        self._correct_lines: dict[str, list[int]] = {}  # constructor lines, by the attribute they set
 
     def start(
         self, *terms: int, term: int = 0, voted_for: str | None = None, servers: int = 3, snapshot: int = 0
     ) -> None:
-        """Start with entries of these terms. `snapshot`: the first of them are in a snapshot, except the last one."""
+        """Start with one entry per given term. If `snapshot` is set, the log is compacted through that index."""
         names = tuple(f"n{number}" for number in range(1, servers + 1))
         log = [Entry(0, 0, Configuration(names, b"")), *_entries(1, terms)]
         if snapshot:
@@ -103,7 +104,7 @@ class Solo:
         self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
         self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
         self.raft = self._new_raft.__new__(self._new_raft)
-        self.raft.__init__(  # type: ignore[misc]  # it may call this node already
+        self.raft.__init__(  # type: ignore[misc]  # it may already call this node
             ME, list(names[1:]), self, current_term=term, voted_for=voted_for, log=log
         )
         given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}
@@ -114,8 +115,8 @@ class Solo:
     # -- Node ----------------------------------------------------------------------------------------------------------
 
     def send(self, to: str, message: Message) -> None:
-        """Record the message, and check that what it promises is on the disk."""
-        expect(isinstance(to, str), "node.send: expected the name of a server, found {0}.", repr(to), decided="sent")
+        """Record the message, and check that the state it depends on has been persisted."""
+        expect(isinstance(to, str), "node.send: expected a server name, found {0}.", repr(to), decided="sent")
         message = translate.checked(message)
         self.sent.append((to, message))
         if isinstance(message, AppendEntries):
@@ -140,41 +141,40 @@ class Solo:
         self.commit_index_of_read = self.raft.commit_index
 
     def snapshot(self, to: str) -> None:
-        """Record the receiver, which gets the snapshot at once."""
+        """Record the recipient, which receives the snapshot immediately."""
         self.snapshots.append(to)
         if to in self.followers and self.raft.log[0].index:
             reply = self.followers[to].install(self.raft.log[0])
             self._replies.append((to, AppendReply(self.raft.current_term, True, reply.match_index)))
 
     def _check_previous(self, to: str, request: AppendEntries) -> None:
-        """A follower compares prev_log_term with its own log, so it must be the term of the entry in this log."""
+        """Check that prev_log_term matches the leader's own entry at prev_log_index."""
         log, index = self.raft.log, request.prev_log_index
         position = index - log[0].index
         if 0 <= position < len(log):
-            problem, term = "n1 sends prev_log_term={0} to {1}; entry {2} has term {3}.", log[position].term
+            problem, term = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}.", log[position].term
             expect(term == request.prev_log_term, problem, request.prev_log_term, to, index, term, decided="sent")
 
     def _check_saved(self, to: str, message: Message) -> None:
         check = partial(expect, decided="sent", rule=SAVES, unsafe=True)
         term, voted_for, log = self.saved
-        problem = "n1 sends term {0} to {1}, but the term on its disk is {2}."
+        problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
         check(message.term <= term, problem, message.term, to, term)
         vote = to if isinstance(message, VoteReply) and message.vote_granted else ""
         vote = ME if isinstance(message, RequestVote) else vote
         problem = (
-            "n1 sends its vote for {0}, but the vote on its disk is {1}. After a crash, it could vote again in the "
-            "same term."
+            "n1 votes for {0}, but its persisted vote is {1}. After a crash, it could vote again in the same term."
         )
         check(vote in ("", voted_for), problem, vote, voted_for)
         acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
         problem = (
-            "n1 acknowledges entry {0}, but the log on its disk ends at {1}. After a crash, the entry would be lost, "
-            "although the leader counts this replica."
+            "n1 acknowledges entry {0}, but its on-disk log ends at entry {1}. A crash would lose the entry even "
+            "though the leader counts this replica."
         )
         check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
         position = acknowledged - log[0].index + 1
         is_equal = acknowledged <= log[0].index or log[:position] == self.raft.log[:position]
-        check(is_equal, "n1 acknowledges entry {0}, but the log on its disk has different entries.", acknowledged)
+        check(is_equal, "n1 acknowledges entry {0}, but its on-disk log contains different entries.", acknowledged)
 
     # -- events --------------------------------------------------------------------------------------------------------
 
@@ -189,7 +189,7 @@ class Solo:
             replies = [each for _, each in self.sent[before:] if isinstance(each, VoteReply | AppendReply)]
             expect(
                 not replies,
-                "n1 replies to a {0}. That causes an infinite exchange of replies.",
+                "n1 replies to a {0}. Replying to a reply causes an infinite loop of messages.",
                 type(message).__name__,
                 decided="sent",
             )
@@ -205,10 +205,10 @@ class Solo:
 
     def node_has_snapshot(self, last: Entry) -> None:
         """The node has written or received a snapshot."""
-        problem = "Your class has no method on_snapshot(last), so its log grows without limit."
+        problem = "Your class has no on_snapshot(last) method, so its log grows without bound."
         expect(hasattr(self.raft, "on_snapshot"), problem)
         self.sent = []
-        self._handle(Text("n1 has a snapshot up to entry {0} of term {1}", last.index, last.term), "on_snapshot", last)
+        self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
 
     def _handle(self, event: str, method: str, *arguments: object) -> object:
         self.events.append(event)
@@ -223,7 +223,7 @@ class Solo:
     # -- time ----------------------------------------------------------------------------------------------------------
 
     def wait(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
-        """Let time pass, until the condition is true. Returns whether it is. The followers reply at once."""
+        """Advance time until the condition holds, and return whether it does. Followers reply immediately."""
         end_s = self._now_s + seconds
         while not until():
             if self._replies and self._now_s < end_s:
@@ -238,37 +238,37 @@ class Solo:
         return True
 
     def _expire(self) -> None:
-        """Call on_timer. If nothing follows from it, the events of the run do not mention it."""
+        """Call on_timer. If the call has no effect, leave it out of the event list."""
         before = (self.raft.role, self.raft.current_term, len(self.sent))
-        self._handle("the timer of n1 expires", "on_timer")
+        self._handle("n1's timer expires", "on_timer")
         if before == (self.raft.role, self.raft.current_term, len(self.sent)):
             self.events.pop()
 
     def time_out(self) -> None:
-        """Wait until the server asks for votes in a new term, as it must without a leader."""
+        """Wait until the server requests votes in a new term, as it must without a leader."""
         term, self.sent = self.raft.current_term, []
         if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
             self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
 
     def heartbeat(self) -> None:
-        """Wait until the leader has sent AppendEntries to all others."""
+        """Wait until the leader has sent AppendEntries to all peers."""
         self.sent = []
         self.wait(HEARTBEAT_S, lambda: all(self.messages(peer, AppendEntries) for peer in self.raft.peers))
 
     def follow(self, *names: str, terms: Sequence[int] | None = None) -> None:
-        """From now on, these servers reply to the leader. They have entries of these terms (default: those of n1)."""
+        """Make these servers reply to the leader from now on. `terms` describes their logs (default: n1's log)."""
         own = [entry.term for entry in self.raft.log[1:]]
         for name in names:
             self.followers[name] = Follower(own if terms is None else terms)
 
     def copies_log(self, name: str, otherwise: str) -> None:
-        """Check that this follower gets all entries of the leader."""
+        """Check that this follower receives the leader's entire log."""
         terms = self.followers[name].terms
         self.wait(COPY_S, lambda: terms[self.raft.log[-1].index :] == [self.raft.log[-1].term])
         expect(terms[self.raft.log[-1].index :] == [self.raft.log[-1].term], otherwise, decided="sent")
 
     def elect(self) -> None:
-        """Make the server leader, with the votes of all others."""
+        """Make the server leader, with votes from all peers."""
         self.time_out()
         for peer in self.raft.peers:
             if self.raft.role != "leader":
@@ -276,41 +276,41 @@ class Solo:
         self.is_now("all servers have voted for n1", role="leader")
 
     def lead(self) -> "Solo":
-        """Make the server a leader that has committed an entry of its term."""
+        """Make the server a leader that has committed an entry from its own term."""
         self.elect()
         self.command()
         self.commit(*self.raft.peers)
         return self
 
     def commit(self, *peers: str) -> None:
-        """Let these followers have the whole log, and wait until the leader commits it."""
+        """Have these followers acknowledge the whole log, and wait until the leader commits it."""
         last = self.raft.log[-1].index
         for peer in peers:
             self.acknowledge(peer, last)
         self.wait(HEARTBEAT_S, lambda: self.raft.commit_index >= last)
 
     def acknowledge(self, peer: str, index: int) -> None:
-        """A follower has all entries up to this one."""
+        """Deliver a follower's acknowledgment of all entries through this index."""
         self.receive(peer, AppendReply(self.raft.current_term, True, index))
 
     # -- checks --------------------------------------------------------------------------------------------------------
 
     def messages(self, to: str, kind: Any) -> list[Any]:
-        """The messages of this kind to a server, since the last event."""
+        """The messages of this type sent to a server since the last event."""
         return [message for receiver, message in self.sent if receiver == to and isinstance(message, kind)]
 
     def message(self, to: str, kind: type[Any]) -> Any:
-        """The last of these messages, which may need a moment."""
+        """The latest such message, waiting briefly for one if necessary."""
         self.wait(self._reaction_s(), lambda: self.messages(to, kind))
         found = self.messages(to, kind)
-        expect(found, "n1 sends no {0} to {1}.", kind.__name__, to)
+        expect(found, "n1 does not send {0} to {1}.", kind.__name__, to)
         return found[-1]
 
     def replies(self, because: str, **fields: object) -> None:
         """Check the reply to the last message."""
         self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply | AppendReply))
         replies = self.messages(self._sender, VoteReply | AppendReply)
-        problem = "n1 does not call node.send to reply to the {0} of {1}."
+        problem = "n1 does not call node.send to reply to the {0} from {1}."
         expect(replies, problem, self._received, self._sender, rule=REPLIES)
         for name, expected in fields.items():
             found, problem = getattr(replies[-1], name), "n1 replies {0}={1}; expected {2}, because {3}."
@@ -318,12 +318,12 @@ class Solo:
             expect(found == expected, problem, name, found, expected, because, decided="sent", unsafe=unsafe)
 
     def refuses_vote(self, because: str) -> None:
-        """Check that the sender does not get this vote. Only lesson 1 takes a point for a missing reply."""
+        """Check that the vote is not granted. Only lesson 1 deducts a point for a missing reply."""
         if self.wait(REACTION_S, lambda: self.messages(self._sender, VoteReply)):
             self.replies(because, vote_granted=False)
 
     def is_now(self, because: str, **attributes: object) -> None:
-        """Check attributes of the class, which may need a moment, but then all have these values."""
+        """Check that the attributes all have these values, allowing a short delay."""
         for name, expected in attributes.items():
             found = getattr(self.raft, name)
             if found != expected:
@@ -334,7 +334,7 @@ class Solo:
         return all(getattr(self.raft, name) == expected for name, expected in attributes.items())
 
     def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "", unsafe: bool = False) -> None:
-        """Check a condition, which may need a moment. A failure reports what led to the state at the beginning."""
+        """Check that the condition holds after a short delay. A failure reports the events before that delay."""
         if self._lines(decided) == self._correct_lines.get(decided):
             decided = ""  # a line is missing in the method that handled the event
         events, error = list(self.events), RuleBrokenError(otherwise, decided, unsafe=unsafe)
@@ -344,7 +344,7 @@ class Solo:
             raise error
 
     def _lines(self, attribute: str) -> list[int]:
-        """The line that changed it last, and its callers."""
+        """The line that last changed the attribute, and its callers."""
         return list(getattr(self.raft, "lines", {}).get(attribute, []))
 
     def _reaction_s(self) -> float:
@@ -352,7 +352,7 @@ class Solo:
 
     def has_log(self, because: str, *terms: int) -> None:
         found = [each.term for each in self.raft.log[1:]]
-        problem = Text("The entries of n1 have the terms {0}; expected {1}, because {2}.", found, list(terms), because)
+        problem = Text("The terms in n1's log are {0}; expected {1}, because {2}.", found, list(terms), because)
         expect(found == list(terms), problem, decided="log", unsafe=True)
 
     def describes_log(self, request: RequestVote) -> None:
@@ -362,14 +362,14 @@ class Solo:
             ("last_log_index", request.last_log_index, last.index),
             ("last_log_term", request.last_log_term, last.term),
         ):
-            because = Text("the last entry of n1 has {0} {1}", name[9:], expected)
-            because = because if last.index else Text("the log of n1 is empty")
+            because = Text("n1's last entry has {0} {1}", name[9:], expected)
+            because = because if last.index else Text("n1's log is empty")
             problem = "n1 sends {0}={1}; expected {2}, because {3}."
             expect(found == expected, problem, name, found, expected, because, decided="sent")
 
 
 def _is_unsafe(name: str, found: Any, expected: Any) -> bool:
-    """Whether this wrong value of a field or attribute endangers safety, and not only progress."""
+    """Whether this wrong value of a field or attribute violates safety rather than just liveness."""
     match name:
         case "vote_granted" | "success" | "match_index" | "commit_index":
             return bool(found > expected)
@@ -383,12 +383,12 @@ def _entries(first_index: int, terms: Sequence[int]) -> tuple[Entry, ...]:
 
 
 def append(term: int, after: tuple[int, int], *terms: int, commit: int = 0) -> AppendEntries:
-    """AppendEntries with entries of these terms, after the entry (index, term)."""
+    """Build an AppendEntries with one entry per given term, following the entry `after` = (index, term)."""
     return AppendEntries(term, *after, _entries(after[0] + 1, terms), commit)
 
 
 def show(message: Message | Configuration) -> str:
-    """A message as text, like in the paper."""
+    """Format a message using the paper's field names."""
     match message:
         case AppendEntries(term, index, previous, entries, commit, round_):
             before = f"term={term}, prev_log_index={index}, prev_log_term={previous}"
@@ -405,4 +405,4 @@ def _log(log: list[Entry]) -> str:
 
 
 def _terms(entries: Sequence[Entry]) -> str:
-    return Text("entries of terms {0}", [each.term for each in entries]) if entries else ""
+    return Text("entries from terms {0}", [each.term for each in entries]) if entries else ""

@@ -1,4 +1,4 @@
-"""The lessons of a course, and how their points become a mark."""
+"""The lessons of a course, and how their points are converted to a grade."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -12,15 +12,15 @@ RANGE = re.compile(r"([0-9]{1,3})(?:[-\N{EN DASH}]([0-9]{1,3}))?")
 
 
 class Course(msgspec.Struct, frozen=True):
-    """Without weights and a maximum, the mark is the sum of the points."""
+    """Without weights and a maximum, the grade is the sum of the points."""
 
     lessons: Sequence[Lesson] = LESSONS
-    weights: dict[int, float] = {}  # of all lessons or of none, by number; the default is the possible points
+    weights: dict[int, float] = {}  # by lesson number, for all lessons or none (default: possible points)
     maximum: float | None = None  # the default is the sum of the weights
-    language: str = "en"  # of the feedback
+    language: str = "en"  # feedback language
 
     def shares(self, marks: Sequence[LessonMarks]) -> list[tuple[float, float]]:
-        """What each lesson adds to the mark, and what it could add. A lesson that is not applicable adds nothing."""
+        """Each lesson's earned and possible share of the grade. Lessons that are not applicable get no share."""
         weights = [self.weights.get(each.lesson, each.possible) if each.possible else 0 for each in marks]
         factor = (self.maximum or sum(self.weights.values()) or sum(weights)) / (sum(weights) or 1)
         return [
@@ -29,19 +29,19 @@ class Course(msgspec.Struct, frozen=True):
         ]
 
     def mark(self, marks: Sequence[LessonMarks]) -> tuple[float, float]:
-        """The mark and its maximum."""
+        """The grade and its maximum."""
         shares = self.shares(marks)
         return rounded(sum(earned for earned, _ in shares)), rounded(sum(possible for _, possible in shares))
 
 
 def rounded(mark: float) -> float:
-    """With at most two decimals. A whole number is an `int`, which prints without any."""
+    """Round to two decimals. Whole numbers become `int`, so they print without a decimal point."""
     mark = round(mark, 2)
     return int(mark) if mark == int(mark) else mark
 
 
 def select(ranges: Iterable[object]) -> tuple[Lesson, ...]:
-    """The lessons in ranges such as 2, "1-4" or "1,3", in their order. Raises ValueError."""
+    """Parse ranges such as 2, "1-4" or "1,3" into lessons, in lesson order. Raises ValueError."""
     numbers: set[int] = set()
     text = ",".join(map(str, ranges))
     for part in re.split(r"[,\s]+", re.sub(r"\s*([-\N{EN DASH}])\s*", r"\1", text).strip(", ")):

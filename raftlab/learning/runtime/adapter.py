@@ -1,4 +1,4 @@
-"""Run a student's class as one server: behind the interface of the core, for the simulator and for the real node."""
+"""Adapt a student's class to the Raft core's interface, so that it can run in the simulator and on real nodes."""
 
 import math
 from collections import deque
@@ -34,16 +34,16 @@ from raftlab.learning.runtime.log import Log, to_learner
 from raftlab.learning.runtime.observer import Observer
 from raftlab.learning.runtime.snapshots import Incoming, Outgoing
 
-IDLE_S = 1.0  # interval between two ticks while the class has set no timer
+IDLE_S = 1.0  # interval between ticks while the class has no timer set
 
 NewRaft = type[LearnerRaft]  # the class
 
-# The actions of experiments that need the built-in Raft. For a class, a server that lost its disk is a new member.
+# Experiment actions that require the built-in Raft. For a class, a server that lost its disk is a new member.
 LACKS = frozenset(("lose_disk", "transfer_leadership"))
 
 
 class Adapter:
-    """One server: `RaftCore` for its caller, and `Node` for the student's class.
+    """One server. Implements `RaftCore` for the caller and `Node` for the student's class.
 
     The class handles one event at a time. After `save`, the next event waits until the disk has synced.
     """
@@ -56,7 +56,7 @@ class Adapter:
         stored: Stored,
         uniform: Uniform,
         now_s: float,
-        last_applied: int = 0,  # by the state machine, before the class started
+        last_applied: int = 0,  # entries applied before the class started
     ) -> None:
         self._config = config
         self._save_always = save_always
@@ -64,12 +64,12 @@ class Adapter:
         self._now_s = now_s
         self._timer_s = math.inf
         self._heard_leader_s = -math.inf
-        self._events: deque[inputs.Input] = deque()  # wait for the disk
+        self._events: deque[inputs.Input] = deque()  # queued until the disk has synced
         self._in_round = self._writing = False
         self._ready = Ready()
         self._saved = self._written = stored.hard_state
         self._handling: PeerMessage | None = None
-        self._requests: dict[str, PeerMessage] = {}  # the last message of each server; a class may reply to it later
+        self._requests: dict[str, PeerMessage] = {}  # the last message from each server; a class may reply to it later
         self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
         self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
         self._incarnations = {config.node_id: config.incarnation}
@@ -82,8 +82,8 @@ class Adapter:
         self.learner = new_raft.__new__(new_raft)
         self.log = Log(self.learner, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
-        self.calling: tuple[str, tuple[Any, ...]] | None = None  # the method, with its arguments
-        self.learner.__init__(  # type: ignore[misc]  # it may call this node already
+        self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
+        self.learner.__init__(  # type: ignore[misc]  # it may already call this node
             config.node_id,
             [name for name in members if name != config.node_id],
             self,
@@ -97,9 +97,9 @@ class Adapter:
     # -- for the student's class: Node ---------------------------------------------------------------------------------
 
     def send(self, to: str, message: Message) -> None:
-        """Send at once, or after the sync if the class has saved before."""
+        """Send immediately, or after the sync if the class has a save pending."""
         if isinstance(self._handling, InstallSnapshot) and getattr(message, "success", False):
-            return  # the node replies to the chunks of a snapshot
+            return  # the node replies to snapshot chunks
         waits = self._save_always or self._has_to_write()
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
         if isinstance(message, learning.AppendEntries):
@@ -115,14 +115,14 @@ class Adapter:
 
     @property
     def now_s(self) -> float:
-        """The time of the event that the class is handling. The class does not know it."""
+        """The time of the event being handled. Not visible to the student's class."""
         return self._now_s
 
     def random(self, low: float, high: float) -> float:
         return self._uniform(low, high)
 
     def save(self) -> None:
-        """Put what has changed into the next write."""
+        """Add the changed state to the next write."""
         raft = self.learner
         self._saved = HardState(raft.current_term, raft.voted_for or "")
         known = self.log.memberships[-1]
@@ -142,7 +142,7 @@ class Adapter:
             self._ready.reads.append(ReadGranted(read, self._commit_index()))
 
     def snapshot(self, to: str) -> None:
-        """Send the next chunk of a snapshot, or the last one again."""
+        """Send the next snapshot chunk, or resend the last one."""
         chunk = self._outgoing.send(to, self.learner.current_term, self._snapshot)
         self._ready.snapshot_sends.append((to, chunk))
 
@@ -209,7 +209,7 @@ class Adapter:
         return self._writing or self._saved != self._written or self.log.has_to_write()
 
     def _commit_index(self) -> int:
-        """The commit index of the class. An entry that is being written counts after the sync."""
+        """The class's commit index, excluding entries that have not been synced yet."""
         index = max(self.learner.commit_index, self._restored_index)
         if self._has_to_write() and index <= self.log.last_index:
             return min(index, self.log.stable_index)
@@ -224,7 +224,7 @@ class Adapter:
             case inputs.Received(sender, incarnation, message):
                 self._incarnations[sender] = incarnation
                 if isinstance(message, VoteReply | AppendReply | SnapshotReply) and self._lost_its_disk(sender):
-                    return  # a majority must not count it; an administrator removes the old server and adds this one
+                    return  # it must not count toward a quorum until an administrator removes and re-adds it
                 self._handling = self._requests[sender] = message
                 self._receive(sender, message)
                 self._handling = None
@@ -239,9 +239,9 @@ class Adapter:
             case inputs.ChangeMembership(ticket, voters, learners):
                 self._propose(ticket, [self._changed(voters, learners)])
             case inputs.TransferLeadership(ticket):
-                self._reject(ticket, "invalid", "this Raft cannot transfer its leadership")
+                self._reject(ticket, "invalid", "this Raft does not support leadership transfer")
             case inputs.Bootstrap(ticket):
-                self._reject(ticket, "already_formed", "this node belongs to a cluster")
+                self._reject(ticket, "already_formed", "this node already belongs to a cluster")
             case inputs.SnapshotGone(node_id):
                 self._outgoing.forget(node_id)
 
@@ -282,7 +282,7 @@ class Adapter:
                 self._pass_on(sender, message)
 
     def _pass_on(self, sender: str, message: PeerMessage) -> None:
-        """Give the message to the class, if Figure 2 has one like it."""
+        """Pass the message to the class if it has an equivalent in Figure 2."""
         known = translate.incoming(message)
         if known is None:
             return
@@ -301,7 +301,7 @@ class Adapter:
         self._ready.messages_after_sync.append((to, message))
 
     def _reply_to_pre_vote(self, sender: str, request: VoteRequest) -> None:
-        """Reply for the class, which knows no pre-votes: would it vote for this candidate (thesis 9.6)?"""
+        """Answer a pre-vote on behalf of the class, which does not implement pre-votes (thesis 9.6)."""
         log, term = self.log, self.learner.current_term
         granted = (
             request.term > term
@@ -330,7 +330,7 @@ class Adapter:
         self._ready.accepted.append(Accepted(ticket, first_index, self.learner.current_term))
 
     def _read(self, ticket: int) -> None:
-        """Ask the class for a read. A class without `on_read` commits an empty command, which needs no other rule."""
+        """Pass a read to the class. If it has no `on_read`, serve the read by committing a no-op."""
         self._reads[ticket] = 0
         on_read = getattr(self.learner, "on_read", None)
         if on_read is not None:
@@ -339,7 +339,7 @@ class Adapter:
             self._reads[ticket] = self.learner.log[-1].index
 
     def _changed(self, voters: tuple[Member, ...], learners: tuple[Member, ...]) -> Configuration:
-        """The new configuration. A student's Raft has no members without a vote: new ones vote at once."""
+        """The new configuration. A student's Raft has no learners, so new members become voters immediately."""
         known = self.log.memberships[-1][1]
         members = [*voters, *(member for member in learners if member.auto_promote)]
         bound = []
@@ -364,7 +364,7 @@ class Adapter:
             self._call(self.learner.on_snapshot, self._snapshot)
 
     def _receive_chunk(self, sender: str, chunk: InstallSnapshot) -> None:
-        """For the class, each chunk is a heartbeat: it checks the term and restarts its timer."""
+        """Present each chunk to the class as a heartbeat, so that it checks the term and resets its timer."""
         start = self.learner.log[0]
         heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
         self._call(self.learner.on_message, sender, heartbeat)
@@ -378,7 +378,7 @@ class Adapter:
             self._reply(sender, self._incoming.reply(chunk.term, chunk, installed=known))
 
     def _snapshot_received(self, item: inputs.SnapshotInstalled | inputs.SnapshotFailed) -> None:
-        """The node has installed the snapshot, or it was damaged."""
+        """The node has installed the snapshot, or found it corrupt."""
         chunk = self._incoming.end()
         if isinstance(item, inputs.SnapshotFailed):
             return
@@ -407,12 +407,12 @@ def _configuration(membership: Membership) -> Configuration:
 
 
 def _start_of_log(index: int, term: int, membership: Membership) -> Entry:
-    """The entry before the first one of a log, for example the last one in a snapshot. It has the configuration."""
+    """The sentinel at log[0], such as the last entry in a snapshot. It carries the configuration."""
     return Entry(index, term, _configuration(membership))
 
 
 def _stored_log(stored: Stored, snapshot: Entry, from_snapshot: bool) -> list[Entry]:
-    """The log on the disk. A class that knows snapshots gets only the newest one and the entries after it."""
+    """The stored log. A class that supports snapshots gets only the latest snapshot and the entries after it."""
     if not stored.entries:
         return [snapshot]
     start = Entry(stored.entries[0].index - 1, stored.start_term, snapshot.command)

@@ -1,4 +1,4 @@
-"""Before a server belongs to a cluster, the built-in Raft runs it: creating a cluster is not part of the paper."""
+"""Run the built-in Raft until a server has joined a cluster, because the paper does not cover bootstrapping."""
 
 from collections.abc import Callable
 from functools import partial
@@ -13,21 +13,21 @@ from raftlab.learning.runtime.adapter import Adapter, NewRaft
 
 
 def factory(new_raft: NewRaft, *, save_always: bool = False) -> RaftFactory:
-    """Use this class instead of the built-in Raft. `save_always`: save after each call, as in lessons 1 and 2."""
+    """Use this class instead of the built-in Raft. `save_always` saves after each call, as in lessons 1 and 2."""
     return partial(_start, partial(Adapter, new_raft, save_always))
 
 
 def _start(
     start_class: Callable[..., Adapter], config: Config, stored: Stored, uniform: Uniform, now_s: float
 ) -> RaftCore:
-    """Start the class on a server that belongs to a cluster, and the built-in Raft on another one."""
+    """Start the student's class if the server belongs to a cluster, and the built-in Raft otherwise."""
     if stored.entries or stored.snapshot_index or stored.snapshot_membership.voters:
         return start_class(config, stored, uniform, now_s)
     return NewServer(start_class, config, stored, uniform, now_s)
 
 
 class NewServer:
-    """A server with an empty disk. As soon as it has a log, the class continues with it, as after a restart."""
+    """A server with an empty disk. Once it has a log, the student's class takes over, as if after a restart."""
 
     def __init__(
         self, start_class: Callable[..., Adapter], config: Config, stored: Stored, uniform: Uniform, now_s: float
@@ -42,12 +42,12 @@ class NewServer:
         return getattr(self._core, name)
 
     def step(self, now_s: float, item: Any) -> None:
-        """Remember the time, for the start of the class."""
+        """Track the time, which is needed to start the student's class."""
         self._now_s = max(self._now_s, now_s)
         self._core.step(now_s, item)
 
     def advance(self, sync_s: float = 0.0) -> None:
-        """After the log and the vote are on the disk, start the class from them."""
+        """Once the log and the vote are persisted, start the student's class from them."""
         core = self._core
         core.advance(sync_s)
         if isinstance(core, Raft) and core.log.last_index and not core.has_ready():
@@ -56,7 +56,7 @@ class NewServer:
 
 
 def _as_stored(core: RaftCore) -> Stored:
-    """What the disk of the server holds now."""
+    """The server's current persistent state."""
     status, log = core.status(), core.log
     snapshot_index = log.snapshot_index
     return Stored(

@@ -1,7 +1,7 @@
-"""Stop an infinite loop in the student's class in a browser, which has no signals.
+"""Interrupt infinite loops in a student's class in the browser, where signals are unavailable.
 
-`host.py` uses a signal instead. This needs Python 3.12 or newer (sys.monitoring). Nothing here can stop a loop inside a
-built-in function, such as sum(iter(int, 1)). The page can, and `on_builtin` tells it the line.
+`host.py` uses a signal instead. This needs Python 3.12 or newer (sys.monitoring). This module cannot interrupt a loop
+inside a built-in function, such as sum(iter(int, 1)). The page can, and `on_builtin` tells it the line.
 """
 
 import sys
@@ -14,16 +14,16 @@ from raftlab.learning.runtime.limits import CALL_S_MAX
 from raftlab.texts import Text
 
 TOOL = "raftlab"
-CHECK_EVERY = 1000  # loops and function calls between two looks at the clock
-STEP_S_MAX = CALL_S_MAX / 4  # that counts between them: the computer may have slept, or run other programs
+CHECK_EVERY = 1000  # loops and function calls between clock checks
+STEP_S_MAX = CALL_S_MAX / 4  # most time counted per check, in case the machine slept or was busy
 
 
 def on_builtin(line: int) -> None:
-    """Called before a line first calls a built-in function, and with 0 while Python goes on. The page replaces it."""
+    """Called before a line first calls a built-in function, or with 0 as a sign of life. The page overrides it."""
 
 
 class Limit:
-    """Watches the code of one file."""
+    """Enforces the time limit on the code in one file."""
 
     stopped_calls = 0  # in this interpreter
 
@@ -31,8 +31,8 @@ class Limit:
         self._file = file
         self._events = 0
         self._outermost: FrameType | None = None
-        self._used_s = self._looked_s = 0.0  # by this call, and the last look at the clock
-        self._returned: set[tuple[CodeType, int]] = set()  # calls of built-in functions that have ended once
+        self._used_s = self._looked_s = 0.0  # time used by this call; time of the last check
+        self._returned: set[tuple[CodeType, int]] = set()  # built-in calls that have returned at least once
 
     def start(self) -> None:
         """From now on, raise EndlessLoopError inside a call that takes too long."""
@@ -70,7 +70,7 @@ class Limit:
         self._events += 1
         if self._events % CHECK_EVERY:
             return None
-        on_builtin(0)  # the page ends a Python that is silent for long
+        on_builtin(0)  # the page kills an interpreter that stays silent too long
         outermost, frame = None, sys._getframe(1)
         while frame is not None:
             if frame.f_code.co_filename == self._file:

@@ -1,14 +1,14 @@
-"""What a scenario raises when the student's class breaks a rule, or does not do its part in time."""
+"""Errors that a scenario raises when the student's class violates a rule or fails to make progress in time."""
 
 from raft_zmq.errors import RaftLabError
 from raftlab.texts import Text
 
 
 class RuleBrokenError(RaftLabError):
-    """The class broke the rule of the scenario, or another `rule`, which has a hint.
+    """The class violated the scenario's rule, or another `rule`, given as (text, hint).
 
-    `decided` is the attribute that shows it, or "sent" for a message. An `unsafe` class has granted, acknowledged,
-    committed or forgotten something that it must not; any other one has only failed to make progress.
+    `decided` names the attribute that shows the violation, or is "sent" for a message. `unsafe` means that the class
+    wrongly granted, acknowledged, committed or forgot something; otherwise, it only failed to make progress.
     """
 
     def __init__(
@@ -18,19 +18,19 @@ class RuleBrokenError(RaftLabError):
         self.decided = decided
         self.rule = rule
         self.unsafe = unsafe
-        self.lines: list[int] = []  # that decided it, if others may decide before the end of the scenario
+        self.lines: list[int] = []  # the offending lines, captured before later events overwrite them
 
 
 class NotApplicableError(RaftLabError):
-    """This kind of program cannot experience the scenario, which then counts neither for nor against it."""
+    """The scenario does not apply to this kind of program, and does not count for or against it."""
 
 
 class UnreadableError(NotApplicableError):
-    """The lessons cannot read the program's RPCs. The scenario has not failed, but it stays in the maximum."""
+    """The program's RPCs were not recognized. The scenario did not fail, but still counts toward the maximum."""
 
 
 class TooManyMessagesError(RaftLabError):
-    """The class sends messages forever."""
+    """The class sends an excessive number of messages."""
 
 
 def expect(
@@ -41,10 +41,10 @@ def expect(
     rule: tuple[str, str] | None = None,
     unsafe: bool = False,
 ) -> None:
-    """Raise RuleBrokenError with this sentence and its parts unless the condition is true."""
+    """Raise RuleBrokenError with this message template and its arguments unless the condition is true."""
     if not condition:
         raise RuleBrokenError(Text(otherwise, *parts) if parts else otherwise, decided, rule, unsafe=unsafe)
 
 
 class EndlessLoopError(BaseException):
-    """A call of the student's class does not end, or prints too much. The class cannot catch it like an Exception."""
+    """A call into the student's class never returns or prints too much. `except Exception` cannot catch this."""

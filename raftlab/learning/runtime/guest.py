@@ -1,6 +1,6 @@
-"""One server of a student's class in Python. It handles events, and records what the class does.
+"""Runs a student's Python class as one server, passing events to it and recording what it does.
 
-It speaks the same protocol as a program in another language, so the lessons judge both in the same way.
+It speaks the same protocol as a program in another language, so the lessons treat both alike.
 """
 
 import inspect
@@ -25,7 +25,7 @@ MISSING = object()
 
 
 class Attributes(msgspec.Struct):
-    """What the node reads after each event."""
+    """The attributes that the node reads after each event."""
 
     role: str
     current_term: int
@@ -43,26 +43,23 @@ CALLS = {  # by event
     "read": "on_read(read)",
     "snapshot": "on_snapshot(last)",
 }
-HINTS = {  # for the first kind of exception that fits
+HINTS = {  # the first matching exception type applies
     AttributeError: Text(
-        "Check the spelling of the name, and the type of the value before the dot. Each attribute of your class "
-        "needs an initial value in __init__."
+        "Check the attribute's spelling and the type of the object it is read from. Initialize every attribute of "
+        "your class in __init__."
     ),
     NameError: Text(
-        "Check the spelling of the name, and that it gets a value before this line. The attributes and methods of "
-        "your class begin with self."
+        "Check the name's spelling, and that it is assigned before this line. Attributes and methods of your class "
+        "need the prefix self."
     ),
     IndexError: Text(
-        "Check the index before you use it. A list can be empty, and a log may not have the entry that another server "
-        "names."
+        "Check the index before using it. A list can be empty, and your log may not contain the entry that another "
+        "server refers to."
     ),
-    KeyError: Text("Give the key an initial value before this line uses it, or check with `in` whether it exists."),
-    TypeError: Text(
-        "Compare the number and the types of the values in this line with those that it needs. A value can also be "
-        "None."
-    ),
+    KeyError: Text("Initialize the key before this line, or test for it with `in`."),
+    TypeError: Text("Check the number and types of the arguments and operands on this line. One of them may be None."),
     BaseException: Text(
-        "Print the values that this line uses, just before it. The result shows what your class prints."
+        "Add a print just before this line to see the values it uses. Printed output appears in the results."
     ),
 }
 
@@ -76,7 +73,7 @@ class UnusableError(Exception):
 
 
 def raised(error: BaseException, learner: type, file: str, call: str) -> Raised:
-    """Report an exception in this call of the class, with the line that raised it, and its callers."""
+    """Report an exception raised during this call into the class, with its line and callers."""
     if isinstance(error, UnusableError):
         return Raised(said(error), error.lines)
     frames = list(traceback.walk_tb(error.__traceback__))[::-1]
@@ -92,7 +89,7 @@ def raised(error: BaseException, learner: type, file: str, call: str) -> Raised:
 
 
 class Event(msgspec.Struct, omit_defaults=True):
-    """One line of JSON from the lessons."""
+    """One JSON line from the lessons."""
 
     type: str
     me: str = ""
@@ -118,17 +115,17 @@ class Guest:
         self._file = file
         self._raft: Any = new_raft.__new__(new_raft)
         self._watch = Watch(file, self._raft) if watched else None
-        self._log: list[Entry] = []  # as the other side knows it
+        self._log: list[Entry] = []  # as last reported to the grader
         self._values: list[Any] = []  # the attributes at the last event or action
-        self._attributes: dict[str, Any] = {}  # the same for the other side
+        self._attributes: dict[str, Any] = {}  # the same values, as reported to the grader
         self._reported: dict[str, Any] = {}  # in the current response
         self._has_started = False  # whether the constructor has set all attributes
         self._actions: list[Any] = []
         self._random = random.Random()
-        self._thread = 0  # which handles the current event
-        self._other_thread: UnusableError | None = None  # the first call of the node by another one
+        self._thread = 0  # the thread that is handling the current event
+        self._other_thread: UnusableError | None = None  # the first node call from another thread
 
-    # -- for the other side --------------------------------------------------------------------------------------------
+    # -- for the grader ------------------------------------------------------------------------------------------------
 
     def ask(self, event: dict[str, Any]) -> Response:
         """Let the class handle an event."""
@@ -144,7 +141,7 @@ class Guest:
             self._has_started = True
             if self._other_thread:
                 raise self._other_thread
-        except BaseException as error:  # noqa: BLE001 - the other side reports every exception of the class
+        except BaseException as error:  # noqa: BLE001 - the grader reports every exception from the class
             problem = raised(error, self._new_raft, self._file, CALLS[event["type"]])
             state = {"role": "", "current_term": 0, "voted_for": "", "commit_index": 0, "peers": []}
         return Response(accepted=accepted, actions=self._actions, raised=problem, **state)
@@ -154,7 +151,7 @@ class Guest:
             case "start":
                 self._check_methods()
                 self._random.seed(event["random"])
-                random.seed(event["random"])  # a class that uses the module instead of node.random is repeatable too
+                random.seed(event["random"])  # keeps runs deterministic even if the class ignores node.random
                 self._log = list(event["log"])
                 self._raft.__init__(
                     event["me"],
@@ -182,7 +179,7 @@ class Guest:
             if inspect.iscoroutinefunction(method):
                 line = method.__code__.co_firstlineno
                 raise UnusableError(
-                    Text("{0} is a coroutine, so a call does not run it. Remove the word async.", name), line
+                    Text("{0} is a coroutine, so calling it does not run it. Remove the async keyword.", name), line
                 )
 
     def _state(self) -> dict[str, Any]:
@@ -197,18 +194,18 @@ class Guest:
         if log == known:
             return state
         if not isinstance(log, list) or not log or not isinstance(log[-1], Entry):
-            raise UnusableError(Text("log must be a list of Entry, which begins with the entry before the first one."))
+            raise UnusableError(Text("log must be a list of Entry objects that starts with the sentinel entry log[0]."))
         if not isinstance(log[-1].command, bytes | Configuration):
-            problem = 'The command of entry {0} is {1}; expected bytes. An empty entry has the command b"".'
+            problem = 'The command of entry {0} is {1}; expected bytes. For a no-op entry, use b"".'
             raise UnusableError(Text(problem, log[-1].index, f"{log[-1].command!r:.80}"))
         if not self._has_started and (log[0] != known[0] or log[-1].index != known[-1].index):
             problem = (
-                "After __init__, the log has the entries {0} to {1}; expected {2} to {3}. Keep the log that __init__ "
-                "gets, also its first entry."
+                "After __init__, the log contains entries {0} to {1}; expected {2} to {3}. Keep the log passed to "
+                "__init__, including its first entry."
             )
             raise UnusableError(Text(problem, log[0].index, log[-1].index, known[0].index, known[-1].index))
         equal = common_length(known, log)
-        if equal in (0, len(log)) or log[equal].index != log[0].index + equal:  # a wrong class can have gaps
+        if equal in (0, len(log)) or log[equal].index != log[0].index + equal:  # a buggy class may leave gaps
             state["log"] = list(log)
         else:
             state["append"] = log[equal:]
@@ -218,9 +215,9 @@ class Guest:
     # -- Node ----------------------------------------------------------------------------------------------------------
 
     def send(self, to: str, message: Message) -> None:
-        """Check the message here, so that an exception names the line of the class."""
+        """Check the message here, so that the traceback points to the student's line."""
         if not isinstance(to, str):
-            raise TypeError(Text("node.send: expected the name of a server, found {0}.", repr(to)))
+            raise TypeError(Text("node.send: expected a server name, found {0}.", repr(to)))
         self._add(Send(to=to, message=translate.checked(message), lines=self._callers()))
 
     def set_timer(self, seconds: float) -> None:
@@ -239,10 +236,10 @@ class Guest:
         self._add(SendSnapshot(to=to))
 
     def _add(self, action: Any) -> None:
-        """Record the state before the action: a message must not promise what is saved after it."""
+        """Record the state before the action, so that a message sent before its save can be detected."""
         if threading.get_ident() != self._thread:
             lines = lines_of(sys._getframe(2), self._file)
-            problem = "A thread of your class calls the node. Use node.set_timer instead of threads and sleep."
+            problem = "Your class calls the node from another thread. Use node.set_timer instead of threads and sleep."
             self._other_thread = self._other_thread or UnusableError(problem, *lines[:1])
             return
         if self._has_started or all(hasattr(self._raft, name) for name in (*NAMES, "log")):
@@ -253,7 +250,7 @@ class Guest:
         self._actions.append(action)
 
     def _callers(self) -> list[int]:
-        """The line of the class that calls the node, and its callers."""
+        """The line in the class that calls the node, and its callers."""
         return lines_of(sys._getframe(2), self._file) if self._watch else []
 
 
@@ -266,5 +263,5 @@ def _checked(values: dict[str, Any]) -> dict[str, Any]:
     try:
         attributes = msgspec.convert(values, Attributes)
     except msgspec.ValidationError as error:
-        raise UnusableError(Text("An attribute of your class has a wrong type: {0}.", error)) from None
+        raise UnusableError(Text("An attribute of your class has the wrong type: {0}.", error)) from None
     return {**msgspec.structs.asdict(attributes), "voted_for": attributes.voted_for or ""}

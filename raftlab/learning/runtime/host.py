@@ -1,8 +1,8 @@
-"""The host of a student's program. It loads a class once, and starts a process of its own for each server.
+"""The host process for a student's program. It loads the class once and forks a process for each server.
 
 python -m raftlab.learning.runtime.host FILE [METHOD] [--free]    standard input: a socket to processes.py
 
-METHOD is in the class. Without it, FILE is a program in another language.
+METHOD identifies the class to load. Without it, FILE is a program in another language.
 """
 
 import contextlib
@@ -28,7 +28,7 @@ from raftlab.learning.runtime.printing import printing
 from raftlab.learning.runtime.processes import NUMBER_BYTES, Loaded
 from raftlab.texts import Text, said, to_json
 
-Serve = Callable[[bool, int, int], None]  # whether the server is watched, its events, and its responses
+Serve = Callable[[bool, int, int], None]  # arguments: whether to trace, event pipe, response pipe
 
 
 def main(file: str, method: str = "", *, is_free: bool = False) -> None:
@@ -37,29 +37,29 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)  # the class may print
     assert isinstance(sys.stdout, TextIOWrapper)
-    sys.stdout.reconfigure(line_buffering=True)  # so that an infinite loop shows its lines
+    sys.stdout.reconfigure(line_buffering=True)  # so that output is not lost in an infinite loop
     if not is_free:
         limit_process()
     serve: Serve = partial(_run_program, file)
     loaded = Loaded()
     if method:
-        _report_end(control.fileno())
+        _dump_stack_on_signal(control.fileno())
         _limit_call(IMPORT_S_MAX)
         try:
-            learner = import_class(Path(file), method)
+            student_class = import_class(Path(file), method)
         except SettingsError as error:
             control.sendall(msgspec.json.encode(Loaded(said(error)), enc_hook=to_json) + b"\n")
             return
         _limit_call(0)
-        serve = partial(_serve, KINDS[method], learner, file)
-        loaded = Loaded(Text(""), "", *describe(learner))
+        serve = partial(_serve, KINDS[method], student_class, file)
+        loaded = Loaded(Text(""), "", *describe(student_class))
     control.sendall(msgspec.json.encode(loaded, enc_hook=to_json) + b"\n")
     gc.freeze()
     _start_servers(control, serve)
 
 
 def _start_servers(control: socket.socket, serve: Serve) -> None:
-    """Start a server for each message with its pipes. The others have the number of a server to end."""
+    """Fork a server for each message that carries pipes. Any other message is the number of a server to kill."""
     processes: dict[int, int] = {}
     started = 0
     while True:
@@ -96,23 +96,23 @@ def _run_program(file: str, _watched: bool, events: int, responses: int) -> None
         os._exit(1)
 
 
-def _report_end(descriptor: int) -> None:
-    """If a signal ends this process, write the lines that it is executing, also inside a built-in function."""
+def _dump_stack_on_signal(descriptor: int) -> None:
+    """Dump the stack if a signal kills this process, even inside a built-in function."""
     faulthandler.enable(descriptor, all_threads=False)
     faulthandler.register(signal.SIGPROF, descriptor, all_threads=False, chain=True)
 
 
 def _limit_call(seconds: float) -> None:
-    """End this process after this CPU time; 0 ends the limit."""
+    """Kill this process after this much CPU time; 0 disables the limit."""
     signal.setitimer(signal.ITIMER_PROF, seconds)
 
 
-def _serve(kind: Kind, learner: Any, file: str, watched: bool, events: int, responses: int) -> None:
-    """Run one server, until the lessons end it."""
-    _report_end(responses)
+def _serve(kind: Kind, student_class: Any, file: str, watched: bool, events: int, responses: int) -> None:
+    """Run one server, until the grader kills it."""
+    _dump_stack_on_signal(responses)
     end, os._exit = os._exit, sys.exit  # type: ignore[assignment]  # the exception shows the line
     decoder = msgspec.json.Decoder(kind.guest.event)
-    guest = kind.guest(learner, file, watched)
+    guest = kind.guest(student_class, file, watched)
     try:
         with os.fdopen(events, "rb") as lines, os.fdopen(responses, "wb") as output:
             for line in lines:
@@ -120,7 +120,7 @@ def _serve(kind: Kind, learner: Any, file: str, watched: bool, events: int, resp
                 _limit_call(CALL_S_MAX)  # until the next event: a waiting process uses no time
                 with printing(sys.stdout.write):
                     response = guest.ask(event)
-                with contextlib.suppress(Exception):  # the class can have replaced it
+                with contextlib.suppress(Exception):  # the class may have replaced it
                     sys.stdout.flush()
                 output.write(msgspec.json.encode(response, enc_hook=to_json) + b"\n")
                 output.flush()

@@ -14,9 +14,9 @@ from raftlab.learning.runtime.service_program import ServiceGuest, ServiceProgra
 
 
 class Kind(msgspec.Struct, frozen=True):
-    """What runs a class, and what it is for the lessons."""
+    """A kind of class, with the guest that runs it and the proxy that the lessons call."""
 
-    method: str  # by which the class is found in its file
+    method: str  # identifies the class in its file
     guest: type[Guest] | type[ServiceGuest]
     program: type[Remote]
 
@@ -27,7 +27,7 @@ KINDS = {kind.method: kind for kind in (RAFT, SERVICE)}
 
 
 class Here:
-    """A server in this process. A browser has no other one."""
+    """A server that runs in this process, because a browser cannot start subprocesses."""
 
     def __init__(self, new_guest: partial[Any], watched: bool, report: Print) -> None:
         self._guest = new_guest(watched)
@@ -44,7 +44,7 @@ class Here:
 
 
 def as_program(learner: Any) -> Any:
-    """The class as one that the lessons can examine in this process."""
+    """Wrap the class so that the lessons can run it in this process."""
     if issubclass(learner, Remote):
         return learner
     file = inspect.getfile(learner)
@@ -53,7 +53,7 @@ def as_program(learner: Any) -> Any:
 
 
 def describe(learner: type) -> tuple[list[str], dict[str, int]]:
-    """The events of lessons 5 and 6 that a Raft handles, and the first line of each method."""
+    """The optional events (lessons 5 and 6) that a class handles, and the first line of each method."""
     methods = inspect.getmembers(learner, inspect.isfunction)
     handles = [name for name in ("read", "snapshot") if hasattr(learner, f"on_{name}")]
     return handles, {name: method.__code__.co_firstlineno for name, method in methods}

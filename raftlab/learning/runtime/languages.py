@@ -1,4 +1,4 @@
-"""Build a Raft in another language from its source, with the compiler of this machine."""
+"""Build a Raft written in another language, using the locally installed compiler."""
 
 import contextlib
 import hashlib
@@ -28,14 +28,14 @@ Command = list[str | Path]
 
 
 class Language(msgspec.Struct, frozen=True):
-    """`command` builds a program, in the folder of the source. `launch` runs the result, if another program must."""
+    """`command` builds the program in the source folder. `launch` runs the result if it needs a runtime."""
 
     compiler: str  # the program that must be installed
-    version: str  # the oldest one that can build the template
-    main: re.Pattern[bytes]  # where a program begins
+    version: str  # the oldest version that can build the template
+    main: re.Pattern[bytes]  # matches the entry point
     command: Callable[[Path, Path], Command]
     launch: Callable[[Path, Path], Command] | None = None
-    root: Callable[[Path], Path] = lambda source: source.parent  # the folder with all files that it can import
+    root: Callable[[Path], Path] = lambda source: source.parent  # the folder that contains all importable files
 
 
 def _go_root(source: Path) -> Path:
@@ -47,7 +47,7 @@ def _java_root(source: Path) -> Path:
 
 
 def _go(source: Path, program: Path) -> Command:
-    """Build the file, with the other files of its package that are no programs of their own."""
+    """Build the file, along with the other files in its package that have no main function."""
     others = [path for path in sorted(source.parent.glob("*.go")) if not path.name.endswith("_test.go")]
     texts = {path: path.read_bytes() for path in others if path.name != source.name}
     parts = [path.name for path, text in texts.items() if GO_MAIN_PACKAGE.search(text) and not GO_MAIN.search(text)]
@@ -55,7 +55,7 @@ def _go(source: Path, program: Path) -> Command:
 
 
 def _javac(source: Path, program: Path) -> Command:
-    """Build a copy in UTF-8 with the name of its public class, which Java requires."""
+    """Build a UTF-8 copy named after its public class, as Java requires."""
     text, _ = _java_text(source)
     public = re.search(r"^[ \t]*public (?:final |abstract )*(?:class|record|interface|enum) (\w+)", text, re.MULTILINE)
     copy = program.with_name(f"{public[1] if public else source.stem}.java")
@@ -64,12 +64,12 @@ def _javac(source: Path, program: Path) -> Command:
     return ["javac", *memory, "-encoding", "UTF-8", "-sourcepath", _java_root(source), "-d", program.parent, copy]
 
 
-# By default, the heap depends on the memory of the machine, and can begin above the limit of the process.
+# The default heap size depends on the machine's memory and can exceed the process's limit.
 JAVA_MEMORY = ("-Xms16m", "-Xmx512m")
 
 
 def _java(source: Path, program: Path) -> Command:
-    """Each server is a process of its own, so a short start matters more than fast code."""
+    """Each server is a separate process, so startup time matters more than peak performance."""
     text, package = _java_text(source)
     classes = re.findall(r"^[ \t]*(?:public |final )*class (\w+)", text.partition("void main(")[0], re.MULTILINE)
     options = [*JAVA_MEMORY, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dfile.encoding=UTF-8"]
@@ -77,12 +77,12 @@ def _java(source: Path, program: Path) -> Command:
 
 
 def _java_text(source: Path) -> tuple[str, str]:
-    """The source, and its package with a dot at the end, or ""."""
+    """The source, and its package name with a trailing dot, or ""."""
     content = source.read_bytes()
     try:
         text = content.decode(encoding_of(content[:HEAD_BYTES]))
     except UnicodeDecodeError:
-        text = content.decode("latin-1")  # only comments and texts have such characters
+        text = content.decode("latin-1")  # only comments and strings contain such characters
     package = re.search(r"^[ \t]*package[ \t]+([\w.]+)\s*;", text, re.MULTILINE)
     return text, f"{package[1]}." if package else ""
 
@@ -111,27 +111,27 @@ LANGUAGES = {
 
 
 def built(file: Path) -> Path:
-    """Return a program that can run: for a source in another language, or one that has lost execute permission.
+    """Return an executable for a source file in another language, or for a program without execute permission.
 
-    Any other file is returned as it is. Raises SettingsError.
+    Any other file is returned unchanged. Raises SettingsError.
     """
     if not file.is_file():
         return file
     if file.suffix.lower() in LANGUAGES:
-        return _once(file, _build)
-    return file if os.access(file, os.X_OK) or not is_program_file(file) else _once(file, _permit)
+        return _cached(file, _build)
+    return file if os.access(file, os.X_OK) or not is_program_file(file) else _cached(file, _make_executable)
 
 
 def is_program_file(file: Path) -> bool:
-    """Whether this is a program by its content. Some file systems let all files run, and downloads none."""
+    """Detect a program by its content, because execute bits are unreliable on some file systems and in downloads."""
     if file.suffix.lower() not in PROGRAM_SUFFIXES or not file.is_file():
         return False
     with file.open("rb") as content:
         return content.read(HEAD_BYTES).startswith(PROGRAM_HEADS)
 
 
-def _once(source: Path, write: Callable[[Path, Path], None]) -> Path:
-    """Write a program that runs the source, unless the same one was written before."""
+def _cached(source: Path, write: Callable[[Path, Path], None]) -> Path:
+    """Build an executable for the source, unless an identical build is cached."""
     source = source.resolve()
     program = PROGRAMS.resolve() / f"{source.stem}-{_digest(source)}" / source.stem
     if not program.exists():
@@ -144,7 +144,7 @@ def _once(source: Path, write: Callable[[Path, Path], None]) -> Path:
 
 
 def _digest(source: Path) -> str:
-    """Identify all that a build can depend on: the sources of the whole project, its manifests and the compiler."""
+    """Hash everything that a build can depend on: all the project's sources, its manifests and the compiler."""
     language = LANGUAGES.get(source.suffix.lower())
     digest = hashlib.sha256(os.fsencode(source) + source.read_bytes())
     if language:
@@ -162,8 +162,8 @@ def _project_files(root: Path, suffix: str) -> Iterator[Path]:
         yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffix) or name in MANIFESTS)
 
 
-def _permit(source: Path, program: Path) -> None:
-    """Copy a program. A script stays where it is, beside the files that it uses."""
+def _make_executable(source: Path, program: Path) -> None:
+    """Make an executable copy. A script gets a launcher instead, so that it stays next to the files it uses."""
     with source.open("rb") as content:
         head = content.readline()
     if head.startswith(b"#!"):
@@ -173,7 +173,7 @@ def _permit(source: Path, program: Path) -> None:
 
 
 def _build(source: Path, program: Path) -> None:
-    """Raise SettingsError with the messages of the compiler if it fails."""
+    """Compile the source. Raises SettingsError with the compiler's output on failure."""
     language = LANGUAGES[source.suffix.lower()]
     if shutil.which(language.compiler) is None:
         raise SettingsError(

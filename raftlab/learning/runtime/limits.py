@@ -1,6 +1,6 @@
-"""The limits of a student's program. They are the same for each language, unless a reason is beside them.
+"""Resource limits for a student's program. They apply to every language unless noted otherwise.
 
-"Limits" in docs/teaching.md names them, too.
+"Limits" in docs/teaching.md lists them too.
 """
 
 import contextlib
@@ -10,34 +10,34 @@ from raftlab.texts import Text
 
 # One event. A server normally responds within a millisecond. Keep CALL_S_MAX < RESPONSE_S_MAX < PROCESS_S_MAX.
 RESPONSE_S_MAX = 10.0  # in a browser: BUILT_IN_CHECKS_MAX in raftlab/site/page/python.js
-CALL_S_MAX = 2.0  # CPU time of a class in Python, which can report the line that it is executing then
+CALL_S_MAX = 2.0  # CPU time for a Python class, which can then report the line it is executing
 
 # One process
-IMPORT_S_MAX = 5.0  # CPU time of a class in Python; other programs start when they get their first event
+IMPORT_S_MAX = 5.0  # CPU time to import a Python class; other programs start when they get their first event
 LOAD_S_MAX = 60.0
 PROCESS_S_MAX = 60  # CPU time
 MEMORY_BYTES_MAX = 1 << 30
 FILE_BYTES_MAX = 100 << 20
 FILES_MAX = 256
 PROCESS_LIMITS = Text(
-    "A process can use {0} s of CPU time, and {1} GB of memory.", PROCESS_S_MAX, MEMORY_BYTES_MAX >> 30
+    "Each process is limited to {0} s of CPU time and {1} GB of memory.", PROCESS_S_MAX, MEMORY_BYTES_MAX >> 30
 )
-LINE_BYTES_MAX = 64 << 20  # of a response
+LINE_BYTES_MAX = 64 << 20  # per response
 
 # One submission
-SUBMISSION_S_MAX = 1800.0  # for all lessons, if a whole class is graded; a slow one in Java needs several minutes
-BUILD_S_MAX = 300.0  # the first time, Go also builds its library
-FAILURES_MAX = 3  # servers that do not respond, until the remaining scenarios fail without a run
-PRINTED_LINES_MAX = 12  # in the result of a scenario
-PRINTED_CHARACTERS_MAX = 200  # of a line
-CALL_CHARACTERS_MAX = 100_000  # that a class in Python prints during one event
+SUBMISSION_S_MAX = 1800.0  # for all lessons, with --table; a slow Java submission takes several minutes
+BUILD_S_MAX = 300.0  # the first build also compiles Go's standard library
+FAILURES_MAX = 3  # unresponsive servers allowed before the remaining scenarios fail without running
+PRINTED_LINES_MAX = 12  # per scenario
+PRINTED_CHARACTERS_MAX = 200  # per line
+CALL_CHARACTERS_MAX = 100_000  # printed by a Python class during one event
 
-HIDDEN = ("RAFTLAB_SECRET",)  # environment variables for the lessons alone
+HIDDEN = ("RAFTLAB_SECRET",)  # environment variables withheld from student code
 
 
 def limit_process() -> None:
-    """Limit this process, and all that it starts, as far as the platform can."""
-    import resource  # a browser has none
+    """Apply the limits to this process and its children, where the platform supports them."""
+    import resource  # unavailable in the browser
 
     for name, value in (
         ("RLIMIT_CPU", PROCESS_S_MAX),
@@ -51,5 +51,5 @@ def limit_process() -> None:
 
 
 def environment() -> dict[str, str]:
-    """The environment of such a process. Sets have the same order in each run, and so the points are the same."""
+    """The environment for student processes. A fixed hash seed keeps set order, and thus scores, reproducible."""
     return {name: value for name, value in os.environ.items() if name not in HIDDEN} | {"PYTHONHASHSEED": "0"}

@@ -23,15 +23,15 @@ from raftlab.learning.runtime.processes import Host
 from raftlab.learning.runtime.watch import lines_of_learner
 from raftlab.texts import Text
 
-PACKAGE = "learners_folder"  # so that the file can begin with `from .log import …`
-MODULE = f"{PACKAGE}.raft"  # not the name of the file, which can be random.py
-PACKAGE_DEPTH_MAX = 3  # of folders without __init__.py
+PACKAGE = "learners_folder"  # so that the file can use `from .log import …`
+MODULE = f"{PACKAGE}.raft"  # not the file's name, which could be random.py
+PACKAGE_DEPTH_MAX = 3  # for folders without __init__.py
 
 
 def load_factory(file: Path) -> RaftFactory:
-    """The Raft of the file, for a node. Raises SettingsError.
+    """Load the file's Raft for use on a real node. Raises SettingsError.
 
-    An exception of the class ends the node. The last line of its log then names the line of the file.
+    An exception in the class crashes the node, and the last line of the node's log points to the offending line.
     """
     sys.excepthook = partial(_report, file)
     return factory(load(file))
@@ -43,28 +43,28 @@ def _report(file: Path, _kind: type[BaseException], error: BaseException, _trace
 
 
 def load(file: Path) -> NewRaft:
-    """Return the class in the student's file, or the program as a class. Raises SettingsError."""
+    """Return the class in the student's file, or a proxy class for a program. Raises SettingsError."""
     program = built(file)
     return Host(program, is_class=False, free=True).program if is_program(program) else import_class(file, "on_message")
 
 
 def is_program(file: Path) -> bool:
-    """Whether the file is a program in any language, and not a class in Python."""
+    """Whether the file is an executable rather than a Python module."""
     return file.suffix.lower() != ".py" and file.is_file() and os.access(file, os.X_OK)
 
 
 def import_class(file: Path, method: str) -> type:
     """Return the only class in the file that has this method. Raises SettingsError."""
     if file.is_dir():
-        raise SettingsError(Text("Cannot read {0}: it is a folder. Name the file in it.", file))
+        raise SettingsError(Text("Cannot read {0}: it is a folder. Specify a file inside it.", file))
     if not file.is_file():
         raise SettingsError(Text("Cannot read {0}: no such file. Create it with: raftlab new {0}", file))
     if file.suffix.lower() != ".py":
         known = ", ".join(LANGUAGES)
-        problem = Text("Cannot import {0}: expected a program, or a name that ends with .py or {1}.", file, known)
+        problem = Text("Cannot import {0}: expected an executable, or a file name that ends in .py, {1}.", file, known)
         raise SettingsError(problem)
     _check_encoding(file)
-    loader = SourceFileLoader(MODULE, str(file.resolve()))  # Python chooses none for MY_RAFT.PY
+    loader = SourceFileLoader(MODULE, str(file.resolve()))  # Python would not find a loader for MY_RAFT.PY
     spec = spec_from_loader(MODULE, loader)
     assert spec is not None
     module = module_from_spec(spec)
@@ -86,7 +86,7 @@ def import_class(file: Path, method: str) -> type:
 
 
 def _import_roots(file: Path) -> list[Path]:
-    """Where the student's other modules are: beside the file, and beside each package that contains it."""
+    """The folders to import the student's modules from: the file's own, and the parent of each enclosing package."""
     imported = re.findall(rb"^[ \t]*(?:from|import)[ \t]+(\w+)", file.read_bytes(), re.MULTILINE)
     regular = takewhile(lambda folder: (folder / "__init__.py").exists(), file.parents)
     packages = {
@@ -97,7 +97,7 @@ def _import_roots(file: Path) -> list[Path]:
 
 
 def _check_encoding(file: Path) -> None:
-    """Raise SettingsError if Python cannot read the text: without a declaration, it expects UTF-8."""
+    """Raise SettingsError if the file is not UTF-8 and does not declare another encoding."""
     with file.open("rb") as content:
         is_utf_16 = encoding_of(content.read(HEAD_BYTES)).startswith("utf-16")
         content.seek(0)
@@ -106,13 +106,13 @@ def _check_encoding(file: Path) -> None:
         except SyntaxError:
             is_declared = False
     if is_utf_16:
-        raise SettingsError(Text("{0}: expected text in UTF-8, found UTF-16. Save the file as UTF-8.", file))
+        raise SettingsError(Text("{0}: expected UTF-8 text, found UTF-16. Save the file as UTF-8.", file))
     if not is_declared:
         read_text(file)
 
 
 def describe(error: BaseException, file: Path) -> str:
-    """The exception with the last line of the file that led to it."""
+    """Describe the exception, with the innermost line of the student's file in its traceback."""
     problem = traceback.format_exception_only(error)[-1].strip()
     lines, place = lines_before(error, file)
     problem = Text("{0}{1}", problem, place) if place else problem

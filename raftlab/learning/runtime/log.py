@@ -1,4 +1,4 @@
-"""The log of a student's class, as the node and the simulator see it, and the part of it that is on the disk."""
+"""Presents a student's log to the node and the simulator, and tracks how much of it is on disk."""
 
 from collections.abc import Iterable
 
@@ -13,8 +13,8 @@ class Log:
 
     def __init__(self, raft: LearnerRaft, stored: list[Entry], snapshot_index: int) -> None:
         self._raft = raft
-        self._saved = stored  # stored[0] is the entry before the first one, as in raft.log
-        self._write_from = len(stored)  # position of the first saved entry that is not on the disk yet
+        self._saved = stored  # stored[0] is the sentinel, as in raft.log
+        self._write_from = len(stored)  # position of the first saved entry that is not on disk yet
         self._stable_index = stored[-1].index
         self.snapshot_index = snapshot_index
         self.memberships = _memberships(stored)  # (index of the entry, membership), the newest last; never empty
@@ -26,21 +26,21 @@ class Log:
 
     @property
     def last_index(self) -> int:
-        """The last entry, or the one before the first if there is none."""
+        """The last entry, or the sentinel if the log is empty."""
         return self._raft.log[-1].index
 
     @property
     def last_term(self) -> int:
-        """The term of that entry."""
+        """The term of the last entry."""
         return self._raft.log[-1].term
 
     @property
     def stable_index(self) -> int:
-        """The last entry that was synced before a call of `advance`."""
+        """The last entry known to be synced, as of the latest `advance`."""
         return min(self._stable_index, self.last_index)
 
     def term_at(self, index: int) -> int | None:
-        """The term of an entry, or of the one before the first. None if the log does not contain it."""
+        """The term of an entry, or of the sentinel. None if the log does not contain it."""
         log = self._raft.log
         position = index - log[0].index
         return log[position].term if 0 <= position < len(log) else None
@@ -64,7 +64,7 @@ class Log:
             return []
         removed = saved[equal:]
         if equal == len(log):
-            equal -= 1  # nothing new replaces the removed entries: writing the last one again removes them
+            equal -= 1  # pure truncation: rewriting the last remaining entry discards the rest
         saved[equal:] = log[equal:]
         self._write_from = max(1, min(self._write_from, equal))
         self._stable_index = min(self._stable_index, log[equal].index - 1)
@@ -74,17 +74,17 @@ class Log:
         return removed
 
     def has_to_write(self) -> bool:
-        """Whether there are saved entries that are not on the disk yet."""
+        """Whether there are saved entries that are not on disk yet."""
         return self._write_from < len(self._saved)
 
     def begin_write(self) -> list[CoreEntry]:
-        """The entries to write now. They replace everything from the first of them on."""
+        """The entries to write now. They overwrite the stored log from the first entry's index on."""
         entries = [to_core(entry) for entry in self._saved[self._write_from :]]
         self._write_from = len(self._saved)
         return entries
 
     def end_write(self) -> None:
-        """The entries of `begin_write` are synced."""
+        """Record that the entries from `begin_write` have been synced."""
         self._stable_index = self._saved[-1].index
 
 
@@ -108,7 +108,7 @@ def _memberships(entries: Iterable[Entry]) -> list[tuple[int, Membership]]:
 
 
 def common_length(one: list[Entry], other: list[Entry]) -> int:
-    """How many entries are equal from the start on."""
+    """The length of the common prefix of two logs."""
     length = min(len(one), len(other))
     if one[:length] == other[:length]:
         return length

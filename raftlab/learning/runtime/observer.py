@@ -1,4 +1,4 @@
-"""Find out what a student's class did from its attributes, and report it as the events of the core."""
+"""Infer what a student's class did from its attributes, and report it as Raft core events."""
 
 from collections.abc import Iterator
 
@@ -29,18 +29,18 @@ class Observer:
         self._votes: set[str] = set()  # the servers that voted for this one in its current term
 
     def vote_received(self, sender: str, term: int) -> None:
-        """Another server has voted for this one."""
+        """Record a vote from another server."""
         if term == self._raft.current_term:
             self._votes.add(sender)
 
     def heard_leader(self, sender: str) -> Iterator[CoreEvent]:
-        """The class has handled a message from the leader of its term."""
+        """Record that the class has handled a message from the current leader."""
         if self.leader_id != sender and self.role is not Role.LEADER:
             self.leader_id = sender
             yield LeaderElected(term=self.term, leader_id=sender)
 
     def changes(self, cause: object = None) -> Iterator[CoreEvent]:
-        """What has changed since the last call; `cause` is the message or command that the class has handled."""
+        """Yield the changes since the last call; `cause` is the message or command that the class has handled."""
         raft = self._raft
         before = (self.role, self.term)
         now = self.role, self.term = role_of(raft), raft.current_term
@@ -86,7 +86,7 @@ class Observer:
 
 
 def role_of(raft: LearnerRaft) -> Role:
-    """The role of the class. Raises RuleBrokenError for a name that the paper does not have."""
+    """The class's role. Raises RuleBrokenError if it is not one of the paper's three roles."""
     try:
         return Role(raft.role)
     except ValueError:

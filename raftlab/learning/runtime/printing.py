@@ -1,4 +1,4 @@
-"""What a student's class prints during one event."""
+"""Capture what a student's class prints during one event."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
@@ -10,7 +10,7 @@ from raftlab.texts import Text
 
 
 class _Output(TextIOBase):
-    """Passes each text on, until there are too many: a loop that prints is found long before its time ends."""
+    """Forwards output up to a limit, which catches a loop that prints long before it would time out."""
 
     def __init__(self, pass_on: Callable[[str], object]) -> None:
         self._pass_on = pass_on
@@ -32,7 +32,7 @@ class _Output(TextIOBase):
 
 @contextmanager
 def printing(pass_on: Callable[[str], object]) -> Iterator[None]:
-    """Pass on what the class prints meanwhile. Raises EndlessLoopError inside the class that prints too much."""
+    """Forward the class's output. Raises EndlessLoopError inside the class if it prints too much."""
     output = _Output(pass_on)
     with redirect_stdout(output), redirect_stderr(output):
         yield

@@ -1,6 +1,7 @@
 """The processes of a student's program: a host that starts the servers, and one process for each server.
 
-The host is raftlab/learning/runtime/host.py. When this process ends, in whatever way, it ends all servers and itself.
+The host is raftlab/learning/runtime/host.py. If this process exits for any reason, the host kills its servers and exits
+too.
 """
 
 import contextlib
@@ -38,33 +39,33 @@ from raftlab.learning.runtime.watch import lines_of_learner
 from raftlab.remote.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
 
-PROCESSES_MAX = 50  # before the next one starts, the processes of crashed servers are ended
-TRACE = re.compile(b"^(Fatal Python error|Current thread|Stack)")  # of the module faulthandler
+PROCESSES_MAX = 50  # at this many, crashed servers' processes are reaped before another starts
+TRACE = re.compile(b"^(Fatal Python error|Current thread|Stack)")  # faulthandler output
 TRACE_LINES_MAX, TRACE_LINE_BYTES_MAX = 200, 10_000
 NUMBER_BYTES = 4
 PRINTED_BYTES_MAX = 1 << 16  # in one event
 
 
 class Loaded(msgspec.Struct):
-    """The first line of the host."""
+    """The host's first message, which reports the result of loading the program."""
 
     error: Text = Text("")
-    died: str = ""  # the lines that it was executing
+    died: str = ""  # stack dump, if the host died
     handles: list[str] = []
-    methods: dict[str, int] = {}  # the first line of each
+    methods: dict[str, int] = {}  # the first line of each method
 
 
 class Host:
-    """The host of one program. `program` is the class of its servers. Raises SettingsError if the file has none."""
+    """The host for one program. `program` is its server class. Raises SettingsError if the file defines none."""
 
     def __init__(
         self, file: Path, kind: Kind = RAFT, *, is_class: bool = True, scratch: Path | None = None, free: bool = False
     ) -> None:
-        """`free`: without limits, and with the output of this process, as a real node needs it."""
+        """With `free`, the program runs without limits and inherits this process's output, as on a real node."""
         self._file, self._scratch, self._is_free = file.resolve(), scratch, free
         self.is_class, self._method = is_class, kind.method
         self.name = Text("Your class") if is_class else Text("Your program")
-        self.failures = 0  # calls that did not end, and ends of the host
+        self.failures = 0  # timed-out calls and host crashes
         self.decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(kind.program.response, dec_hook=from_json)
         self._servers: weakref.WeakSet[Server] = weakref.WeakSet()
         self._loaded = self._start()
@@ -102,7 +103,7 @@ class Host:
             return Loaded(died=(text + lines.read()).decode(errors="replace"))
 
     def _ask_program(self) -> list[str]:
-        """The events of lessons 5 and 6 that a program in another language handles."""
+        """The optional events (lessons 5 and 6) that a program in another language handles."""
         printed: list[str] = []
         log = [Entry(0, 0, Configuration(("n1",), b""))]
         state = {"me": "n1", "peers": [], "current_term": 0, "voted_for": "", "log": log}
@@ -117,12 +118,14 @@ class Host:
         return handles
 
     def start_server(self, watched: bool, report: Print) -> "Server":
-        """Start the process of one server."""
+        """Start the process for one server."""
         if self._loaded.died:
             raise self.explain(self._loaded.died)
         if self.failures >= FAILURES_MAX:
             problem = Text(
-                "The scenario did not run: {0} servers of {1} did not respond before.", FAILURES_MAX, self.name.lower()
+                "The scenario did not run because {1} has already failed to respond {0} times.",
+                FAILURES_MAX,
+                self.name.lower(),
             )
             raise ProgramError(problem)
         if self._is_interrupted or self._process.poll() is not None:
@@ -148,12 +151,12 @@ class Host:
         return server
 
     def interrupt(self) -> None:
-        """End all processes. Those of a class report the lines that they are executing."""
+        """Kill all processes. Python processes dump their stacks first."""
         self._is_interrupted = True
         send_signal(self._process, signal.SIGPROF if self.is_class else signal.SIGKILL)
 
     def explain(self, trace: str, has_printed: bool = False) -> ProgramError:
-        """Why a process has ended, from the lines that it wrote at its end."""
+        """Explain why a process exited, based on its stack dump."""
         found = re.findall(r'File "([^"\n]+)", line (\d+)', trace)
         lines, place = lines_of_learner(((path, int(line)) for path, line in found), str(self._file))
         if reason := re.search("Fatal Python error: .*", trace):
@@ -163,7 +166,7 @@ class Host:
             limit_s = RESPONSE_S_MAX if self._is_interrupted else CALL_S_MAX
             problem = Text("Your class did not return within {0} s{1}. Look for an infinite loop.", limit_s, place)
             if self._is_interrupted:
-                problem = Text("{0} If it waits for something, use node.set_timer instead.", problem)
+                problem = Text("{0} If it is waiting for something, use node.set_timer instead.", problem)
         else:
             problem = Text("{0} exited instead of waiting for the next event.", self.name)
             problem = problem if has_printed else Text("{0} {1}", problem, PROCESS_LIMITS)
@@ -171,21 +174,21 @@ class Host:
 
 
 def _end(process: "subprocess.Popen[bytes]", control: socket.socket) -> None:
-    """End all processes that the program has started."""
+    """Kill all processes that the program has started."""
     control.close()
     send_signal(process)
     process.wait()
 
 
 class Server:
-    """The process of one server. It ends when this object is deleted."""
+    """The process for one server. It is killed when this object is garbage collected."""
 
     def __init__(self, host: Host, report: Print, events: int, responses: int, output: int | None) -> None:
         self._host, self._report = host, report
         self._events, self._responses, self._output = events, responses, output
         os.set_blocking(events, False)
         self._received = self._printed = b""
-        self._until_s = 0.0  # when the server must have responded
+        self._until_s = 0.0  # deadline for the response
         self._is_interrupted = False
 
     def ask(self, event: dict[str, Any]) -> Any:
@@ -200,7 +203,7 @@ class Server:
                 trace = b"".join([line, *rest]).decode(errors="replace")
                 raise self._host.explain(trace, bool(self._printed)) from None
             found = line[:200].decode(errors="replace").strip()
-            problem = Text("{0}: the response is not valid: {1}. Found: {2}", self._host.name, error, found)
+            problem = Text("{0}: invalid response: {1}. Found: {2}", self._host.name, error, found)
             if not line.startswith(b"{"):
                 problem = Text("{0}. Print your own messages to standard error.", problem)
             raise ProgramError(problem) from None
@@ -210,7 +213,7 @@ class Server:
                 self._printed = b""
 
     def _exchange(self, event: bytes = b"", bytes_max: int = LINE_BYTES_MAX) -> bytes:
-        """Write the event and read the next line, which has no end if the server has ended."""
+        """Write the event and read the next line, which is unterminated if the server has exited."""
         parts = [self._received]
         size_bytes = 0
         while b"\n" not in parts[-1] and size_bytes < bytes_max:
@@ -226,7 +229,7 @@ class Server:
             elif self._events in ready:
                 try:
                     event = event[os.write(self._events, event) :]
-                except BrokenPipeError:  # it ended before it read the event, and can have written why
+                except BrokenPipeError:  # it exited before reading the event, and may have reported why
                     event = b""
             elif not ready or not left_s:
                 self._interrupt()
@@ -234,7 +237,7 @@ class Server:
         return line + end
 
     def _wait(self, limit_s: float, has_event: bool) -> set[int]:
-        """The descriptors that are ready. `select.select` would fail in a process with more than 1,024 open ones."""
+        """The descriptors that are ready. `select.select` would fail in a process with more than 1,024 open files."""
         ready = select.poll()
         ready.register(self._responses, select.POLLIN)
         if self._output is not None:
@@ -250,13 +253,13 @@ class Server:
             self._output = None
 
     def _interrupt(self) -> None:
-        """Let a class write the lines that it is executing. Raise the error if nothing more can come."""
+        """Make a Python class dump its stack. Raises ProgramError if no further output can be expected."""
         self._host.interrupt()
         if self._is_interrupted or not self._host.is_class:
             self._host.failures += 1
-            problem = Text("{0} has not responded within {1} s.", self._host.name, RESPONSE_S_MAX)
+            problem = Text("{0} did not respond within {1} s.", self._host.name, RESPONSE_S_MAX)
             if not self._host.is_class:
-                problem = Text("{0} Write one line for each event, and flush the output after it.", problem)
+                problem = Text("{0} Write one line per event, and flush standard output after each line.", problem)
             raise ProgramError(problem)
         self._is_interrupted = True
         self._until_s += RESPONSE_S_MAX
@@ -266,5 +269,5 @@ def _end_server(control: socket.socket, number: int, *descriptors: int | None) -
     for descriptor in descriptors:
         if descriptor is not None:
             os.close(descriptor)
-    with contextlib.suppress(OSError):  # the host has ended
+    with contextlib.suppress(OSError):  # the host has exited
         control.send(number.to_bytes(NUMBER_BYTES))

@@ -1,7 +1,7 @@
-"""A server of a student's program that runs elsewhere: in another process, and in any language.
+"""A proxy for a student's server, which may run in another process and be written in any language.
 
-docs/write-your-own.md specifies the JSON lines. The server gets one line for each event, and responds with one line. It
-uses no clock and no random numbers of its own.
+docs/write-your-own.md specifies the JSON lines protocol. The server receives one line per event and responds with one
+line. It must not use its own clock or random numbers.
 """
 
 from collections import Counter, deque
@@ -26,19 +26,19 @@ class State(msgspec.Struct, kw_only=True):
     voted_for: str
     commit_index: int
     peers: list[str]
-    append: list[Entry] = []  # replaces the log from the first of them on
+    append: list[Entry] = []  # overwrites the log from the first entry's index on
     log: list[Entry] | None = None  # replaces the whole log
-    lines: dict[str, list[int]] = {}  # of a class in Python, by attribute: the line that changed it, and its callers
+    lines: dict[str, list[int]] = {}  # Python only, by attribute: the line that changed it, and its callers
 
 
 class Change(State, tag="state"):
-    """The state between two actions. Only classes in Python report it."""
+    """The state between two actions. Only Python classes report it."""
 
 
 class Action(msgspec.Struct, kw_only=True):
-    """What the node must do."""
+    """An action for the node to perform."""
 
-    lines: list[int] = []  # of a class in Python: the line of the call, and its callers
+    lines: list[int] = []  # Python only: the line of the call, and its callers
 
 
 class Send(Action, tag="send"):
@@ -71,24 +71,24 @@ class SendSnapshot(Action, tag="snapshot"):
 
 
 class Raised(msgspec.Struct):
-    """An exception of a class in Python."""
+    """An exception raised by a Python class."""
 
     problem: Text
-    lines: list[int]  # the one that raised it, and its callers
-    hint: Text | None = None  # unless the problem names the fix
+    lines: list[int]  # the line that raised it, and its callers
+    hint: Text | None = None  # omitted if the problem already gives the fix
 
 
 class Response(State):
-    """The state after an event, and what the node must do, in this order."""
+    """The state after an event, and the actions for the node to perform, in order."""
 
     accepted: bool = True  # whether the command is in the log now
     actions: list[Send | SetTimer | Save | RespondToRead | SendSnapshot | Change] = []
-    handles: list[Literal["read", "snapshot"]] = []  # events of lessons 5 and 6 that the program knows
+    handles: list[Literal["read", "snapshot"]] = []  # the optional events that the program supports
     raised: Raised | None = None
 
 
 class ProgramError(RaftLabError):
-    """The server ended, raised an exception, or its response is not valid. `lines` are those of the student's file."""
+    """The server exited, raised an exception or sent an invalid response. `lines` refer to the student's file."""
 
     def __init__(self, sentence: str, lines: list[int] | None = None, hint: str | None = None) -> None:
         super().__init__(sentence)
@@ -102,32 +102,32 @@ class Channel(Protocol):
         """Send an event and return the response. Raises ProgramError."""
 
 
-Print = Callable[[str], None]  # gets each text that a server prints
-Start = Callable[[bool, Print], Channel]  # of a server; whether it reports the lines that decide
+Print = Callable[[str], None]  # receives a server's printed output
+Start = Callable[[bool, Print], Channel]  # starts a server; the flag enables line tracing
 
 
 class Record:
-    """What the servers of one run have done, for its explanation."""
+    """What the servers did during one run, used to explain a failure."""
 
     def __init__(self) -> None:
         self.sends: Counter[tuple[str, str, str, tuple[int, ...]]] = Counter()  # with method, cause and lines
-        self.lines: dict[str, list[int]] = {}  # as `Program.lines`, of the server that decided last
-        self.time: Callable[[], str] = str  # before each line that the class prints in a cluster
+        self.lines: dict[str, list[int]] = {}  # as `Program.lines`, for the server that acted last
+        self.time: Callable[[], str] = str  # timestamp prefix for lines printed in a cluster
         self._printed: deque[str] = deque(maxlen=PRINTED_LINES_MAX + 1)
 
     def print(self, server: str, text: str) -> None:
         self._printed.extend(f"{self.time()}{server}: {line:.{PRINTED_CHARACTERS_MAX}}" for line in text.splitlines())
 
     def printed(self) -> list[str]:
-        """The last lines that the class has printed. The first one is … if there were more."""
+        """The last lines that the class printed, starting with … if truncated."""
         lines = list(self._printed)
         return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[1:]]
 
 
 class Remote:
-    """A server as an object in this process. Each program has a class of its own, and so has each run."""
+    """The local proxy for a server. A subclass is created for each program and for each run."""
 
-    response: ClassVar[type]  # to each event
+    response: ClassVar[type]  # the type of each event's response
     path: ClassVar[Path]
     start: ClassVar[Start]
     watched: ClassVar[bool] = False
@@ -140,13 +140,13 @@ class Remote:
 
     @classmethod
     def of(cls, path: Path, start: Start, handles: Iterable[str], methods: dict[str, int]) -> Any:
-        """The class of a program. It has only the optional methods for the events that the program handles."""
+        """Create the subclass for a program. It defines only the optional methods that the program supports."""
         known = {f"on_{name}": getattr(cls, f"_on_{name}") for name in handles}
         return cls._with(path=path, start=staticmethod(start), methods=methods, **known)
 
     @classmethod
     def with_record(cls, *, watched: bool = False) -> Any:
-        """The class for a run. `watched` servers report the lines that decide."""
+        """Create the subclass for a run. `watched` servers report which lines changed their state."""
         return cls._with(watched=watched, record=Record())
 
     @classmethod
@@ -154,7 +154,7 @@ class Remote:
         return type(cls.__name__, (cls,), attributes)
 
     def _ask(self, event: str, **fields: object) -> Any:
-        """Send an event and return the response. Raises ProgramError, also for an exception of the class."""
+        """Send an event and return the response. Raises ProgramError, including when the class raises."""
         response = self._channel.ask({"type": event, **fields})
         self._follow(response, event, fields.get("message"))
         if response.raised:
@@ -162,12 +162,12 @@ class Remote:
         return response
 
     def _follow(self, response: Any, event: str, received: object) -> None:
-        """Do what the server expects of its node after this event."""
+        """Perform the actions that the server requested in response to this event."""
         raise NotImplementedError
 
 
 class Program(Remote):
-    """A Raft: `LearnerRaft`."""
+    """The proxy for a Raft. Implements `LearnerRaft`."""
 
     response = Response
     _node: Node
@@ -178,7 +178,7 @@ class Program(Remote):
         self.log = log
         self.role, self.peers, self.commit_index = "follower", peers, log[0].index
         self.current_term, self.voted_for = current_term, voted_for
-        self.lines: dict[str, list[int]] = {}  # by attribute or call: the line that decided last, and its callers
+        self.lines: dict[str, list[int]] = {}  # by attribute or call: the last responsible line and its callers
         super().__init__(me, node)
         self._ask(
             "start",
@@ -253,7 +253,7 @@ class Program(Remote):
         self._node.set_timer(seconds)
 
     def _count(self, action: Send, event: str, received: object) -> None:
-        """Count a message under the event that it follows. Each request has one reply, so replies count half."""
+        """Attribute a message to the event that caused it. Replies count half, because every request needs one."""
         sent = type(action.message).__name__
         caused_by = type(received).__name__ if received else ""
         self.record.sends[sent, f"on_{event}", caused_by, tuple(action.lines)] += 1 if sent.endswith("Reply") else 2

@@ -1,4 +1,4 @@
-"""One server of a student's service: for the lesson, and in its own process."""
+"""Both ends of a student's service: the proxy that the lesson calls, and the guest that runs the class."""
 
 from typing import Any, ClassVar
 
@@ -19,7 +19,7 @@ class Response(msgspec.Struct, omit_defaults=True):
 
 
 class ServiceProgram(Remote):
-    """A service above Raft: `Service`."""
+    """The proxy for a service. Implements `Service`."""
 
     response = Response
 
@@ -50,7 +50,7 @@ CALLS = {  # by event
 
 
 class Event(msgspec.Struct, omit_defaults=True):
-    """One line of JSON from the lesson."""
+    """One JSON line from the lesson."""
 
     type: str
     snapshot: str = ""
@@ -76,13 +76,13 @@ class ServiceGuest:
         self._answers = []
         try:
             result = self._handle(event)
-        except BaseException as error:  # noqa: BLE001 - the other side reports every exception of the class
+        except BaseException as error:  # noqa: BLE001 - the grader reports every exception from the class
             return Response(raised=raised(error, self._new_service, self._file, CALLS[event["type"]]))
         return Response(result, self._answers)
 
     def answer(self, read: int, value: str) -> None:
         if not isinstance(value, str):
-            raise TypeError(Text("node.answer: expected a text, found {0}.", f"{value!r:.80}"))
+            raise TypeError(Text("node.answer: expected a string, found {0}.", f"{value!r:.80}"))
         self._answers.append((int(read), value))
 
     def _handle(self, event: dict[str, Any]) -> str:
@@ -97,5 +97,5 @@ class ServiceGuest:
             case "snapshot":
                 result = self._service.snapshot()
         if not isinstance(result, str):
-            raise TypeError(Text("It returned {0}; expected a text", f"{result!r:.80}"))
+            raise TypeError(Text("It returned {0}; expected a string", f"{result!r:.80}"))
         return result

@@ -1,4 +1,4 @@
-"""Snapshots travel in chunks between the nodes (Figure 13). A student's class sees only the result."""
+"""Chunked snapshot transfer between nodes (Figure 13). A student's class sees only the result."""
 
 from raft_zmq.core.messages import InstallSnapshot, SnapshotReply
 from raftlab.learning import Entry
@@ -12,7 +12,7 @@ class Outgoing:
         self._offsets: dict[str, tuple[Entry, int]] = {}  # the last entry in the snapshot, and the next byte
 
     def send(self, to: str, term: int, snapshot: Entry) -> InstallSnapshot:
-        """The next chunk of the newest snapshot for this follower. A repeated call sends the same chunk again."""
+        """The next chunk of the latest snapshot for this follower. Calling it again resends the same chunk."""
         started, offset = self._offsets.get(to, (snapshot, 0))
         self._offsets[to] = (started, offset)
         return InstallSnapshot(
@@ -23,12 +23,12 @@ class Outgoing:
         """Whether the follower expects another chunk."""
         started, offset = self._offsets.get(sender, (None, 0))
         if started is None or started.index != reply.last_index or offset == reply.next_offset:
-            return False  # also for a repeated reply, which would otherwise cause repeated chunks forever
+            return False  # this includes duplicate replies, which would otherwise multiply the chunks
         self._offsets[sender] = (started, reply.next_offset)
         return True
 
     def forget(self, to: str) -> None:
-        """The follower has the snapshot, or the node has replaced it by a newer one."""
+        """Drop the transfer, because it has finished or the snapshot has been replaced."""
         self._offsets.pop(to, None)
 
 
@@ -41,7 +41,7 @@ class Incoming:
         self.complete: InstallSnapshot | None = None  # the last chunk, while the node installs the snapshot
 
     def receive(self, sender: str, chunk: InstallSnapshot) -> bool:
-        """Whether this is the chunk that comes next."""
+        """Whether this is the next expected chunk."""
         source = (sender, chunk.last_index, chunk.last_term)
         if source != self._source:
             self._source, self._next_offset = source, 0
@@ -52,7 +52,7 @@ class Incoming:
         return True
 
     def end(self) -> InstallSnapshot:
-        """The node has installed the snapshot, or it was damaged."""
+        """Finish the transfer, whether the snapshot was installed or found corrupt."""
         assert self.complete is not None
         chunk, self.complete = self.complete, None
         self._source, self._next_offset = ("", 0, 0), 0

@@ -1,6 +1,6 @@
-"""Translate between the messages of a student's class and those of the core, which travel between the nodes.
+"""Translate between a student's message types and the core messages that nodes exchange.
 
-A student's node and a built-in one can therefore be in the same cluster.
+This lets student nodes and built-in nodes run in the same cluster.
 """
 
 from itertools import accumulate
@@ -19,7 +19,7 @@ _decoder: msgspec.msgpack.Decoder[Message] = msgspec.msgpack.Decoder(Message)
 
 
 def checked(message: Message) -> Message:
-    """The message as its receiver reads it: `entries` can also be a list. Raises an exception for an invalid one."""
+    """Validate a message and return it as the receiver would see it. `entries` may be given as a list."""
     kind = type(message).__name__
     if not isinstance(message, Message):
         raise TypeError(
@@ -31,7 +31,9 @@ def checked(message: Message) -> Message:
         entries = message.entries if isinstance(message, AppendEntries) else ()
         for entry in entries if isinstance(entries, list | tuple) else ():
             if not isinstance(entry, Entry):
-                raise TypeError(Text("node.send: expected an Entry in entries, found {0}", f"{entry!r:.80}")) from None
+                raise TypeError(
+                    Text("node.send: expected entries to contain Entry objects, found {0}", f"{entry!r:.80}")
+                ) from None
         raise TypeError(Text("node.send: this {0} is invalid: {1}", kind, error)) from None
     if isinstance(message, AppendEntries) and message.entries:
         first, previous = message.entries[0].index, message.prev_log_index
@@ -48,7 +50,7 @@ def checked(message: Message) -> Message:
 
 
 def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:
-    """The request with its first entries only, if all are too much for one message. The reply tells the leader."""
+    """Truncate the request's entries to fit in one message. The reply tells the leader how many arrived."""
     entries = request.entries[:ENTRIES_MAX]
     sizes = accumulate(len(entry.command) if isinstance(entry.command, bytes) else 0 for entry in entries)
     fitting = sum(size_bytes <= bytes_max for size_bytes in sizes)
@@ -56,9 +58,9 @@ def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:
 
 
 def repeats(request: core.AppendEntries, earlier: core.PeerMessage) -> bool:
-    """Whether a request contains all of an earlier one, which needs not be sent then.
+    """Whether a request subsumes an earlier one, which then does not need to be sent.
 
-    A class sends the new entries after each command. Many commands can arrive together.
+    A class typically sends its new entries after every command, and many commands can arrive in one batch.
     """
     return (
         isinstance(earlier, core.AppendEntries)
@@ -68,7 +70,7 @@ def repeats(request: core.AppendEntries, earlier: core.PeerMessage) -> bool:
 
 
 def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool) -> core.PeerMessage:
-    """The core's message. `request` is the message that the class is handling."""
+    """Convert to a core message. `request` is the message that the class is handling."""
     match message:
         case RequestVote():
             return core.VoteRequest(**msgspec.structs.asdict(message), pre_vote=False, transfer=transfer)
@@ -96,7 +98,7 @@ def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool)
 
 
 def incoming(message: core.PeerMessage) -> Message | None:
-    """The student's message; None if Figure 2 has none like it."""
+    """Convert to a student's message, or return None if Figure 2 has no equivalent."""
     if isinstance(message, core.VoteRequest):
         return RequestVote(message.term, message.last_log_index, message.last_log_term)
     if isinstance(message, core.VoteReply) and not message.pre_vote:

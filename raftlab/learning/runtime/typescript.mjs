@@ -1,6 +1,6 @@
 // Run a student's TypeScript, or only check its syntax: node typescript.mjs run|check FILE
 //
-// Node.js alone rejects `enum`, and it rejects `import` below a package.json as `npm init` writes it.
+// On its own, Node.js rejects `enum`, and rejects `import` under the package.json that `npm init` generates.
 
 import { readFileSync } from "node:fs";
 import { registerHooks, stripTypeScriptTypes } from "node:module";
@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 function toJavaScript(path) {
   const source = readFileSync(path, "utf8");
   try {
-    return stripTypeScriptTypes(source); // it keeps the line numbers
+    return stripTypeScriptTypes(source); // preserves line numbers
   } catch (error) {
     if (error.code !== "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") throw error;
     try {

@@ -1,4 +1,4 @@
-"""Find the line of the student's file that took a decision."""
+"""Find the line in the student's file that is responsible for a state change."""
 
 import sys
 from collections.abc import Iterable
@@ -13,9 +13,9 @@ STATE = ("role", "current_term", "voted_for", "commit_index", "peers", "log")
 
 
 class Watch:
-    """Traces the student's file inside a `with` block: which line changed an attribute of the server last.
+    """Traces the student's file inside a `with` block to record which line last changed each attribute.
 
-    It makes the class several times slower.
+    Tracing makes the class several times slower.
     """
 
     def __init__(self, file: str, raft: object) -> None:
@@ -43,7 +43,7 @@ class Watch:
         return self._in_class if frame.f_code.co_filename == self._file else None
 
     def _in_class(self, frame: FrameType, event: str, _argument: Any) -> Any:
-        """Before each line and at the end of a function: compare the state with that before the last line."""
+        """On each line and on return, check whether the previous line changed the state."""
         state, caller = self._read(), frame.f_back
         for name, old, new in zip(STATE, self._state, state, strict=True):
             if old != new:
@@ -64,9 +64,9 @@ def lines_of(frame: FrameType | None, file: str) -> list[int]:
 
 
 def lines_of_learner(trace: Iterable[tuple[str, int]], file: str) -> tuple[list[int], str]:
-    """The lines of this file, and the place in another file of the student that they have called, or "".
+    """The trace's lines in this file, and the location they called in another of the student's files, or "".
 
-    The trace has paths and lines, the innermost first.
+    `trace` lists (path, line) pairs, innermost first.
     """
     lines: list[int] = []
     place = ""

@@ -1,4 +1,4 @@
-"""A cluster of an MIT solution, with the methods that scenarios use on the simulator's `Cluster`.
+"""A cluster that runs an MIT solution, with the same interface as the simulator's `Cluster`.
 
 Logs and commit indexes are private to a solution, so the checks use only GetState and the apply channel.
 """
@@ -18,18 +18,18 @@ from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES
 from raftlab.simulator.network import NORMAL, Conditions
 from raftlab.texts import Text
 
-# Figure 2 lets a leader go back by one entry per heartbeat, and that progress is invisible here.
+# Figure 2 lets a leader backtrack by one entry per heartbeat, and that progress is invisible here.
 AGREE_S = 60.0
-STABLE_S = 0.3  # for which a new leader must last, because its first heartbeat may wait for a tick
+STABLE_S = 0.3  # how long a new leader must last, since its first heartbeat may wait for a tick
 COMMAND = re.compile(rb"command \d+;")
 
 
 class Server(msgspec.Struct):
-    """What one server has shown since its start."""
+    """What has been observed of one server since it started."""
 
     name: str
     instance: int = 0  # 0 while it is down
-    disk: Disk = EMPTY  # at its last crash
+    disk: Disk = EMPTY  # as of its last crash
     term: int = 0
     is_leader: bool = False
     changed_s: float = 0.0  # when GetState changed
@@ -94,13 +94,13 @@ class MitCluster:
 
     def _check_state(self, server: Server, state: State) -> None:
         if state.term < server.term:
-            problem = Text("{0} goes from term {1} back to term {2}.", server.name, server.term, state.term)
+            problem = Text("{0}'s term decreases from {1} to {2}.", server.name, server.term, state.term)
             raise InvariantBrokenError(TERM_NEVER_GOES_BACK, problem)
         server.term, server.is_leader, server.changed_s = state.term, state.is_leader, state.at_s
         if state.is_leader:
             self.note(Text("{0} leads term {1}", server.name, state.term), state.at_s)
             if (first := self._leaders.setdefault(state.term, server.name)) != server.name:
-                problem = Text("Both {0} and {1} lead term {2}.", first, server.name, state.term)
+                problem = Text("Both {0} and {1} are leaders in term {2}.", first, server.name, state.term)
                 raise InvariantBrokenError(ELECTION_SAFETY, problem)
 
     def _check_command(self, name: str, event: Applied) -> None:
@@ -138,7 +138,7 @@ class MitCluster:
         self._update_network()
 
     def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
-        self.note(Text("the network loses and delays messages"))
+        self.note(Text("the network drops and delays messages"))
         self._conditions = conditions
         self._update_network()
 
@@ -175,7 +175,7 @@ class MitCluster:
         return [server for name, server in self._servers.items() if server.instance and name in self.connected]
 
     def leaders(self) -> list[Server]:
-        """The connected leader of the newest term that has one, or []."""
+        """The connected leader in the latest term that has a leader, or []."""
         return sorted((server for server in self._reachable() if server.is_leader), key=lambda each: each.term)[-1:]
 
     def current_leader(self) -> str:
@@ -184,7 +184,7 @@ class MitCluster:
 
     def leader(self) -> str:
         """Wait until a majority follows one connected leader. Returns its name."""
-        problem = "{0} of {1} servers are connected, but did not elect a leader within {2} s."
+        problem = "{0} of {1} servers are connected but did not elect a leader within {2} s."
         is_elected = self._wait_until(lambda: any(map(self._is_followed, self.leaders())), LEADER_S)
         expect(is_elected, problem, len(self._reachable()), len(self.names), LEADER_S)
         return self.leaders()[0].name
@@ -228,7 +228,7 @@ class MitCluster:
         return sum(server.last_applied >= index for server in self._servers.values())
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        """Propose a command until this number of servers has applied it. Returns its index."""
+        """Propose a command until this many servers have applied it. Returns its index."""
         chosen, end_s = command or self.command(), self.simulation.now_s + AGREE_S
         while self._wait_until(self.leaders, end_s - self.simulation.now_s) and self.simulation.now_s < end_s:
             index = self.start(self.leaders()[0].name, chosen)
@@ -244,7 +244,7 @@ class MitCluster:
             self.note(
                 Text("{0} is in term {1} and has applied index {2}", server.name, server.term, server.last_applied)
             )
-        problem = Text("{0} servers are connected, but did not all apply a command within {1} s.", servers, AGREE_S)
+        problem = Text("The {0} connected servers did not all apply a command within {1} s.", servers, AGREE_S)
         return RuleBrokenError(problem)
 
     def some(self, count: int, servers: int) -> None:
@@ -261,7 +261,9 @@ class MitCluster:
         def is_done() -> bool:
             return len({server.last_applied for server in self._reachable()}) == 1 or self.terms() != terms
 
-        expect(self._wait_until(is_done, AGREE_S), "A follower did not get the newest entries within {0} s.", AGREE_S)
+        expect(
+            self._wait_until(is_done, AGREE_S), "A follower did not receive the latest entries within {0} s.", AGREE_S
+        )
 
     def wait_applied(self, name: str) -> None:
         server = self._servers[name]

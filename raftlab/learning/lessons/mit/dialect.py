@@ -1,7 +1,7 @@
-"""Translate between the messages of Figure 2 and the RPC structs of one solution.
+"""Translate between Figure 2's messages and a solution's own RPC structs.
 
-A short run of three servers shows which RPCs the solution has and how it fills them. Whatever this run leaves in doubt
-keeps the scenarios that need it from running: a request that the solution misreads would prove nothing.
+A short three-server run reveals which RPCs the solution has and how it fills them in. Scenarios that depend on anything
+left ambiguous are skipped, because a request that the solution misinterprets would prove nothing.
 """
 
 import re
@@ -17,7 +17,7 @@ OBSERVE_S = 10.0  # for an election and one command
 SETTLE_S = 1.0  # after the command, until the followers know that it is committed
 COMMAND = "first command"
 
-# Patterns for field names in lower case, by the name in Figure 2. The first one that matches decides.
+# Patterns for lowercase field names, keyed by the name in Figure 2. The first match wins.
 ROUTING = {"term": "^(cur(rent)?|leaders?|candidates?)?term$", "receiver": "^(to|target|receiver)(id)?$"}
 VOTE_ARGS = ROUTING | {
     "lastLogIndex": "last.*(index|idx)",
@@ -36,7 +36,7 @@ REPLY_TERM = re.compile("^(cur(rent)?|reply|follower)?term$")
 
 
 class Exchange(NamedTuple):
-    """One RPC of the observed run."""
+    """One RPC from the observed run."""
 
     sender: int
     call: Called
@@ -48,15 +48,15 @@ class Rpc:
 
     def __init__(self, exchanges: Sequence[Exchange], granted: Exchange, patterns: Mapping[str, str]) -> None:
         self.method, self._args, self._granted = granted.call.method, granted.call.args, granted.reply
-        self.fields: dict[str, str] = {}  # the solution's name, by that of Figure 2
+        self.fields: dict[str, str] = {}  # the solution's name, by Figure 2 name
         for field in self._args:
             name = next((name for name, pattern in patterns.items() if re.search(pattern, _plain(field))), "")
             if name:
                 self.fields.setdefault(name, field)
-        self._doubts = [field for each in exchanges for field in self._unexplained(each)]
+        self._unfillable = [field for each in exchanges for field in self._unexplained(each)]
 
     def _unexplained(self, exchange: Exchange) -> Iterable[str]:
-        """The fields that the lessons could not fill."""
+        """The fields that the lessons could not fill in."""
         args = exchange.call.args
         yield from self._unknown(args)
         for name, expected in (("sender", exchange.sender), ("receiver", exchange.call.to)):
@@ -64,14 +64,16 @@ class Rpc:
                 yield self.fields[name]
 
     def _unknown(self, args: Body) -> list[str]:
-        """The fields in use that Figure 2 lacks. Strings are taken for labels in the solution's own log."""
+        """The fields in use that are not in Figure 2. Strings are assumed to be labels for debug logging."""
         others = {field: value for field, value in args.items() if field not in self.fields.values()}
         return [field for field, value in others.items() if value and not isinstance(value, str)]
 
     def args(self, sender: int, receiver: int, **values: object) -> Body:
-        """Arguments with these values. A field may be missing if its value is zero, as in a solution of part A."""
-        if self._doubts:
-            problem = Text("The lessons cannot fill the field {0} of {1}.", self._doubts[0], self.method)
+        """Arguments with these values. A field may be missing if its value is zero, as in a part A solution."""
+        if self._unfillable:
+            problem = Text(
+                "The grader does not know how to fill in the {0} field of {1}.", self._unfillable[0], self.method
+            )
             raise UnreadableError(problem)
         for name, value in values.items():
             if value and name not in self.fields:
@@ -101,9 +103,9 @@ class Dialect:
     def __init__(self, exchanges: Sequence[Exchange], leader: int) -> None:
         methods = list(dict.fromkeys(each.call.method for each in exchanges))
         if leader < 0:
-            raise UnreadableError(Text("The solution elects no leader yet, so its RPCs are unknown."))
+            raise UnreadableError(Text("The solution does not elect a leader yet, so its RPCs are unknown."))
         if len(methods) != 2:
-            problem = Text("Expected the two RPCs of Figure 2, but the servers call: {0}.", ", ".join(methods))
+            problem = Text("Expected the two RPCs from Figure 2, but the servers call: {0}.", ", ".join(methods))
             raise UnreadableError(problem)
         votes, appends = ([each for each in exchanges if each.call.method == method] for method in methods)
         carrying = next((each for each in appends if _entry_with_command(each.call.args)), appends[-1])
@@ -116,7 +118,7 @@ class Dialect:
         if self._start.index not in (0, -1):
             raise _unknown_numbering()
         self._entry_index = self._check_numbering(appends, carrying) if self._entry else 0
-        self.has_no_op = self._entry_index == 2  # whether a new leader appends an entry of its own
+        self.has_no_op = self._entry_index == 2  # whether a new leader appends a no-op entry
 
     def _check_numbering(self, appends: Sequence[Exchange], carrying: Exchange) -> int:
         """The index of the observed command. All fields must count entries in the same way."""
@@ -157,7 +159,9 @@ class Dialect:
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
-            raise UnreadableError(Text("The solution replicates no command yet, so its log entries are unknown."))
+            raise UnreadableError(
+                Text("The solution does not replicate commands yet, so its log entry format is unknown.")
+            )
         encoded = self._entry | {_term_field(self._entry): entry.term}
         for field, observed in self._entry.items():
             if observed == COMMAND:
@@ -168,7 +172,7 @@ class Dialect:
         return encoded
 
     def decode(self, call: Called) -> RequestVote | AppendEntries | None:
-        """None for any other RPC, which is taken for InstallSnapshot."""
+        """None for any other RPC, which is assumed to be InstallSnapshot."""
         if call.method != self.vote.method:
             return self._decode_append(call.args) if call.method == self.append.method else None
         term, *last = (self.vote.number(call.args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
@@ -190,18 +194,18 @@ class Dialect:
 
 
 def readdressed(args: Body, sender: int, receiver: int) -> Body:
-    """The arguments of any RPC, as if they went between two other servers."""
+    """Rewrite the sender and receiver fields in any RPC's arguments."""
     new = {APPEND_ARGS["sender"]: sender, APPEND_ARGS["receiver"]: receiver}
     return args | {field: new[pattern] for field in args for pattern in new if re.search(pattern, _plain(field))}
 
 
 def command_of(entry: Entry) -> str:
-    """A command that names its entry, so that the apply channel and the Persister show which entries they have."""
+    """A command that identifies its entry, so that it can be recognized on the apply channel and in the Persister."""
     return f"entry {entry.index} of term {entry.term};"
 
 
 def index_of(command: str) -> int:
-    """The inverse of `command_of`; 0 for an entry of the solution's own."""
+    """The inverse of `command_of`; 0 for an entry that the solution created itself."""
     found = re.fullmatch(r"entry (\d+) of term \d+;", command)
     return int(found[1]) if found else 0
 
@@ -243,8 +247,8 @@ def _entry_with_command(args: Body) -> Body:
 
 
 def _missing(method: str, name: str) -> UnreadableError:
-    return UnreadableError(Text("{0} has no field that is named like {1} in Figure 2.", method, name))
+    return UnreadableError(Text("{0} has no field whose name resembles Figure 2's {1}.", method, name))
 
 
 def _unknown_numbering() -> UnreadableError:
-    return UnreadableError(Text("The lessons do not understand how the RPCs number log entries."))
+    return UnreadableError(Text("The grader cannot determine how the RPCs number log entries."))

@@ -33,7 +33,7 @@ from raftlab.texts import Text, said
 
 SNAPSHOT_LESSON = 6
 OTHER_LESSONS = {
-    5: Text("In the MIT lab, reads go through the log, so Raft has no code for them."),
+    5: Text("In the MIT lab, reads go through the log, so Raft needs no special code for them."),
     7: Text("The MIT lab has no membership changes."),
 }
 RESTARTS = ("UseStoredState",)  # scenarios whose single server must get its initial state from the Persister
@@ -53,7 +53,7 @@ class Examiner:
 
     def __init__(self, program: Path) -> None:
         self.program = program
-        self._dialect: Dialect | str = ""  # or why it is unknown; "" until a scenario needs it
+        self._dialect: Dialect | str = ""  # or the reason it is unknown; "" until a scenario needs it
         self._results: dict[tuple[int, str], Result] = {}
         self._stops: list[ClockStoppedError] = []
 
@@ -92,7 +92,7 @@ class Examiner:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
                 result.failure = _explain(error, scenario, lab.made)
-            except (ValueError, TypeError, LookupError) as error:  # RPC structs of an unforeseen shape prove nothing
+            except (ValueError, TypeError, LookupError) as error:  # RPC structs with an unexpected shape prove nothing
                 result.not_applicable = Text("The lab raised {0}: {1}", type(error).__name__, error)
                 result.unreadable = True
             if lab.made and not scenario.secret:
@@ -101,7 +101,7 @@ class Examiner:
 
 
 class MitLab:
-    """What `Lab` offers to a scenario."""
+    """The equivalent of `Lab` for MIT solutions."""
 
     milliseconds = ()  # Go's durations have a unit
 
@@ -129,14 +129,16 @@ class MitLab:
 
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> MitCluster:
         if built_in:
-            raise NotApplicableError(Text("A solution's RPC structs are its own, so it cannot join other servers."))
+            raise NotApplicableError(
+                Text("The solution defines its own RPC structs, so it cannot run in a cluster with built-in servers.")
+            )
         seed, snapshot_entries = self._seeds.getrandbits(32), options.get("snapshot_entries", 0)
         self.made = MitCluster(self._simulation(), servers, seed, snapshot_entries)
         return self.made
 
 
 def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
-    """If no single server can show whether a lesson was attempted, the disks of a cluster can."""
+    """Run the scenario. If a single server cannot show that a lesson was attempted, check a cluster's disks."""
     try:
         scenario.run(cast("Lab", lab))
     except NotApplicableError:

@@ -1,10 +1,10 @@
-"""The state of Figure 2, as far as a server's messages have shown it."""
+"""A server's Figure 2 state, as inferred from its messages."""
 
 from raftlab.learning import AppendEntries, Entry, RequestVote
 
 
 class KnownState:
-    """Has the attributes that scenarios read from a student's class. `log` is what the server must have."""
+    """Exposes the attributes that scenarios read from a student's class. `log` is the expected log."""
 
     on_snapshot = None  # scenarios look for this attribute, and any solution can be asked to take a snapshot
 
@@ -13,7 +13,7 @@ class KnownState:
         self.current_term = self.commit_index = 0
         self.voted_for: str | None = None
         self.log = [Entry(0, 0)]
-        self.candidate_term = -1  # GetState does not tell candidates from followers
+        self.candidate_term = -1  # GetState does not distinguish candidates from followers
         self._is_leader = False
         self._compacted: list[int] = []  # the terms of the entries in the snapshot
 
@@ -35,7 +35,7 @@ class KnownState:
             self.current_term, self.voted_for, self._is_leader = term, None, False
 
     def see_state(self, term: int, is_leader: bool, has_no_op: bool) -> None:
-        """GetState has returned this."""
+        """Record a result of GetState."""
         self._see_term(term)
         if is_leader and has_no_op and self.log[-1].term < term:
             self.log.append(Entry(self.log[-1].index + 1, term, b"x"))
@@ -45,7 +45,7 @@ class KnownState:
         self.commit_index = max(self.commit_index, index)
 
     def see_request(self, request: RequestVote | AppendEntries) -> None:
-        """The server has sent this request, perhaps before GetState showed its term."""
+        """Record a request sent by the server, possibly before GetState has reported its term."""
         self._see_term(max(request.term, self.current_term))
         if request.term < self.current_term:
             return
@@ -56,7 +56,7 @@ class KnownState:
         self.see_commit(request.leader_commit)
 
     def see_accepted(self, sender: str, request: RequestVote | AppendEntries) -> None:
-        """The server has granted this vote, or acknowledged these entries."""
+        """Record that the server granted this vote or acknowledged these entries."""
         self._see_term(max(request.term, self.current_term))
         if isinstance(request, RequestVote):
             self.voted_for = sender

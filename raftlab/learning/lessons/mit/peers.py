@@ -1,4 +1,4 @@
-"""The other servers of a scenario with one server: which of its calls they answer, and with what."""
+"""The simulated peers in a single-server scenario: which of the server's calls they answer, and how."""
 
 from collections.abc import Sequence
 
@@ -14,7 +14,7 @@ CALL_FAILS_S = 0.1  # the same for other calls, because a solution may send its 
 
 
 class Call(msgspec.Struct):
-    """An RPC of the server. `request` is None for InstallSnapshot."""
+    """An RPC made by the server. `request` is None for InstallSnapshot."""
 
     event: Called
     request: RequestVote | AppendEntries | None
@@ -25,24 +25,24 @@ class Call(msgspec.Struct):
 
 
 class Answer(msgspec.Struct):
-    """What Figure 2 requires as the reply to a call, and the state of the peer that would give it."""
+    """The reply that Figure 2 requires for a call, and the state of the peer that would give it."""
 
     call: Call
     reply: VoteReply | AppendReply | None  # None for InstallSnapshot
     log: Sequence[Entry] = ()
-    rival_term: int = 0  # in which the peer has voted for another candidate
+    rival_term: int = 0  # the term in which the peer has voted for another candidate
 
 
 class Peers:
-    """A peer is silent unless it is one of the scenario's `followers`, or has all entries of a request."""
+    """A peer is silent unless it is one of the scenario's `followers`, or already has all the entries in a request."""
 
     def __init__(self, followers: dict[str, Follower]) -> None:
         self._followers = followers
         self.open: list[Call] = []
         self._asked: set[tuple[str, type, int]] = set()  # receiver, type and term of each call so far
         self._stored: dict[tuple[str, int], int] = {}  # by peer and leader's term: the last entry that the peer has
-        self._reported: dict[tuple[str, int], int] = {}  # the same, as far as replies have told the leader
-        self._silent: set[str] = set()  # whose last call has failed
+        self._reported: dict[tuple[str, int], int] = {}  # the same, as reported to the leader so far
+        self._silent: set[str] = set()  # peers whose last call failed
 
     def add(self, call: Call) -> None:
         self.open.append(call)
@@ -53,12 +53,12 @@ class Peers:
         return (peer, kind, term) in self._asked
 
     def newest(self, peer: str, kind: type, term: int) -> Call | None:
-        """The last open call of this kind and term."""
+        """The latest pending call of this type and term."""
         calls = (call for call in reversed(self.open) if call.to == peer and type(call.request) is kind)
         return next((call for call in calls if call.request and call.request.term == term), None)
 
     def take_failed(self, now_s: float) -> list[Call]:
-        """Remove the calls that have waited too long."""
+        """Remove the calls that have timed out."""
         failed = [
             call
             for call in self.open
@@ -72,14 +72,14 @@ class Peers:
         return 2 * len(self._silent) >= servers
 
     def store(self, peer: str, term: int, index: int) -> None:
-        """From now on, the peer has the log of this term's leader up to this entry."""
+        """Record that the peer has replicated the log of this term's leader through this index."""
         self._stored[peer, term] = max(index, self._stored.get((peer, term), 0))
 
     def has_reported(self, peer: str, term: int, index: int) -> bool:
         return self._reported.get((peer, term), -1) >= index
 
     def next_answer(self, leader: KnownState) -> Answer | None:
-        """The answer to the oldest call that gets one without a step of the scenario."""
+        """The reply to the oldest call that can be answered without a scenario step."""
         call = next(filter(self._gets_answer, self.open), None)
         if call is None:
             return None

@@ -1,6 +1,6 @@
-"""Questions that only another instance of the solution can answer.
+"""Probe a solution's behavior by running extra instances of it.
 
-The instances run in a process of their own, so that the server under test loses no time and gets no extra message.
+The instances run in a separate process, so the server under test sees no elapsed time and no extra messages.
 """
 
 import contextlib
@@ -32,11 +32,11 @@ class Stored(NamedTuple):
 
 def unreachable() -> NotApplicableError:
     """If a bug is the cause, the scenario that tests its rule reports it."""
-    return NotApplicableError(Text("The solution does not reach the state that this scenario starts from."))
+    return NotApplicableError(Text("The solution cannot be brought into this scenario's initial state."))
 
 
 class Probes:
-    """Short-lived instances for a scenario whose server has the index 0. Raises NotApplicableError."""
+    """Short-lived instances for a scenario whose server has index 0. Raises NotApplicableError."""
 
     def __init__(self, simulation: Simulation, dialect: Dialect, servers: int) -> None:
         self._simulation, self._dialect, self._servers = simulation, dialect, servers
@@ -44,7 +44,7 @@ class Probes:
         self._stored: dict[tuple[Disk, int], Stored] = {}
 
     def reply(self, answer: Answer) -> Body:
-        """Let a real peer give the answer: only the solution can fill its extra fields, such as for fast backup."""
+        """Have a real instance produce the reply, since only the solution can fill in extra fields (fast backup)."""
         key = msgspec.json.encode([answer.call.to, answer.call.event.args, answer.log, answer.rival_term])
         if key not in self._replies:
             with self._instance(answer.call.event.to) as instance:
@@ -63,7 +63,7 @@ class Probes:
             self._is_granted(instance, RequestVote(request.term, FAR, request.term), 0, peer)
 
     def _check(self, answer: Answer, body: Body) -> None:
-        """A wrong reply is a bug of the follower's code, for which the scenario must not blame the leader's."""
+        """A wrong reply is a bug in the follower code, and must not be blamed on the leader code."""
         if answer.reply is None or answer.call.request is None:
             return
         term, is_positive = self._dialect.outcome(answer.call.event.method, body)
@@ -83,7 +83,7 @@ class Probes:
         return self._stored[disk, voted_for]
 
     def end_of_log(self, simulation: Simulation, instance: int) -> Entry:
-        """The last entry of a follower in another simulation, which stays as it is."""
+        """The last entry of a follower in another simulation, which is left undisturbed."""
         try:
             with contextlib.closing(simulation.fork()) as copy:
                 return self._next_election(copy, instance)
@@ -91,7 +91,7 @@ class Probes:
             raise unreachable() from error
 
     def _next_election(self, simulation: Simulation, instance: int) -> Entry:
-        """A candidate states where its log ends."""
+        """Wait for the next RequestVote, which reveals where the log ends."""
         request = self._dialect.decode(_next_event(simulation, instance, Called))
         if not isinstance(request, RequestVote):
             raise unreachable()

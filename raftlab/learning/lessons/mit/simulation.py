@@ -1,4 +1,4 @@
-"""The Go process that runs instances of a solution. raftlab/mit/go/lessons is the other side."""
+"""Drive the Go process (raftlab/mit/go/lessons) that runs instances of a solution."""
 
 import contextlib
 import itertools
@@ -25,7 +25,7 @@ from raftlab.learning.runtime.limits import (
 from raftlab.remote.process_group import send_signal
 from raftlab.texts import Text
 
-# One thread and a seed make runs as repeatable as Go allows. synctest needs the timers of Go 1.23.
+# One thread and a seed make runs as deterministic as Go allows. synctest needs the timers of Go 1.23.
 GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0", "GOTRACEBACK": "single"}
 RESPONSE_S_MAX = 2 * PROCESS_S_MAX  # for a wait that uses no CPU time; the process itself detects a busy loop
 TAIL_BYTES = 16 << 10  # of the solution's output
@@ -39,7 +39,7 @@ Lines = list[tuple[str, int]]  # file and line in the solution, then its callers
 
 
 class Disk(msgspec.Struct, frozen=True):
-    """The content of a Persister."""
+    """The contents of a Persister."""
 
     state: bytes = b""
     snapshot: bytes = b""
@@ -55,7 +55,7 @@ class _Event(msgspec.Struct, kw_only=True, tag=str.lower):
 
 
 class State(_Event):
-    """GetState has a new result."""
+    """The result of GetState has changed."""
 
     term: int
     is_leader: bool
@@ -77,14 +77,14 @@ class Applied(_Event):
 
 
 class Restored(_Event):
-    """A snapshot on the apply channel, or in the Persister at the start. `content_index` is -1 if it is damaged."""
+    """A snapshot on the apply channel, or in the Persister at startup. `content_index` is -1 if it is corrupt."""
 
     index: int
     content_index: int
 
 
 class Called(_Event):
-    """A scripted instance waits for the reply to an RPC."""
+    """A scripted instance is waiting for the reply to an RPC."""
 
     number: int
     to: int
@@ -126,7 +126,9 @@ class ClockStoppedError(CrashError):
     """A goroutine of the solution never blocks, or waits for something that is not simulated."""
 
     def __init__(self, lines: Lines) -> None:
-        problem = Text("The simulated clock cannot advance while a goroutine runs. Add time.Sleep to each busy loop.")
+        problem = Text(
+            "The simulated clock cannot advance while a goroutine is running. Add a time.Sleep to every busy loop."
+        )
         super().__init__(problem, lines)
 
 
@@ -145,7 +147,7 @@ class Simulation:
         self._start_process()
 
     def _start_process(self) -> None:
-        """Requests and responses have pipes of their own, because a solution may print to stdout."""
+        """Requests and responses use dedicated pipes, because a solution may print to stdout."""
         (requests_in, requests_out), (responses_in, responses_out) = os.pipe(), os.pipe()
         self._requests = self._open.enter_context(os.fdopen(requests_out, "wb", buffering=0))
         self._responses = self._open.enter_context(os.fdopen(responses_in, "rb"))
@@ -207,7 +209,7 @@ class Simulation:
         self._ask("request", instance=instance, method=method, body=args)
 
     def reply(self, call: Called, reply: Body | None) -> None:
-        """End a call. Without a reply, it returns false."""
+        """Complete a call. Without a reply, the call returns false."""
         self._ask("reply", call=call.number, body=reply)
 
     def start(self, instance: int, command: str) -> None:
@@ -235,7 +237,7 @@ class Simulation:
 
     def _exchange(self, request: bytes) -> None:
         self._history.append(request)
-        with contextlib.suppress(BrokenPipeError):  # the missing response tells
+        with contextlib.suppress(BrokenPipeError):  # detected below as a missing response
             self._requests.write(request)
         if not select.select([self._responses], [], [], RESPONSE_S_MAX)[0]:
             raise ClockStoppedError([])
@@ -251,7 +253,7 @@ class Simulation:
     def _crash(self) -> RaftLabError:
         code = self._process.wait()
         if code == EXIT_NO_JSON:
-            return UnreadableError(Text("The lessons cannot represent a field of the solution's RPCs as JSON."))
+            return UnreadableError(Text("A field in the solution's RPCs cannot be encoded as JSON."))
         report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
         if report.startswith(WATCHDOG):
             spinning = (stack for stack in report.split("\n\n") if RUNNABLE.match(stack))
@@ -272,7 +274,7 @@ class Simulation:
             return output.read().decode(errors="replace")
 
     def printed(self) -> list[str]:
-        """The last lines, without a crash report. The first one is … if there were more."""
+        """The last lines of output, excluding any crash report and starting with … if truncated."""
         text = re.split(r"^(?:panic|fatal error): ", self._end_of_output(), maxsplit=1, flags=re.MULTILINE)[0]
         lines = [line[:PRINTED_CHARACTERS_MAX] for line in text.splitlines()]
         return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]

@@ -1,7 +1,7 @@
-"""One server of an MIT solution, with the methods of `Solo`.
+"""A single server that runs an MIT solution, with the same interface as `Solo`.
 
-Scenarios send requests and replies as separate messages. Here, a request calls a handler, and a reply ends a call that
-the server has made.
+Scenarios send requests and replies as separate messages. Here, a request calls a handler, and a reply completes a call
+that the server has made.
 """
 
 from collections.abc import Callable
@@ -33,13 +33,13 @@ from raftlab.learning.runtime.failure import NotApplicableError, expect
 from raftlab.texts import Text
 
 SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
-LEADER = "n2"  # that gives the server its first entries, and its snapshots
+LEADER = "n2"  # the leader that gives the server its first entries, and its snapshots
 
 Request = RequestVote | AppendEntries
 
 
 class MitSolo(Solo):
-    """The server n1. `raft` is a KnownState: what its messages have shown, in place of its attributes."""
+    """The server n1. `raft` is a KnownState inferred from its messages, since its fields are private."""
 
     raft: Any
 
@@ -47,7 +47,7 @@ class MitSolo(Solo):
         super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
         self._new_simulation, self._dialect, self._checks_disk = new_simulation, dialect, checks_disk
         self.simulation = new_simulation()
-        self.lines: Lines = []  # of the solution, where it handled the last event
+        self.lines: Lines = []  # the solution's lines that handled the last event
         self._peers = Peers(self.followers)
         self._handling: tuple[str, Request | None] | None = None  # the sender, and the request if Figure 2 has it
         self._heard_leader_s = -HEARTBEAT_S
@@ -186,7 +186,9 @@ class MitSolo(Solo):
             self.simulation.reply(call.event, None)
         self._take_events()
         if was_leader and self.raft.role != "leader" and self._peers.is_majority_silent(self._servers):
-            raise NotApplicableError(Text("The leader steps down when a majority is silent, as thesis 6.2 allows."))
+            raise NotApplicableError(
+                Text("The leader steps down when it loses its quorum, which the thesis allows (section 6.2).")
+            )
 
     def _reaction_s(self) -> float:
         return HEARTBEAT_S  # any change may wait for the solution's ticker
@@ -209,7 +211,9 @@ class MitSolo(Solo):
         self._call_handler(sender, request, *self._dialect.encode(request, index_of_server(sender), 0))
         hears_leader = self.simulation.now_s < self._heard_leader_s + HEARTBEAT_S
         if isinstance(request, RequestVote) and self.raft.current_term < request.term and hears_leader:
-            raise NotApplicableError(Text("The server ignores candidates while it hears a leader, as §6 allows."))
+            raise NotApplicableError(
+                Text("The server ignores candidates while it is hearing from a leader, which §6 allows.")
+            )
 
     def _call_handler(self, sender: str, request: Request | None, method: str, args: Body) -> None:
         self._handling = (sender, request)
@@ -249,12 +253,12 @@ class MitSolo(Solo):
         elif isinstance(reply, AppendReply) and reply.success and reply.term == self.raft.current_term:
             self._acknowledge(sender, reply.term, reply.match_index)
         elif not self._peers.was_asked(sender, kind, reply.term):
-            raise NotApplicableError(Text("RPC code cannot receive a reply to a call that it has not made."))
+            raise NotApplicableError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
         elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
             self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
 
     def _report_newer_term(self, sender: str, term: int) -> None:
-        """Use a call of the current role: a solution may no longer listen to those of an earlier one."""
+        """Reply to a call made in the current role, because a solution may ignore replies from an earlier role."""
         leads = self.raft.role == "leader"
         newest = partial(self._peers.newest, sender, AppendEntries if leads else RequestVote, self.raft.current_term)
         self.wait(HEARTBEAT_S, newest)
@@ -265,7 +269,7 @@ class MitSolo(Solo):
     def _acknowledge(self, peer: str, term: int, index: int) -> None:
         self._peers.store(peer, term, index)
         if not self.wait(COPY_S, lambda: self._peers.has_reported(peer, term, index)):
-            raise NotApplicableError(Text("The leader sends no request that ends with entry {0}.", index))
+            raise NotApplicableError(Text("The leader never sends a request that ends at entry {0}.", index))
         self.wait(SETTLE_S)
 
     def _answer(self, answer: Answer) -> None:
@@ -289,7 +293,7 @@ class MitSolo(Solo):
             self._install(last)
 
     def _compact(self, index: int) -> None:
-        """The log counts as compacted when its first command has left the Persister."""
+        """The log counts as compacted once its first command is no longer in the Persister."""
         commit = AppendEntries(self.raft.current_term, self.raft.log[-1].index, self.raft.log[-1].term, (), index)
         self._deliver(LEADER, commit)
         if self.raft.commit_index != index:
@@ -303,7 +307,7 @@ class MitSolo(Solo):
             self.raft.compact(self.raft.log[index])
 
     def _install(self, last: Entry) -> None:
-        """Only the solution can fill its InstallSnapshot, so another instance leads and sends it."""
+        """Only the solution can build its InstallSnapshot request, so a second instance acts as the leader."""
         leader = MitSolo(self._new_simulation, self._dialect, checks_disk=False)
         leader.start(*[last.term] * last.index, snapshot=last.index)
         leader.elect()
@@ -312,7 +316,7 @@ class MitSolo(Solo):
         if not leader.wait(COPY_S, lambda: LEADER in leader.snapshots):
             raise unreachable()
         call = next(call.event for call in leader._peers.open if call.request is None and call.to == LEADER)
-        self.events.append(Text("{0} sends a snapshot up to entry {1} of term {2}", LEADER, last.index, last.term))
+        self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
         self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
         self._keep_following(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), 0))
         self.raft.compact(last)
@@ -330,7 +334,7 @@ class MitSolo(Solo):
         """Compare the end of the log, which a copy of the server reveals when its election timeout expires."""
         super().has_log(because, *terms)
         found, last = self._probes.end_of_log(self.simulation, self._instance), self.raft.log[-1]
-        problem = "The log of n1 ends with entry {0} of term {1}; expected entry {2} of term {3}, because {4}."
+        problem = "n1's log ends with entry {0} from term {1}; expected entry {2} from term {3}, because {4}."
         is_equal = (found.index, found.term) == (last.index, last.term)
         expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=True)
 

@@ -1,4 +1,4 @@
-"""The scenarios speak of this project's programming interface. These texts replace those that would confuse."""
+"""Replacements for messages and hints that mention this project's API and would confuse authors of MIT solutions."""
 
 import re
 
@@ -7,27 +7,35 @@ from raftlab.texts import Text
 OUR_INTERFACE = re.compile(r"\bnode\b|\bon_[a-z]+\b|__init__|[Yy]our class")
 
 PROBLEMS = {
-    "n1 starts no election within {0} s. Call node.set_timer when n1 starts, and in each election.": Text(
-        "n1 starts no election within {0} s."
+    "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.": Text(
+        "n1 does not start an election within {0} s."
     ),
-    "n1 starts no second election within {0} s. Call node.set_timer in each election.": Text(
-        "n1 starts no second election within {0} s."
+    "n1 does not start a second election within {0} s. Call node.set_timer in each election.": Text(
+        "n1 does not start a second election within {0} s."
     ),
-    "n1 is a follower, but on_command did not return False.": Text("n1 is a follower, but Start reports a leader."),
-    "n1 is the leader, but on_command returned False.": Text("n1 is the leader, but Start rejects the command."),
+    "n1 is a follower, but on_command did not return False.": Text(
+        "n1 is a follower, but Start returned isLeader=true."
+    ),
+    "n1 is the leader, but on_command returned False.": Text("n1 is the leader, but Start rejected the command."),
 }
 
-PERSIST = Text("Call persist() after each change of currentTerm, votedFor or the log, before you release the lock.")
-RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes end.")
-RESEND = Text("If nextIndex is in the snapshot, send InstallSnapshot, and repeat it until the follower replies.")
+PERSIST = Text("Call persist() after every change to currentTerm, votedFor or the log, before you release the lock.")
+RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes are resolved.")
+RESEND = Text(
+    "If the entry at nextIndex has been compacted, send InstallSnapshot, and retry until the follower replies."
+)
 HINTS = {
     "NewerTerm": Text("Compare the term of every request and reply with currentTerm. A new term resets votedFor."),
     "StartElection": Text("Keep the election timer running while the server is a candidate."),
-    "Heartbeats": Text("Send each heartbeat in its own goroutine, so that a silent peer delays no other one."),
+    "Heartbeats": Text(
+        "Send each heartbeat in its own goroutine, so that an unresponsive peer does not delay the others."
+    ),
     "InitialElection": RANDOM_TIMEOUT,
     "ConcurrentStarts": Text("Start must return without waiting for replies."),
     "UseStoredState": Text("Call readPersist in Make, and do not overwrite the restored values afterwards."),
-    "Compact": Text("Snapshot discards the entries up to its index, and saves state and snapshot together."),
+    "Compact": Text(
+        "Snapshot must discard the entries through its index, and save the state and the snapshot together."
+    ),
     "SendSnapshot": RESEND,
     "SnapshotInstall": RESEND,
     "SnapshotInit": Text("Pass the current snapshot to every call of Save, including after a restart."),

@@ -1,1 +1,1 @@
-"""The lessons: each public function is a scenario, whose docstring is the rule of the paper and a hint."""
+"""The lessons. Each public function is a scenario, and its docstring gives the paper's rule and a hint."""

@@ -1,4 +1,4 @@
-"""Lesson 1: leader election (§5.1, §5.2). The follower's half comes first."""
+"""Lesson 1: leader election (§5.1, §5.2). Follower behavior is tested first."""
 
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
@@ -14,9 +14,9 @@ PAUSE_S = 0.05  # shorter than any election timeout
 
 
 def newer_term(lab: Lab) -> None:
-    """Rules for Servers, All Servers (§5.1): a message with a newer term sets current_term and makes a follower.
+    """Rules for Servers, All Servers (§5.1): on a higher term, update current_term and become a follower.
 
-    Hint: At the start of on_message, compare message.term with current_term. A new term also begins without a vote.
+    Hint: At the start of on_message, compare message.term with current_term. A new term also resets voted_for.
     """
     server = lab.server(term=3, voted_for="n1")
     server.receive("n2", RequestVote(5, 0, 0))
@@ -25,164 +25,179 @@ def newer_term(lab: Lab) -> None:
 
 
 def older_term(lab: Lab) -> None:
-    """RequestVote and AppendEntries, step 1 (§5.1): a server rejects a request with an older term.
+    """RequestVote and AppendEntries, step 1 (§5.1): a server rejects a request with a stale term.
 
-    Hint: Reply with your own current_term, so that the sender learns about the newer term.
+    Hint: Reply with your own current_term, so that the sender learns about the higher term.
     """
     server = lab.server(term=5)
     server.receive("n2", RequestVote(4, 9, 4))
-    server.replies("the request has the older term 4", vote_granted=False, term=5)
+    server.replies("the request's term (4) is stale", vote_granted=False, term=5)
     server.receive("n2", append(4, (0, 0)))
-    server.replies("the request has the older term 4", success=False, term=5)
+    server.replies("the request's term (4) is stale", success=False, term=5)
 
 
 def one_vote(lab: Lab) -> None:
-    """RequestVote, step 2 (§5.2): a server votes for at most one candidate in a term.
+    """RequestVote, step 2 (§5.2): a server votes for at most one candidate per term.
 
-    Hint: Grant the vote only if voted_for is None or the candidate. Then store the candidate in voted_for.
+    Hint: Grant the vote only if voted_for is None or the candidate. Then record the candidate in voted_for.
     """
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
     server.replies("n1 has not voted in term 2 yet", vote_granted=True)
     server.receive("n3", RequestVote(2, 0, 0))
-    server.replies("n1 has voted for n2 in term 2", vote_granted=False)
+    server.replies("n1 already voted for n2 in term 2", vote_granted=False)
     server.receive("n2", RequestVote(2, 0, 0))
-    server.replies("n2 has this vote already, and repeats its request", vote_granted=True)
+    server.replies("n1 already voted for n2, and n2 is only retrying its request", vote_granted=True)
     server.receive("n2", append(2, (0, 0)))
     server.receive("n3", RequestVote(2, 0, 0))
-    server.replies("n1 has voted for n2 in term 2", vote_granted=False)
+    server.replies("n1 already voted for n2 in term 2", vote_granted=False)
 
 
 def election_timer(lab: Lab) -> None:
-    """Rules for Servers, Followers (§5.2): the leader's AppendEntries and a granted vote restart the election timer.
+    """Rules for Servers, Followers (§5.2): the leader's AppendEntries or granting a vote resets the election timer.
 
-    Hint: No other message restarts it. Otherwise, a server that cannot win prevents the election of another one.
+    Hint: Nothing else resets the timer. Otherwise, a server that cannot win could keep the others from starting an
+    election.
     """
     server = lab.server(term=2)
     for _ in range(TURNS):
         server.receive("n2", append(2, (0, 0)))
         server.wait(PAUSE_S)
-        problem = "n1 starts an election, although the leader of the current term sends AppendEntries every {0} s."
+        problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
         expect(server.raft.current_term == 2, problem, PAUSE_S, decided="current_term")
     server = lab.server(term=2)
     for term in range(3, 3 + TURNS):
         server.receive("n3", RequestVote(term, 0, 0))
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True)
         server.wait(PAUSE_S)
-        problem = Text("n1 starts an election, although it has granted a vote {0} s before.", PAUSE_S)
+        problem = Text("n1 starts an election even though it granted a vote only {0} s earlier.", PAUSE_S)
         expect(server.raft.current_term == term, problem, decided="current_term")
     server = lab.server(term=2)
     server.time_out()
     if server.raft.current_term == 2:
         return  # StartElection follows
     for message, because in (
-        (append(1, (0, 0)), "n3 is the leader of an old term"),
-        (RequestVote(2, 0, 0), "n1 rejects the requests of n3"),
+        (append(1, (0, 0)), "n3 is a stale leader"),
+        (RequestVote(2, 0, 0), "it rejects n3's requests"),
     ):
         server = lab.server(term=2, voted_for="n2")
         for _ in range(round(ELECTION_S / PAUSE_S)):
             if server.raft.current_term == 2:
                 server.receive("n3", message)
                 server.wait(PAUSE_S)
-        problem = Text("n1 starts no election within {0} s. It restarts its timer, although {1}.", ELECTION_S, because)
+        problem = Text(
+            "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}.",
+            ELECTION_S,
+            because,
+        )
         expect(server.raft.current_term > 2, problem, decided="timer")
 
 
 def follower_among_built_in_nodes(lab: Lab) -> None:
-    """§5.2: a follower helps the others to elect a leader, and follows it.
+    """§5.2: a follower votes in elections and follows the elected leader.
 
-    Hint: This is a cluster with two complete servers, n1 and n2. Your class runs n3, and needs no on_timer yet.
+    Hint: In this cluster, n1 and n2 run the built-in Raft. Your class runs as n3 and does not need on_timer yet.
     """
     cluster = lab.cluster(3, built_in=("n1", "n2"))
     leader = cluster.leader()
     cluster.wait()
-    expect(len(cluster.terms()) == 1, "{0} leads, but n3 is in a different term: {1}.", leader, sorted(cluster.terms()))
+    expect(
+        len(cluster.terms()) == 1,
+        "{0} is the leader, but n3 is in a different term: {1}.",
+        leader,
+        sorted(cluster.terms()),
+    )
     cluster.crash(leader)
     cluster.wait(0.1)
-    expect(cluster.leader() != "n3", "{0} has failed, but n3 did not vote for the other server.", leader)
+    expect(cluster.leader() != "n3", "{0} crashed, but n3 did not vote for the remaining server.", leader)
 
 
 # -- a candidate and a leader ------------------------------------------------------------------------------------------
 
 
 def start_election(lab: Lab) -> None:
-    """Rules for Servers, Candidates (§5.2): increment the term, vote for itself, restart the timer, ask all others.
+    """Rules for Servers, Candidates (§5.2): increment the term, vote for yourself, reset the timer and request votes.
 
-    Hint: on_timer is called when node.set_timer expires. Set the timer in __init__ and in each election.
+    Hint: on_timer is called when the timer from node.set_timer expires. Set the timer in __init__ and at the start of
+    each election.
     """
     server = lab.server(1, 3, term=4)
     for term in (5, 6):
         server.time_out()
         problem = Text(
-            "n1 starts no election within {0} s. Call node.set_timer when n1 starts, and in each election.", ELECTION_S
+            "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.",
+            ELECTION_S,
         )
         if term > 5 and server.raft.current_term >= 5:
             problem = Text(
-                "n1 starts no second election within {0} s. Call node.set_timer in each election.", ELECTION_S
+                "n1 does not start a second election within {0} s. Call node.set_timer in each election.", ELECTION_S
             )
         expect(server.raft.current_term >= term, problem, decided="timer")
         server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
-            other_term = "n1 asks {0} for a vote in term {1}; expected term {2}."
+            other_term = "n1 requests a vote from {0} in term {1}; expected term {2}."
             expect(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
-    wrong_unit = "n1 sets its timer to {0} s. The unit of node.set_timer is seconds."
+    wrong_unit = "n1 sets its timer to {0} s. node.set_timer takes seconds, not milliseconds."
     expect(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
 
 
 def count_votes(lab: Lab) -> None:
     """Rules for Servers, Candidates (§5.2): a candidate with votes from a majority of the servers becomes leader.
 
-    Hint: Store the names of the voters. Count only votes of the current term, and add your own vote.
+    Hint: Keep a set of the servers that voted for you. Count only votes from the current term, and include your own.
     """
     server = lab.server(servers=4)
     server.time_out()
     server.time_out()
     server.receive("n3", VoteReply(1, True))
     server.receive("n4", VoteReply(1, True))
-    server.is_now("both votes are for the election of term 1, and this is term 2", role="candidate", current_term=2)
+    server.is_now("both votes are from term 1, and the current term is 2", role="candidate", current_term=2)
     server.receive("n2", VoteReply(2, True))
-    server.is_now("n1 and n2 are 2 of 4 votes, which is not a majority", role="candidate")
+    server.is_now("n1 has only 2 of 4 votes (n1 and n2), which is not a majority", role="candidate")
     server.receive("n2", VoteReply(2, True))
-    server.is_now("the second message repeats the vote of n2: these are 2 of 4 votes", role="candidate")
+    server.is_now("n2's second reply is a duplicate, so n1 still has only 2 of 4 votes", role="candidate")
     server.receive("n3", VoteReply(2, False))
-    server.is_now("n3 has rejected the request: these are 2 of 4 votes", role="candidate")
+    server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
     server.receive("n4", VoteReply(2, True))
-    server.is_now("n1, n2 and n4 are 3 of 4 votes", role="leader")
+    server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
 
 
 def heartbeats(lab: Lab) -> None:
-    """Rules for Servers, Leaders (§5.2): a new leader sends heartbeats at once, and repeats them.
+    """Rules for Servers, Leaders (§5.2): a new leader sends heartbeats immediately, and then periodically.
 
-    Hint: A leader uses the same timer with a much shorter time, and must not start an election in on_timer.
+    Hint: A leader uses the same timer with a much shorter interval, and must not start an election in on_timer.
     """
     server = lab.server()
     server.elect()
     for _ in range(3):
         for peer in ("n2", "n3"):
-            expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has a wrong term.", peer)
+            expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has the wrong term.", peer)
         server.heartbeat()
-        server.is_now("a leader stays leader", role="leader", current_term=1)
+        server.is_now("nothing has deposed the leader", role="leader", current_term=1)
 
 
 def step_down(lab: Lab) -> None:
-    """Rules for Servers (§5.1, §5.2): a candidate follows a leader of its term, and a newer term makes a follower.
+    """Rules for Servers (§5.1, §5.2): step down on a higher term or, as a candidate, on hearing from the leader.
 
-    Hint: AppendEntries of the current term proves that another server has won the election.
+    Hint: An AppendEntries from the current term proves that another server has won the election.
     """
     server = lab.server(servers=5)
     server.time_out()
     server.is_now("the election timeout has expired", role="candidate")
     server.receive("n2", append(1, (0, 0)))
-    server.is_now("n2 is the leader of term 1", role="follower", current_term=1)
+    server.is_now("n2 is the leader in term 1", role="follower", current_term=1)
     server.receive("n3", RequestVote(1, 0, 0))
-    server.refuses_vote("n1 has voted for itself in term 1")
+    server.refuses_vote("n1 already voted for itself in term 1")
     server.elect()
     server.receive("n3", VoteReply(7, False))
     server.is_now("n3 is in term 7", role="follower", current_term=7)
     server.time_out()
-    problem = "n1 was a leader, and starts no election within {0} s. A follower needs its timer again."
+    problem = (
+        "After stepping down, n1 does not start an election within {0} s. Restart the election timer when a leader "
+        "becomes a follower."
+    )
     expect(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
 
 
@@ -190,26 +205,26 @@ def step_down(lab: Lab) -> None:
 
 
 def initial_election(lab: Lab) -> None:
-    """§5.2: a cluster elects one leader, which stays leader while nothing fails.
+    """§5.2: a cluster elects one leader, which remains leader as long as nothing fails.
 
-    Hint: Draw each election timeout with node.random. Equal timeouts cause one split vote after another.
-    Heartbeats must be much more frequent.
+    Hint: Pick each election timeout with node.random, because identical timeouts cause repeated split votes. The
+    heartbeat interval must be much shorter than the timeout.
     """
     cluster = lab.cluster(3)
     leader = cluster.leader()
     cluster.wait()
     terms = cluster.terms()
-    expect(len(terms) == 1, "{0} leads, but the servers are in different terms: {1}.", leader, sorted(terms))
+    expect(len(terms) == 1, "{0} is the leader, but the servers are in different terms: {1}.", leader, sorted(terms))
     cluster.wait(2 * clusters.ELECTION_S)
-    problem = "The term changed from {0} to {1}, although nothing failed."
+    problem = "The term changed from {0} to {1} even though nothing failed."
     expect(cluster.terms() == terms, problem, terms, cluster.terms())
-    expect(cluster.leader() == leader, "The leader changed, although nothing failed.")
+    expect(cluster.leader() == leader, "The leader changed even though nothing failed.")
 
 
 def re_election(lab: Lab) -> None:
-    """§5.2: a majority elects a new leader when the old one is disconnected, and a minority elects none.
+    """§5.2: a majority elects a new leader when the old one is disconnected, but a minority cannot elect one.
 
-    Hint: A disconnected leader learns about the newer term from the first message after it returns.
+    Hint: A disconnected leader learns of the higher term from the first message it receives after reconnecting.
     """
     cluster = lab.cluster(3)
     first = cluster.leader()
@@ -230,9 +245,9 @@ def re_election(lab: Lab) -> None:
 
 
 def many_elections(lab: Lab) -> None:
-    """§5.2: four of seven servers elect a leader, whichever three are disconnected.
+    """§5.2: any four of seven servers can elect a leader while the other three are disconnected.
 
-    Hint: Choose a new random election timeout for each election, so that split votes end.
+    Hint: Choose a new random election timeout for each election, so that split votes are resolved.
     """
     cluster = lab.cluster(7)
     cluster.leader()

@@ -12,48 +12,48 @@ def _configuration(*numbers: int) -> Configuration:
 
 
 def _has_peers(server: Solo, because: str, *names: str) -> None:
-    """Check the other members, in any order."""
+    """Check the list of peers, ignoring its order."""
     found = sorted(server.raft.peers)
     problem = Text("{0} is {1}; expected {2}, because {3}.", "peers", found, list(names), because)
     server.becomes(lambda: sorted(server.raft.peers) == list(names), problem, "peers")
 
 
 def latest_configuration(lab: Lab) -> None:
-    """§6: a server uses the latest configuration in its log, whether it is committed or not.
+    """§6: a server uses the latest configuration in its log, whether or not it is committed.
 
-    Hint: on_command gets the new members as a Configuration. Update `peers` when such an entry is appended.
+    Hint: on_command receives the new members as a Configuration. Update `peers` when such an entry is appended.
     """
     server = lab.server().lead()
     before = server.raft.commit_index
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
-    _has_peers(server, "n4 is a member now", "n2", "n3", "n4")
+    _has_peers(server, "n4 is now a member", "n2", "n3", "n4")
     index = server.raft.log[-1].index
     server.message("n4", AppendEntries)
     server.acknowledge("n2", index)
-    server.is_now("n1 and n2 are 2 of 4 members", commit_index=before)
+    server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=before)
     server.acknowledge("n3", index)
     server.acknowledge("n4", index)
     server.is_now("all members have the entry", commit_index=index)
 
 
 def removed_configuration(lab: Lab) -> None:
-    """§6: if a follower removes an entry with a configuration, it returns to the one before.
+    """§6: a follower that deletes a configuration entry falls back to the previous configuration.
 
-    Hint: Find the latest configuration in the log again after you delete entries. log[0] always has one.
+    Hint: After deleting entries, search the log again for the latest configuration. log[0] always contains one.
     """
     server = lab.server(1, term=1)
     request = append(1, (1, 1))
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
     server.receive("n2", AppendEntries(1, request.prev_log_index, request.prev_log_term, (new,), 0))
-    _has_peers(server, "the log has a configuration with n4", "n2", "n3", "n4")
+    _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
     server.receive("n3", append(2, (1, 1), 2))
-    _has_peers(server, "the entry with n4 was replaced", "n2", "n3")
+    _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
 
 
 def one_change_at_a_time(lab: Lab) -> None:
-    """§6, thesis 4.1: a leader rejects a change until it has committed the last one and an entry of its term.
+    """§6, thesis 4.1: a leader accepts a change only after committing the previous one and an entry from its term.
 
-    Hint: Return False in on_command. Otherwise, two majorities without a common server are possible.
+    Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form.
     """
     server = lab.server().lead()
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
@@ -63,13 +63,13 @@ def one_change_at_a_time(lab: Lab) -> None:
     server.elect()
     expect(
         not server.command(_configuration(1, 2, 3, 4)),
-        "n1 accepts a change before it has committed an entry of its term.",
+        "n1 accepts a change before committing an entry from its own term.",
         unsafe=True,
     )
 
 
 def remove_leader(lab: Lab) -> None:
-    """§6, thesis 4.2.2: a leader that removes itself leads until the change is committed, and does not count itself.
+    """§6, thesis 4.2.2: a leader that removes itself leads until the change commits, but does not count itself.
 
     Hint: Count only servers that are in the latest configuration.
     """
@@ -78,30 +78,30 @@ def remove_leader(lab: Lab) -> None:
     server.command(_configuration(2, 3))
     index = server.raft.log[-1].index
     server.acknowledge("n2", index)
-    server.is_now("only n2 of the members n2 and n3 has the entry", commit_index=before, role="leader")
+    server.is_now("the members are n2 and n3, but only n2 has the entry", commit_index=before, role="leader")
     server.acknowledge("n3", index)
     server.is_now("n2 and n3 have the entry", commit_index=index)
-    problem = "n1 still leads, although its removal is committed."
+    problem = "n1 is still the leader even though its removal is committed."
     server.becomes(lambda: server.raft.role == "follower", problem, "role")
 
 
 def returning_server(lab: Lab) -> None:
-    """§6: a server that was removed and is added again may have an empty log.
+    """§6: a server that is removed and later added back may have an empty log.
 
-    Hint: Forget match_index and next_index of a server that is removed.
+    Hint: Discard a server's match_index and next_index when it is removed.
     """
     server = lab.server(servers=5).lead()
     server.command(_configuration(1, 2, 4, 5))
     server.commit("n2", "n4", "n5")
     server.command(_configuration(1, 2, 3, 4, 5))
     server.follow("n3", terms=())
-    server.copies_log("n3", "n3 has an empty log now, but n1 does not send the log from entry 1 on.")
+    server.copies_log("n3", "n3's log is now empty, but n1 does not resend the log starting from entry 1.")
 
 
 def change_every_server(lab: Lab) -> None:
-    """§6: three servers are replaced by three others, while the cluster commits commands.
+    """§6: all three servers are replaced, one at a time, while the cluster keeps committing commands.
 
-    Hint: The leader sends its whole log to a new server. A removed server starts no election.
+    Hint: The leader sends its whole log to a new server. A removed server must not start an election.
     """
     cluster = lab.cluster(3)
     cluster.one(3)

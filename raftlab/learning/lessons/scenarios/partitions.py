@@ -1,4 +1,4 @@
-"""Lesson 4: partitions, unreliable networks, and the rule for entries of earlier terms (§5.4.2, Figure 8)."""
+"""Lesson 4: partitions, unreliable networks, and committing entries from earlier terms (§5.4.2, Figure 8)."""
 
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.lab import Lab
@@ -6,11 +6,11 @@ from raftlab.simulator.network import Conditions
 
 LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
 TURNS = 100
-SHORT_S = 0.013  # less than a round of messages needs
+SHORT_S = 0.013  # shorter than a round trip
 
 
 def commit_own_term(lab: Lab) -> None:
-    """§5.4.2, Figure 8: a leader commits an entry of an earlier term only together with one of its own term.
+    """§5.4.2, Figure 8: an entry from an earlier term is committed only by committing one from the current term.
 
     Hint: Before you count the replicas of an entry, compare its term with current_term.
     """
@@ -19,23 +19,23 @@ def commit_own_term(lab: Lab) -> None:
     server.acknowledge("n2", 2)
     server.acknowledge("n3", 2)
     server.is_now(
-        "entry 2 has term 2, and this is the leader of term 4: a later leader could still replace the entry, "
-        "as in Figure 8 (d)",
+        "entry 2 is from term 2 and the current term is 4, so a later leader could still overwrite it, as in Figure 8 "
+        "(d)",
         commit_index=0,
     )
     server.command()
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
-    server.is_now("only n1 and n2 have an entry of term 4: 2 of 5 servers", commit_index=0)
+    server.is_now("only 2 of 5 servers (n1 and n2) have an entry from term 4", commit_index=0)
     for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
-    server.is_now("a majority has an entry of term 4, which commits all earlier ones", commit_index=last)
+    server.is_now("a majority has an entry from term 4, which also commits all earlier entries", commit_index=last)
 
 
 def figure_8(lab: Lab) -> None:
-    """§5.4.2, Figure 8: leaders fail just after they have appended an entry, and committed entries stay.
+    """§5.4.2, Figure 8: committed entries survive even when leaders crash right after appending an entry.
 
-    Hint: See CommitOwnTerm. In the second half, messages are lost, late and out of order; see LateReplies.
+    Hint: See CommitOwnTerm. In the second half, messages are dropped, delayed and reordered; see LateReplies.
     """
     cluster = lab.cluster(5)
     cluster.one(5)
@@ -56,9 +56,9 @@ def figure_8(lab: Lab) -> None:
 
 
 def unreliable_agree(lab: Lab) -> None:
-    """§5.3: the servers agree although the network loses and delays messages.
+    """§5.3: the servers reach agreement even when the network drops and delays messages.
 
-    Hint: Repeat AppendEntries with the next heartbeat until the follower replies.
+    Hint: Resend AppendEntries with every heartbeat until the follower replies.
     """
     cluster = lab.cluster(5)
     cluster.unreliable()

@@ -1,4 +1,4 @@
-"""Lesson 5: linearizable reads without a log entry (§8), and clients that repeat their requests."""
+"""Lesson 5: linearizable reads that bypass the log (§8), and client retries."""
 
 import msgspec
 
@@ -14,65 +14,69 @@ QUERY = msgspec.msgpack.encode(Get(b"k"))
 
 
 def _reader(lab: Lab, *terms: int) -> Solo:
-    """A server that handles reads."""
+    """Start a server, and check that it implements on_read."""
     server = lab.server(*terms, term=1)
-    problem = "Your class has no method on_read(read). Without it, the node commits an entry for each read."
+    problem = "Your class has no on_read(read) method. Without it, the node commits an entry for each read."
     expect(hasattr(server.raft, "on_read"), problem)
     return server
 
 
 def confirm_leadership(lab: Lab) -> None:
-    """§8: before it responds to a read, a leader exchanges messages with a majority, so that it knows it still leads.
+    """§8: before serving a read, a leader confirms its leadership by exchanging heartbeats with a majority.
 
-    Hint: In on_read, send AppendEntries to all. When a majority has replied, call node.answer_read(read).
+    Hint: In on_read, send AppendEntries to all peers. Once a majority has replied, call node.answer_read(read).
     """
     server = _reader(lab, 1).lead()
     server.read(1)
-    problem = "n1 responds to the read at once, but another server may be leader now."
+    problem = "n1 serves the read immediately, but another server may have become leader."
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
-    problem = "n2 and n3 have replied to n1, so a majority has confirmed the leader. The read has no response."
+    problem = "n1 does not serve the read even though n2 and n3 have replied and confirmed its leadership."
     expect(server.completed_reads == [1], problem)
 
 
 def reply_before_the_read(lab: Lab) -> None:
-    """§8: only a reply to a request that was sent after the read began confirms the leader.
+    """§8: only replies to requests sent after the read arrived can confirm leadership.
 
-    Hint: Number the rounds of AppendEntries in the field `round`. The reply repeats the number.
+    Hint: Number each round of AppendEntries in the `round` field. The reply echoes that number.
     """
     server = _reader(lab, 1).lead()
     server.heartbeat()
     before = server.message("n2", AppendEntries)
     server.read(1)
     server.receive("n2", AppendReply(before.term, True, before.prev_log_index + len(before.entries), before.round))
-    problem = "n1 sent this request before the read. In the meantime, n2 may have elected another leader."
+    problem = (
+        "n1 serves the read, but n2's reply is to a request sent before the read arrived. n2 may have elected another "
+        "leader since then."
+    )
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
-    server.replies("the leader needs the round of its request", round=8)
+    server.replies("a reply must echo the round of its request", round=8)
 
 
 def first_commit_of_the_term(lab: Lab) -> None:
-    """§8: a new leader responds to reads only after it has committed an entry of its own term.
+    """§8: a new leader serves reads only after committing an entry from its own term.
 
-    Hint: A new leader does not know which entries are committed. It appends an empty entry at the start of its term.
+    Hint: A new leader does not know which entries are committed. To find out, it appends a no-op entry at the start of
+    its term.
     """
     server = _reader(lab, 1, 1)
     server.elect()
     server.read(1)
     server.follow("n2", "n3", terms=(1, 1))
     server.wait(COPY_S, lambda: server.completed_reads)
-    problem = "n2 and n3 have all entries of n1 now. The read has no response, although no client sends a command."
+    problem = (
+        "n2 and n3 have caught up, but n1 does not serve the read. It must not depend on a client sending a command."
+    )
     expect(server.completed_reads, problem)
     commit_index = server.commit_index_of_read
-    problem = (
-        "n1 responds to the read, but does not know yet that entries 1 and 2 are committed: its commit_index is {0}."
-    )
+    problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."
     expect(commit_index > 2, problem, commit_index, decided="response", unsafe=True)
 
 
 def stale_leader(lab: Lab) -> None:
-    """§8: a disconnected leader responds to no reads, because the others may have elected a new one.
+    """§8: a disconnected leader must not serve reads, because the other servers may have elected a new leader.
 
     Hint: See ConfirmLeadership.
     """
@@ -89,9 +93,9 @@ def stale_leader(lab: Lab) -> None:
 
 
 def clients(lab: Lab) -> None:
-    """§8: every operation of a client takes effect once, between its request and its response.
+    """§8: every client operation takes effect exactly once, at some point between its request and its response.
 
-    Hint: Clients repeat requests without a response. The state machine ignores repeated commands.
+    Hint: Clients retry requests that get no response. The state machine ignores duplicate commands.
     """
     cluster = lab.cluster(3, clients=3)
     for turn in range(6):
@@ -100,12 +104,12 @@ def clients(lab: Lab) -> None:
         cluster.disconnect(leader) if turn % 2 else cluster.crash(leader)
         cluster.wait(0.7)
         cluster.restart(leader)
-    cluster.wait()  # the server that has returned may start an election
+    cluster.wait()  # the restarted server may start an election
     leader, responses = cluster.leader(), list[Response]()
-    cluster.note(Text("three clients read from {0} at once", leader))
+    cluster.note(Text("three clients read from {0} concurrently", leader))
     for _ in range(3):
         cluster.world.client_asks(leader, QUERY, is_read=True, respond=responses.append)
     cluster.wait()
     found = sum(isinstance(each, Done) for each in responses)
-    expect(found == 3, "Three clients read from {0} at once, and {1} got a response.", leader, found)
+    expect(found == 3, "Three clients read from {0} concurrently, but only {1} got a response.", leader, found)
     cluster.finish()

@@ -1,4 +1,4 @@
-"""Lesson 3: crash recovery (Figure 2, persistent state). From now on, the class calls node.save()."""
+"""Lesson 3: crash recovery (Figure 2, persistent state). From this lesson on, the class must call node.save()."""
 
 from raftlab.learning import RequestVote, VoteReply
 from raftlab.learning.lessons.lab import Lab
@@ -8,33 +8,33 @@ from raftlab.texts import Text
 
 PAUSE_S = 0.05  # shorter than any election timeout
 FIRST_TIMEOUT = (
-    "§5.2: a server begins as a follower, and waits for a leader.",
+    "§5.2: a server starts as a follower and waits for a leader.",
     "In __init__, set the timer to a random election timeout.",
 )
 
 
 def use_stored_state(lab: Lab) -> None:
-    """Figure 2, persistent state: after a restart, a server continues with its term, its vote and its log.
+    """Figure 2, persistent state: after a restart, a server recovers its term, vote and log.
 
     Hint: The node passes current_term, voted_for and log to __init__.
     """
     server = lab.server(1, 2, term=5, voted_for="n2")
-    server.is_now("the state on the disk has this term and vote", current_term=5, voted_for="n2", role="follower")
-    server.has_log("the log on the disk has these entries", 1, 2)
+    server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
+    server.has_log("these are the entries stored on disk", 1, 2)
     server.receive("n3", RequestVote(5, 2, 2))
     server.wait(PAUSE_S, lambda: server.messages("n3", VoteReply))
     granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))
-    # Not `refuses_vote`: a class that always votes twice has paid for that in lesson 1.
-    expect(not granted, "n1 votes for n3, although it voted for n2 before it restarted.", decided="sent")
+    # Not `refuses_vote`: lesson 1 already penalizes a class that always votes twice.
+    expect(not granted, "n1 votes for n3 even though it voted for n2 before restarting.", decided="sent")
     server.receive("n2", append(5, (2, 2)))
     server.replies("entry 2 matches", success=True)
     server = lab.server(term=5, voted_for="n1")
     server.receive("n2", VoteReply(5, True))
-    server.is_now("n1 has restarted since it asked for this vote", role="follower")
+    server.is_now("n1 has restarted since it requested this vote", role="follower")
 
 
 def save_vote(lab: Lab) -> None:
-    """Figure 2, persistent state (§5.2): a server saves its term and its vote before it replies.
+    """Figure 2, persistent state (§5.2): a server persists its term and vote before replying.
 
     Hint: Call node.save() after you change voted_for or current_term, and before node.send().
     """
@@ -42,13 +42,13 @@ def save_vote(lab: Lab) -> None:
     server.receive("n2", RequestVote(2, 1, 1))
     server.replies("n1 has not voted in term 2 yet", vote_granted=True)
     server.receive("n3", append(3, (1, 1)))
-    server.receive("n2", append(4, (2, 3)))  # n1 rejects this request and the next one, but their terms are new
+    server.receive("n2", append(4, (2, 3)))  # n1 rejects both requests, but must save their terms
     server.receive("n3", RequestVote(5, 0, 0))
     server.time_out()
 
 
 def save_entries(lab: Lab) -> None:
-    """Figure 2, persistent state (§5.3): a follower saves the entries before it acknowledges them.
+    """Figure 2, persistent state (§5.3): a follower persists entries before acknowledging them.
 
     Hint: Call node.save() after you change the log, and before node.send().
     """
@@ -56,11 +56,11 @@ def save_entries(lab: Lab) -> None:
     server.receive("n2", append(1, (2, 1), 1, 1))
     server.replies("the entries are new", success=True, match_index=4)
     server.receive("n3", append(2, (2, 1), 2))
-    server.replies("the entries replace those of term 1", success=True, match_index=3)
+    server.replies("the new entries overwrite the ones from term 1", success=True, match_index=3)
 
 
 def save_as_leader(lab: Lab) -> None:
-    """Figure 2, persistent state (§5.3): the leader counts its own copy of an entry only after it has saved it.
+    """Figure 2, persistent state (§5.3): the leader counts its own copy of an entry only after persisting it.
 
     Hint: Call node.save() in on_command, after you append the entry.
     """
@@ -71,7 +71,7 @@ def save_as_leader(lab: Lab) -> None:
     server.acknowledge("n2", last)
     server.wait(HEARTBEAT_S, lambda: server.raft.commit_index == last)
     saved = server.saved[2][-1].index
-    problem = "n1 committed entry {0}, but the log on its disk ends at {1}: only n2 has the entry."
+    problem = "n1 committed entry {0}, but its on-disk log ends at entry {1}, so only n2 has persisted the entry."
     expect(saved >= server.raft.commit_index, problem, last, saved, unsafe=True)
 
 
@@ -79,9 +79,9 @@ def save_as_leader(lab: Lab) -> None:
 
 
 def persist_1(lab: Lab) -> None:
-    """Figure 2, persistent state: after a crash of all servers, of the leader or of a follower, nothing is lost.
+    """Figure 2, persistent state: no committed entry is lost when a follower, the leader or every server crashes.
 
-    Hint: commit_index starts at 0 after a restart, and the next leader finds the committed entries.
+    Hint: commit_index starts at 0 after a restart, and the next leader works out which entries are committed.
     """
     cluster = lab.cluster(3)
     cluster.one(3)
@@ -100,13 +100,15 @@ def persist_1(lab: Lab) -> None:
     term = max(cluster.terms())
     cluster.restart(follower)
     cluster.wait(PAUSE_S)
-    problem = Text("{0} started an election as soon as it restarted, although there is a leader.", follower)
+    problem = Text(
+        "{0} started an election immediately after restarting, even though the cluster has a leader.", follower
+    )
     expect(max(cluster.terms()) == term, problem, rule=FIRST_TIMEOUT)
     cluster.one(3)
 
 
 def persist_3(lab: Lab) -> None:
-    """§5.4.1: a server that missed the newest entry cannot become leader after a crash of the others.
+    """§5.4.1: a server that is missing the latest entry cannot become leader after the other servers crash.
 
     Hint: See Persist1.
     """
@@ -123,4 +125,4 @@ def persist_3(lab: Lab) -> None:
     cluster.restart(follower)
     cluster.one(3)
     found = len(cluster.proposed.intersection(cluster.committed_commands()))
-    expect(found == 4, "Four commands were committed, but the log has {0}.", found)
+    expect(found == 4, "Four commands were committed, but the log contains {0}.", found)

@@ -1,4 +1,4 @@
-"""Lesson 2: log replication (§5.3), and the rule that a leader needs a complete log (§5.4.1)."""
+"""Lesson 2: log replication (§5.3), and the election restriction (§5.4.1)."""
 
 from raftlab.learning import AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
@@ -10,26 +10,26 @@ from raftlab.texts import Text
 AGREEMENT_CALLS_MAX = 200  # for ten entries
 IDLE_CALLS_MAX = 200  # in one second
 COMMANDS = 30
-COPIES_MAX = 10  # of a command for each follower: a leader may repeat the last entries
+COPIES_MAX = 10  # per command and follower, because a leader may resend recent entries
 CONFLICTS = 20  # entries that only some servers have
 
 # -- a follower --------------------------------------------------------------------------------------------------------
 
 
 def consistency_check(lab: Lab) -> None:
-    """AppendEntries, step 2 (§5.3): reject entries if the log has no entry of prev_log_term at prev_log_index.
+    """AppendEntries, step 2 (§5.3): reject the request if the log has no entry at prev_log_index with prev_log_term.
 
-    Hint: log[0] is the entry before the first one, so prev_log_index=0 always matches.
+    Hint: log[0] is a sentinel that precedes the first entry, so prev_log_index=0 always matches.
     """
     server = lab.server(1, 1, term=2)
     server.receive("n2", append(2, (3, 1), 2))
-    server.replies("the log of n1 ends at entry 2", success=False)
+    server.replies("n1's log ends at entry 2", success=False)
     server.receive("n2", append(2, (2, 2), 2))
-    server.replies("entry 2 of n1 has term 1", success=False)
+    server.replies("n1's entry 2 is from term 1", success=False)
     server.has_log("n1 rejected the request", 1, 1)
     server.receive("n2", append(2, (2, 1), 2))
     server.replies("entry 2 matches", success=True, match_index=3)
-    server.has_log("the request has a new entry", 1, 1, 2)
+    server.has_log("the request contains a new entry", 1, 1, 2)
 
 
 def conflicting_entries(lab: Lab) -> None:
@@ -40,65 +40,66 @@ def conflicting_entries(lab: Lab) -> None:
     server = lab.server(1, 1, 1, 1, term=2)
     server.receive("n2", append(2, (1, 1), 2))
     server.replies("entry 1 matches", success=True)
-    server.has_log("the leader has an entry of term 2 at index 2", 1, 2)
-    server.replies("the logs are equal up to entry 2", match_index=2)
+    server.has_log("the leader's entry at index 2 is from term 2", 1, 2)
+    server.replies("the logs match up to entry 2", match_index=2)
 
 
 def late_request(lab: Lab) -> None:
-    """AppendEntries, steps 3 and 4 (§5.3): keep the entries that match, and append only those that are new.
+    """AppendEntries, steps 3 and 4 (§5.3): keep the entries that match, and append only the new ones.
 
-    Hint: Messages may arrive late. An old request with fewer entries must not remove newer ones.
+    Hint: Messages may arrive late. A stale request with fewer entries must not truncate the log.
     """
     server = lab.server(1, term=1)
     server.receive("n2", append(1, (1, 1), 1, 1))
     server.receive("n2", append(1, (1, 1), 1))
     server.replies("entry 1 matches", success=True)
-    server.has_log("the second request is an older one that arrived late, and nothing conflicts", 1, 1, 1)
+    server.has_log("the second request is a delayed older one, and none of its entries conflict", 1, 1, 1)
     server.receive("n2", append(1, (1, 1)))
-    server.has_log("a heartbeat has no entries, and nothing conflicts", 1, 1, 1)
-    server.replies("this request has verified only entry 1", success=True, match_index=1)
+    server.has_log("a heartbeat carries no entries, so nothing conflicts", 1, 1, 1)
+    server.replies("this request only verified entry 1", success=True, match_index=1)
 
 
 def follower_commits(lab: Lab) -> None:
-    """AppendEntries, step 5 (§5.3): commit_index rises to min(leader_commit, index of the last new entry).
+    """AppendEntries, step 5 (§5.3): advance commit_index to min(leader_commit, index of the last new entry).
 
-    Hint: Entries after the last one of this request may still conflict with the leader's. commit_index never decreases.
+    Hint: Entries beyond the end of this request may still conflict with the leader's. commit_index never decreases.
     """
     server = lab.server(1, 1, 1, term=2)
     server.receive("n2", append(2, (1, 1), commit=3))
     server.replies("entry 1 matches", success=True)
     problem = (
-        "commit_index is {0}; expected 1, because the request has verified only entry 1; entries 2 and 3 may conflict "
+        "commit_index is {0}; expected 1, because the request only verified entry 1; entries 2 and 3 may conflict "
         "with the leader's."
     )
     expect(server.raft.commit_index <= 1, problem, server.raft.commit_index, decided="commit_index", unsafe=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=1))
-    server.is_now("the request arrived late, and entry 2 stays committed", commit_index=2)
+    server.is_now("the request arrived late, and entry 2 remains committed", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=3))
     if server.raft.commit_index != 3:  # that is safe too, because entry 3 is from this leader's term
-        server.is_now("the request has verified only entry 1, but entry 2 stays committed", commit_index=2)
+        server.is_now("the request only verified entry 1, but entry 2 remains committed", commit_index=2)
 
 
 def up_to_date_log(lab: Lab) -> None:
     """RequestVote, step 2 (§5.4.1): vote only for a candidate whose log is at least as up-to-date as your own.
 
-    Hint: Compare the terms of the last entries first. The length decides only if they are equal.
+    Hint: Compare the terms of the last entries first. Log length matters only if those terms are equal.
     """
     server = lab.server(1, 1, 3, term=3)
     server.receive("n2", RequestVote(4, 5, 2))
-    server.refuses_vote("the last entry of n1 has the newer term 3, although the candidate's log is longer")
+    server.refuses_vote("n1's last entry has a later term (3), even though the candidate's log is longer")
     server.receive("n2", RequestVote(5, 2, 3))
-    server.refuses_vote("the last terms are equal, and the log of n1 is longer")
+    server.refuses_vote("both logs end in the same term, and n1's log is longer")
     server.receive("n3", RequestVote(5, 1, 4))
-    server.replies("the last entry of the candidate has the newer term 4", vote_granted=True)
+    server.replies("the candidate's last entry has a later term (4)", vote_granted=True)
 
 
 def follower_copies_log(lab: Lab) -> None:
-    """§5.3: a follower accepts the leader's entries, and applies them after they are committed.
+    """§5.3: a follower accepts the leader's entries and applies them once they are committed.
 
-    Hint: This is a cluster with two complete servers, n1 and n2. Your class runs n3. The node applies the entries.
+    Hint: In this cluster, n1 and n2 run the built-in Raft and your class runs as n3. The node applies the entries for
+    you.
     """
     cluster = lab.cluster(3, built_in=("n1", "n2"))
     cluster.some(3, servers=3)
@@ -112,9 +113,9 @@ def follower_copies_log(lab: Lab) -> None:
 
 
 def append_command(lab: Lab) -> None:
-    """Rules for Servers, Leaders (§5.3): append the command to its log, and send it to the followers.
+    """Rules for Servers, Leaders (§5.3): append each client command to the log and replicate it to the followers.
 
-    Hint: next_index starts at the index after the last entry. prev_log_index is next_index - 1.
+    Hint: next_index starts at the leader's last index + 1. prev_log_index is next_index - 1.
     """
     server = lab.server(1, 1, term=1)
     expect(not server.command(), "n1 is a follower, but on_command did not return False.")
@@ -123,7 +124,7 @@ def append_command(lab: Lab) -> None:
     server.follow("n2", "n3", terms=(1, 1))
     expect(server.command(b"x"), "n1 is the leader, but on_command returned False.")
     new = server.raft.log[-1]
-    problem = "The log ends with entry {0} of term {1}; expected entry {2} of term 2."
+    problem = "The log ends with entry {0} from term {1}; expected entry {2} from term 2."
     expect((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
@@ -132,13 +133,13 @@ def append_command(lab: Lab) -> None:
 def majority_commits(lab: Lab) -> None:
     """Rules for Servers, Leaders (§5.3): commit an entry as soon as a majority of the servers has it.
 
-    Hint: match_index says what each follower has. The leader has the entry too.
+    Hint: match_index tracks what each follower has replicated. Count the leader's own copy too.
     """
     server = lab.server(servers=5)
     server.elect()
     server.command()
     server.acknowledge("n3", server.raft.log[-1].index)
-    server.receive("n5", append(2, (0, 0), 2))  # the next leader replaces all of them
+    server.receive("n5", append(2, (0, 0), 2))  # the next leader overwrites all entries
     server.wait(COPY_S, lambda: server.raft.role == "follower")
     server.elect()
     if server.raft.log[-1].term == 2:
@@ -146,32 +147,32 @@ def majority_commits(lab: Lab) -> None:
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
     server.acknowledge("n2", last)
-    server.is_now("only n1 and n2 have the entries: 2 of 5 servers", commit_index=0)
+    server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
     server.acknowledge("n3", last)
-    server.is_now("n1, n2 and n3 have the entries: 3 of 5 servers", commit_index=last)
+    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
 
 
 def try_earlier_entries(lab: Lab) -> None:
     """Rules for Servers, Leaders (§5.3): if a follower rejects the entries, decrement next_index and retry.
 
-    Hint: next_index is at least 1: entry 0 matches in all logs.
+    Hint: next_index never drops below 1, because entry 0 matches in every log.
     """
     server = lab.server(1, 1, 2, 2, term=2)
     server.elect()
     server.follow("n2", terms=())
-    server.copies_log("n2", Text("n2 has an empty log, and n1 does not send all entries within {0} s.", COPY_S))
+    server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
     server.receive("n2", AppendReply(3, False, 0))  # arrives late
     server.command()
     server.copies_log(
         "n2",
-        Text("A rejection of n2 arrived late. Since then, n1 does not send new entries to n2 within {0} s.", COPY_S),
+        Text("After a delayed rejection from n2, n1 does not send it the new entries within {0} s.", COPY_S),
     )
 
 
 def late_replies(lab: Lab) -> None:
-    """§5.3: match_index never decreases, and a leader ignores replies of earlier terms.
+    """§5.3: match_index never decreases, and a leader ignores replies from earlier terms.
 
-    Hint: Replies may arrive late and in another order. A late vote must not change next_index and match_index.
+    Hint: Replies may arrive late or out of order. A late vote must not reset next_index or match_index.
     """
     server = lab.server(1, 1, term=1, servers=5)
     server.elect()
@@ -180,12 +181,12 @@ def late_replies(lab: Lab) -> None:
     server.acknowledge("n2", last)
     server.acknowledge("n2", 1)
     server.receive("n3", AppendReply(1, True, last))
-    server.is_now("the reply of n3 is from term 1, in which another server was leader", commit_index=0)
+    server.is_now("n3's reply is from term 1, when another server was leader", commit_index=0)
     server.receive("n5", VoteReply(2, True))
     server.acknowledge("n3", last)
     problem = Text(
-        "commit_index is {0}; expected {1}, because n1, n2 and n3 have all entries; the second reply of "
-        "n2 and the vote of n5 arrived late.",
+        "commit_index is {0}; expected {1}, because n1, n2 and n3 have all the entries; n2's second reply and n5's "
+        "vote arrived late.",
         server.raft.commit_index,
         last,
     )
@@ -198,7 +199,7 @@ def late_replies(lab: Lab) -> None:
 def rpc_bytes(lab: Lab) -> None:
     """§5.3: all servers apply the commands, and the leader does not keep resending its whole log.
 
-    Hint: A success raises next_index. Followers learn the commit index with the next AppendEntries.
+    Hint: Advance next_index after a successful reply. Followers learn the commit index from the next AppendEntries.
     """
     cluster = lab.cluster(3)
     cluster.one(3)
@@ -206,14 +207,14 @@ def rpc_bytes(lab: Lab) -> None:
     for number in range(COMMANDS):
         cluster.one(3, f"{number}".encode().rjust(5_000))
     spent_bytes, needed_bytes = cluster.sent_bytes() - before_bytes, COMMANDS * 5_000 * 2
-    problem = "The servers sent {0} bytes for commands of {1} bytes."
+    problem = "The servers sent {0} bytes to replicate {1} bytes of commands."
     expect(spent_bytes <= COPIES_MAX * needed_bytes, problem, f"{spent_bytes:,}", f"{needed_bytes:,}")
 
 
 def fail_no_agree(lab: Lab) -> None:
-    """§5.3: two of five servers commit nothing; when the others return, the cluster continues.
+    """§5.3: two of five servers cannot commit anything; the cluster resumes when the other three reconnect.
 
-    Hint: A majority is more than half of all servers, whether they are connected or not.
+    Hint: A majority is more than half of all servers, including the disconnected ones.
     """
     cluster = lab.cluster(5)
     cluster.one(5)
@@ -226,25 +227,30 @@ def fail_no_agree(lab: Lab) -> None:
 
 
 def concurrent_starts(lab: Lab) -> None:
-    """§5.3: the leader accepts commands before the earlier ones are committed, each at its own index.
+    """§5.3: the leader accepts new commands while earlier ones are uncommitted, and gives each its own index.
 
-    Hint: on_command must not wait for anything.
+    Hint: on_command must not block.
     """
     cluster = lab.cluster(3)
     leader = cluster.leader()
     cluster.one(3)
     commands = [cluster.command() for _ in range(5)]
     indexes = [cluster.start(leader, command) for command in commands]
-    expect(len(set(indexes) - {0}) == 5, "Five commands are at the indexes {0}.", indexes)
+    expect(
+        len(set(indexes) - {0}) == 5,
+        "Five commands were assigned the indexes {0}; expected five different indexes.",
+        indexes,
+    )
     cluster.one(3)
     for index, command in zip(indexes, commands, strict=True):
-        expect(cluster.agreed(index, command) == 3, "The command at index {0} is not applied by all servers.", index)
+        expect(cluster.agreed(index, command) == 3, "The command at index {0} was not applied by all servers.", index)
 
 
 def backup(lab: Lab) -> None:
-    """§5.3: a server that returns gets all entries that it missed, and loses those that only a minority has.
+    """§5.3: a server that rejoins receives the entries it missed, and its conflicting entries are overwritten.
 
-    Hint: With its rejection, a follower can report where the logs may match, so that one reply skips a whole term.
+    Hint: When it rejects a request, a follower can report where the logs may match, so the leader can skip a whole term
+    at a time.
     """
     cluster = lab.cluster(5)
     cluster.one(5)
@@ -269,14 +275,14 @@ def backup(lab: Lab) -> None:
     cluster.one(3)
     cluster.connect()
     cluster.one(5)
-    problem = "A command of a disconnected leader was committed."
+    problem = "A command sent to a disconnected leader was committed."
     expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
 
 
 def count(lab: Lab) -> None:
-    """§5.3: the servers send few messages: at most 200 requests for ten commands, and 200 in an idle second.
+    """§5.3: traffic stays low: at most 200 requests for ten commands, and 200 per second when idle.
 
-    Hint: A success needs no further message. Send the next heartbeat only when the timer expires.
+    Hint: A successful reply needs no follow-up message. Send the next heartbeat only when the timer expires.
     """
     cluster = lab.cluster(3)
     leader = cluster.leader()
@@ -287,16 +293,16 @@ def count(lab: Lab) -> None:
     cluster.wait_applied(leader)
     calls = cluster.calls() - before
     if calls > AGREEMENT_CALLS_MAX:
-        raise TooManyMessagesError(Text("Ten commands needed {0} requests.", calls))
+        raise TooManyMessagesError(Text("Replicating ten commands took {0} requests.", calls))
     before = cluster.calls()
     cluster.wait(1.0)
     calls = cluster.calls() - before
     if calls > IDLE_CALLS_MAX:
-        raise TooManyMessagesError(Text("The servers sent {0} requests in an idle second.", calls))
+        raise TooManyMessagesError(Text("The servers sent {0} requests in one second while idle.", calls))
 
 
 def _stays_uncommitted(cluster: Cluster, leader: str) -> None:
-    """A leader without a majority accepts a command, but does not commit it."""
+    """Check that a leader without a majority does not commit a command that it accepts."""
     command = cluster.command()
     index = cluster.start(leader, command)
     cluster.wait(2 * ELECTION_S)

@@ -1,12 +1,12 @@
-"""Lesson 8: the service above Raft, which executes each request once (§8)."""
+"""Lesson 8: the service on top of Raft, which executes each request exactly once (§8)."""
 
 from raftlab.learning.lessons.lab import Lab
 
 
 def committed_commands(lab: Lab) -> None:
-    """Every server executes the committed entries in order, and the response has the result (§5.3).
+    """Every server executes the committed entries in order, and returns each result to the client (§5.3).
 
-    Hint: A put replaces the value, and an append adds to its end.
+    Hint: A put replaces the value, and an append adds to the end of it.
     """
     cluster = lab.services()
     first, second = cluster.start("n1"), cluster.start("n2")
@@ -18,10 +18,10 @@ def committed_commands(lab: Lab) -> None:
 
 
 def repeated_request(lab: Lab) -> None:
-    """A request that is in the log twice counts once, and gets the same response both times (§8).
+    """A request that appears in the log twice is executed once, and gets the same response both times (§8).
 
-    Hint: Remember the number and the response of each client's last request. Every server applies each entry, so every
-    server can respond after an election.
+    Hint: Remember the number of each client's last request and the response to it. Every server applies every entry, so
+    any server can respond after a failover.
     """
     cluster = lab.services()
     server = cluster.start("n1")
@@ -31,9 +31,9 @@ def repeated_request(lab: Lab) -> None:
 
 
 def response_of_the_first_time(lab: Lab) -> None:
-    """A repeated request gets its original response, whatever others have changed since then (§8).
+    """A retried request gets its original response, even if other clients have changed the key since (§8).
 
-    Hint: Store the response itself. The value of the key may have changed.
+    Hint: Store the response itself, because the key's value may have changed.
     """
     cluster = lab.services()
     server = cluster.start("n1")
@@ -43,9 +43,9 @@ def response_of_the_first_time(lab: Lab) -> None:
 
 
 def late_copy(lab: Lab) -> None:
-    """A copy of an earlier request can reach the log after the client's next request. It changes nothing (§8).
+    """A duplicate of an earlier request can reach the log after the client's next request, and has no effect (§8).
 
-    Hint: A client sends its next request after it has the response to the last one, so only higher numbers are new.
+    Hint: A client waits for each response before sending its next request, so only higher request numbers are new.
     """
     cluster = lab.services()
     server = cluster.start("n1")
@@ -57,7 +57,7 @@ def late_copy(lab: Lab) -> None:
 def clients_count_for_themselves(lab: Lab) -> None:
     """Two clients can use the same number for different requests (§8).
 
-    Hint: Keep the last number for each client.
+    Hint: Track the last request number separately for each client.
     """
     cluster = lab.services()
     server = cluster.start("n1")
@@ -66,9 +66,9 @@ def clients_count_for_themselves(lab: Lab) -> None:
 
 
 def after_a_snapshot(lab: Lab) -> None:
-    """A server that continues from a snapshot also knows which requests have been executed (§7, §8).
+    """A server restored from a snapshot still knows which requests have been executed (§7, §8).
 
-    Hint: The snapshot needs the last number and response of each client, not only the values.
+    Hint: The snapshot must include each client's last request number and response, not just the values.
     """
     cluster = lab.services()
     first = cluster.start("n1")
@@ -83,9 +83,9 @@ def after_a_snapshot(lab: Lab) -> None:
 
 
 def read_waits(lab: Lab) -> None:
-    """A read sees every write that was acknowledged before it: it waits until read_index is applied (§8).
+    """A read sees every write that was acknowledged before it began, so it waits until read_index is applied (§8).
 
-    Hint: Keep reads with a higher read_index, and answer them in `apply`.
+    Hint: Queue reads whose read_index is not applied yet, and answer them in `apply`.
     """
     cluster = lab.services()
     server = cluster.start("n1")

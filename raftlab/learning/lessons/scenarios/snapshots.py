@@ -14,39 +14,39 @@ LOG_ENTRIES_MAX = 3 * INTERVAL
 
 
 def compact(lab: Lab) -> None:
-    """§7, Figure 13, step 6: a snapshot replaces the entries that it covers, and the log keeps those after it.
+    """§7, Figure 13, step 6: a snapshot replaces the entries that it covers, and the entries after it are kept.
 
-    Hint: Write on_snapshot(last). `last` becomes the new log[0], so entry i is no longer at log[i].
+    Hint: Implement on_snapshot(last). `last` becomes the new log[0], so entry i is no longer at log[i].
     """
     server = lab.server(1, 1, 2, 2, term=2)
     server.node_has_snapshot(Entry(2, 1, server.raft.log[0].command))
-    server.has_log("entries 3 and 4 are not in the snapshot", 2, 2)
+    server.has_log("the snapshot does not cover entries 3 and 4", 2, 2)
     found = server.raft.log[0].index
     expect(found == 2, "log[0].index is {0}; expected 2, the last entry in the snapshot.", found)
     server.receive("n3", append(3, (3, 2), 3))
     server.replies("entry 3 matches", success=True)
-    server.has_log("the leader has an entry of term 3 at index 4", 2, 3)
+    server.has_log("the leader's entry at index 4 is from term 3", 2, 3)
 
 
 def install(lab: Lab) -> None:
-    """Figure 13, step 7: a snapshot of the leader replaces a log that does not have its last entry.
+    """Figure 13, step 7: if the log does not contain the last entry of the leader's snapshot, discard the whole log.
 
-    Hint: Compare the term, not only the index. Everything in a snapshot is committed.
+    Hint: Compare the term, not just the index. Everything in a snapshot is committed.
     """
     for terms, what in (((1, 1), "ends before the snapshot"), ((1, 1, 1, 1, 1, 1), "has a different term at index 5")):
         server = lab.server(*terms, term=3)
         server.node_has_snapshot(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
-        server.is_now("the snapshot covers committed entries only", commit_index=5)
+        server.is_now("the snapshot covers only committed entries", commit_index=5)
 
 
 def request_before_the_log(lab: Lab) -> None:
-    """§7: entries that a snapshot covers are committed, so they match the log of every leader.
+    """§7: entries covered by a snapshot are committed, so they match every leader's log.
 
-    Hint: A late request may begin before log[0]. Do not use a negative position in the log.
+    Hint: A delayed request may start before log[0]. Make sure you never index the log with a negative position.
     """
     server = lab.server(1, 1, 1, 2, 2, snapshot=3)
-    server.is_now("a snapshot covers committed entries only", commit_index=3)
+    server.is_now("a snapshot covers only committed entries", commit_index=3)
     server.receive("n2", append(2, (1, 1), 1, 1, 2, 2, 2))
     server.replies("entries 2 and 3 are in the snapshot, and entries 4 and 5 match", success=True)
     server.receive("n2", append(2, (3, 1), 2, 2, 2))  # for a class that acknowledges only the snapshot at first
@@ -55,16 +55,16 @@ def request_before_the_log(lab: Lab) -> None:
 
 
 def send_snapshot(lab: Lab) -> None:
-    """§7: the leader sends a snapshot to a follower that needs entries which the log no longer has.
+    """§7: the leader sends a snapshot to a follower that needs entries that have already been compacted.
 
-    Hint: Call node.snapshot(peer) instead of node.send if next_index is not after log[0].
+    Hint: Call node.snapshot(peer) instead of node.send if next_index <= log[0].index.
     """
     server = lab.server(1, 1, 1, 1, 1, snapshot=3)
     server.elect()
     server.follow("n2", terms=())
     server.wait(COPY_S, lambda: server.snapshots)
-    expect("n2" in server.snapshots, "n2 has an empty log, but n1 does not send it a snapshot.")
-    server.copies_log("n2", "n2 has installed the snapshot up to entry 3, but n1 does not send the entries from 4 on.")
+    expect("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
+    server.copies_log("n2", "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later.")
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3D -----------------------------------------------------------
@@ -84,7 +84,9 @@ def _commit_many(cluster: Cluster, turns: int, fault: Callable[[str], None] | No
             fault(victim)
         cluster.some(INTERVAL // 2 + cluster.rng.randrange(INTERVAL), servers=2 if fault else 3)
         entries = cluster.longest_log()
-        problem = Text("a log has {0} entries, with a snapshot every {1} entries.", entries, INTERVAL)
+        problem = Text(
+            "A log has grown to {0} entries even though a snapshot is taken every {1} entries.", entries, INTERVAL
+        )
         expect(fault or entries <= LOG_ENTRIES_MAX, problem)
         cluster.restart(victim)
         cluster.one(3)
@@ -99,7 +101,7 @@ def snapshot_basic(lab: Lab) -> None:
 
 
 def snapshot_install(lab: Lab) -> None:
-    """§7: a server that was disconnected or has crashed gets a snapshot and the entries after it.
+    """§7: a server that was disconnected or crashed catches up from a snapshot and the entries after it.
 
     Hint: Messages can be lost. Call node.snapshot(peer) again with each heartbeat, until the follower replies.
     """
@@ -111,7 +113,7 @@ def snapshot_install(lab: Lab) -> None:
 
 
 def snapshot_all_crash(lab: Lab) -> None:
-    """§7: after a crash, all servers continue with their snapshots and logs.
+    """§7: after a crash, all servers recover from their snapshots and logs.
 
     Hint: commit_index starts at log[0].index.
     """
@@ -125,18 +127,23 @@ def snapshot_all_crash(lab: Lab) -> None:
         cluster.crash(*cluster.names)
         cluster.restart(*cluster.names)
         after = cluster.one(3)
-        expect(after > before, "After the crash, a command is at index {0}; before, one was at {1}.", after, before)
+        expect(
+            after > before,
+            "After the crash, a new command got index {0}, but an earlier one already had index {1}.",
+            after,
+            before,
+        )
 
 
 def snapshot_init(lab: Lab) -> None:
-    """§7: a server keeps its snapshot through several restarts, even if no command follows.
+    """§7: a server keeps its snapshot across several restarts, even if no new command arrives.
 
     Hint: log[0] is part of the log that node.save() writes.
     """
     cluster = _cluster(lab)
     for _ in range(2 * INTERVAL):
         if cluster.one(3) % INTERVAL == 0:
-            break  # the snapshot has all entries
+            break  # the snapshot covers all entries
     cluster.wait()
     for _ in range(2):
         cluster.crash(*cluster.names)

@@ -1,4 +1,4 @@
-// My Raft. The paper is at https://raft.github.io/raft.pdf; keep its Figure 2 beside this file.
+// My Raft. Keep Figure 2 of the paper handy: https://raft.github.io/raft.pdf
 //
 // Add one rule at a time, and test it with: raftlab grade my_raft.go
 package main
@@ -9,16 +9,16 @@ import (
 	"os"
 )
 
-// Raft is one server of the cluster. The scenarios read the exported fields.
+// Raft is one server in the cluster. The scenarios read the exported fields.
 type Raft struct {
-	me    string   // the name of this server
-	Peers []string `json:"peers"` // the names of the others
+	me    string   // this server's name
+	Peers []string `json:"peers"` // the names of the other servers
 	Role  string   `json:"role"`  // follower, candidate or leader
 
 	// Figure 2, persistent state on all servers
 	CurrentTerm int     `json:"current_term"`
-	VotedFor    string  `json:"voted_for"` // "": nobody
-	log         []Entry // log[0] is the entry before the first one
+	VotedFor    string  `json:"voted_for"` // "" if no vote has been cast
+	log         []Entry // log[0] is a sentinel that precedes the first entry
 
 	// Figure 2, volatile state on all servers. The node applies the entries up to CommitIndex.
 	CommitIndex int `json:"commit_index"`
@@ -26,11 +26,11 @@ type Raft struct {
 	line
 }
 
-// start is called once, with the state on the disk.
+// start is called once at startup, after the persisted state has been loaded.
 func (r *Raft) start() {
 }
 
-// onTimer is called when the time of setTimer is over (Figure 2, Rules for Servers; §5.2).
+// onTimer is called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2).
 func (r *Raft) onTimer() {
 }
 
@@ -44,27 +44,27 @@ func (r *Raft) onMessage(sender string, message Message) {
 	}
 }
 
-// onCommand gets the command of a client. It returns false if this server is not the leader (§5.3).
+// onCommand handles a client command. It returns false if this server is not the leader (§5.3).
 func (r *Raft) onCommand(command json.RawMessage) bool {
 	return false
 }
 
-// -- What the node does for you ----------------------------------------------------------------------------------------
+// -- What the node does for you ---------------------------------------------------------------------------------------
 
-// send sends a message. It may be lost, late or repeated.
+// send sends a message. It may be lost, delayed or duplicated.
 func (r *Raft) send(to string, message Message) { r.do(Action{Type: "send", To: to, Message: &message}) }
 
-// setTimer calls onTimer after this time. Each call replaces the time of the last one.
+// setTimer calls onTimer after this delay. There is only one timer, so each call resets it.
 func (r *Raft) setTimer(seconds float64) { r.do(Action{Type: "timer", Seconds: seconds}) }
 
-// random returns a number between low and high. It is the same one during an event. Use no other source.
+// random returns a number between low and high. It is constant within an event. Use no other source of randomness.
 func (r *Raft) random(low, high float64) float64 { return low + r.drawn*(high-low) }
 
-// save writes CurrentTerm, VotedFor and the log to the disk. Lesson 3 needs it.
+// save writes CurrentTerm, VotedFor and the log to disk. Required from lesson 3 on.
 func (r *Raft) save() { r.do(Action{Type: "save"}) }
 
-// append adds an entry to the log. The entry replaces all entries from its index on.
-// The node sees no other change of the log.
+// append adds an entry to the log, replacing any entries at or after its index.
+// Always change the log through this method, or the node will not see the change.
 func (r *Raft) append(entry Entry) {
 	r.log = append(r.log[:entry.Index-r.log[0].Index], entry)
 	if len(r.Append) > 0 && entry.Index <= r.Append[0].Index {
@@ -73,16 +73,16 @@ func (r *Raft) append(entry Entry) {
 	r.Append = append(r.Append, entry)
 }
 
-// -- Messages ----------------------------------------------------------------------------------------------------------
+// -- Messages ---------------------------------------------------------------------------------------------------------
 
-// Entry is one entry of the log (§5.3). Store its command as it is.
+// Entry is a log entry (§5.3). Treat its command as opaque.
 type Entry struct {
 	Index   int             `json:"index"`
 	Term    int             `json:"term"`
 	Command json.RawMessage `json:"command"`
 }
 
-// Message is a request or a reply of Figure 2. Type is the name in the comment above the fields.
+// Message is a request or reply from Figure 2. Type is one of the names in the comments below.
 type Message struct {
 	Type string `json:"type"`
 	Term int    `json:"term"`
@@ -96,12 +96,12 @@ type Message struct {
 	PrevLogTerm  int     `json:"prev_log_term"`
 	Entries      []Entry `json:"entries"`
 	LeaderCommit int     `json:"leader_commit"`
-	// AppendReply. MatchIndex: up to where the logs are equal
+	// AppendReply. MatchIndex is the last index at which the logs match
 	Success    bool `json:"success"`
 	MatchIndex int  `json:"match_index"`
 }
 
-// -- Lines of JSON: one event from the node, one response --------------------------------------------------------------
+// -- JSON lines: one response for each event from the node ------------------------------------------------------------
 
 type event struct {
 	Type        string          `json:"type"`

@@ -1,4 +1,4 @@
-// My Raft. The paper is at https://raft.github.io/raft.pdf; keep its Figure 2 beside this file.
+// My Raft. Keep Figure 2 of the paper handy: https://raft.github.io/raft.pdf
 //
 // Add one rule at a time, and test it with: raftlab grade my_raft.java
 import java.io.BufferedReader;
@@ -10,25 +10,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One server of the cluster. The scenarios read the fields up to commitIndex. */
+/** One server in the cluster. The scenarios read the fields up to commitIndex. */
 class MyRaft {
-    String me; // the name of this server
-    List<String> peers; // the names of the others
+    String me; // this server's name
+    List<String> peers; // the names of the other servers
     String role = "follower"; // follower, candidate or leader
 
     // Figure 2, persistent state on all servers
     int currentTerm;
-    String votedFor; // "": nobody
-    List<Entry> log; // log.get(0) is the entry before the first one
+    String votedFor; // "" if no vote has been cast
+    List<Entry> log; // log.get(0) is a sentinel that precedes the first entry
 
     // Figure 2, volatile state on all servers. The node applies the entries up to commitIndex.
     int commitIndex;
 
-    /** Called once, with the state on the disk. */
+    /** Called once at startup, after the persisted state has been loaded. */
     void start() {
     }
 
-    /** The time of setTimer is over (Figure 2, Rules for Servers; §5.2). */
+    /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2). */
     void onTimer() {
     }
 
@@ -45,14 +45,14 @@ class MyRaft {
         }
     }
 
-    /** A client sends a command. Returns false if this server is not the leader (§5.3). */
+    /** Handle a client command. Return false if this server is not the leader (§5.3). */
     boolean onCommand(Object command) {
         return false;
     }
 
-    // -- Messages. matchIndex: up to where the logs are equal -----------------------------------------------------------
+    // -- Messages. matchIndex is the last index at which the logs match -----------------------------------------------
 
-    /** One entry of the log (§5.3). Store its command as it is. */
+    /** A log entry (§5.3). Treat its command as opaque. */
     record Entry(int index, int term, Object command) {}
 
     interface Message {
@@ -68,29 +68,29 @@ class MyRaft {
 
     record AppendReply(int term, boolean success, int matchIndex) implements Message {}
 
-    // -- What the node does for you -------------------------------------------------------------------------------------
+    // -- What the node does for you -----------------------------------------------------------------------------------
 
-    /** Send a message. It may be lost, late or repeated. */
+    /** Send a message. It may be lost, delayed or duplicated. */
     void send(String to, Message message) {
         actions.add(Json.map("type", "send", "to", to, "message", encode(message)));
     }
 
-    /** Call onTimer after this time. Each call replaces the time of the last one. */
+    /** Call onTimer after this delay. There is only one timer, so each call resets it. */
     void setTimer(double seconds) {
         actions.add(Json.map("type", "timer", "seconds", seconds));
     }
 
-    /** A number between low and high, which is the same during an event. Use no other source. */
+    /** A random number between low and high, constant within an event. Use no other source of randomness. */
     double random(double low, double high) {
         return low + drawn * (high - low);
     }
 
-    /** Write currentTerm, votedFor and the log to the disk. Lesson 3 needs it. */
+    /** Write currentTerm, votedFor and the log to disk. Required from lesson 3 on. */
     void save() {
         actions.add(Json.map("type", "save"));
     }
 
-    /** Add an entry to the log. It replaces all entries from its index on. The node sees no other change of log. */
+    /** Add an entry to the log, replacing any at or after its index. The node does not see other log changes. */
     void append(Entry entry) {
         log.subList(entry.index() - log.get(0).index(), log.size()).clear();
         log.add(entry);
@@ -100,7 +100,7 @@ class MyRaft {
         added.add(entry);
     }
 
-    // -- Lines of JSON: one event from the node, one response -----------------------------------------------------------
+    // -- JSON lines: one response for each event from the node --------------------------------------------------------
 
     private double drawn;
     private final List<Entry> added = new ArrayList<>();
@@ -189,7 +189,7 @@ class MyRaft {
     }
 }
 
-/** JSON as maps, lists, texts, numbers and truth values. Java has no reader of its own. */
+/** A minimal JSON codec for maps, lists, strings, numbers and booleans. The JDK does not include one. */
 class Json {
     private final String text;
     private int at;

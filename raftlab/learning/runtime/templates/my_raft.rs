@@ -1,19 +1,19 @@
-// My Raft. The paper is at https://raft.github.io/raft.pdf; keep its Figure 2 beside this file.
+// My Raft. Keep Figure 2 of the paper handy: https://raft.github.io/raft.pdf
 //
 // Add one rule at a time, and test it with: raftlab grade my_raft.rs
 #![allow(dead_code, unused_variables)]
 use std::io::{stdin, stdout, BufRead, Write};
 
-/// One server of the cluster. The scenarios read the fields up to commit_index.
+/// One server in the cluster. The scenarios read the fields up to commit_index.
 struct Raft {
-    me: String,         // the name of this server
-    peers: Vec<String>, // the names of the others
+    me: String,         // this server's name
+    peers: Vec<String>, // the names of the other servers
     role: &'static str, // follower, candidate or leader
 
     // Figure 2, persistent state on all servers
     current_term: u64,
-    voted_for: String, // "": nobody
-    log: Vec<Entry>,   // log[0] is the entry before the first one
+    voted_for: String, // "" if no vote has been cast
+    log: Vec<Entry>,   // log[0] is a sentinel that precedes the first entry
 
     // Figure 2, volatile state on all servers. The node applies the entries up to commit_index.
     commit_index: u64,
@@ -22,10 +22,10 @@ struct Raft {
 }
 
 impl Raft {
-    /// Called once, with the state on the disk.
+    /// Called once at startup, after the persisted state has been loaded.
     fn start(&mut self) {}
 
-    /// The time of node.set_timer is over (Figure 2, Rules for Servers; §5.2).
+    /// Called when the timer set by node.set_timer expires (Figure 2, Rules for Servers; §5.2).
     fn on_timer(&mut self) {}
 
     /// Handle a message from another server.
@@ -42,13 +42,13 @@ impl Raft {
         }
     }
 
-    /// A client sends a command. Returns false if this server is not the leader (§5.3).
+    /// Handle a client command. Return false if this server is not the leader (§5.3).
     fn on_command(&mut self, command: Json) -> bool {
         false
     }
 
-    /// Add an entry to the log. It replaces all entries from its index on.
-    /// The node sees no other change of `log`.
+    /// Add an entry to the log, replacing any entries at or after its index.
+    /// Always change `log` through this method, or the node will not see the change.
     fn append(&mut self, entry: Entry) {
         self.log.truncate((entry.index - self.log[0].index) as usize);
         self.log.push(entry.clone());
@@ -59,7 +59,7 @@ impl Raft {
     }
 }
 
-/// One entry of the log (§5.3). Store its command as it is.
+/// A log entry (§5.3). Treat its command as opaque.
 #[derive(Clone)]
 struct Entry {
     index: u64,
@@ -67,7 +67,7 @@ struct Entry {
     command: Json,
 }
 
-/// The requests and replies of Figure 2. match_index: up to where the logs are equal.
+/// The requests and replies of Figure 2. match_index is the last index at which the logs match.
 enum Message {
     RequestVote { term: u64, last_log_index: u64, last_log_term: u64 },
     VoteReply { term: u64, vote_granted: bool },
@@ -75,7 +75,7 @@ enum Message {
     AppendReply { term: u64, success: bool, match_index: u64 },
 }
 
-/// What the node does for you.
+/// The node methods that your server can call.
 #[derive(Default)]
 struct Node {
     drawn: f64,
@@ -84,28 +84,28 @@ struct Node {
 }
 
 impl Node {
-    /// Send a message. It may be lost, late or repeated.
+    /// Send a message. It may be lost, delayed or duplicated.
     fn send(&mut self, to: &str, message: Message) {
         self.actions.push(map([("type", "send".into()), ("to", to.into()), ("message", encode(message))]));
     }
 
-    /// Call on_timer after this time. Each call replaces the time of the last one.
+    /// Call on_timer after this delay. There is only one timer, so each call resets it.
     fn set_timer(&mut self, seconds: f64) {
         self.actions.push(map([("type", "timer".into()), ("seconds", Json::Number(seconds))]));
     }
 
-    /// A number between low and high, which is the same during an event. Use no other source.
+    /// A random number between low and high, constant within an event. Use no other source of randomness.
     fn random(&self, low: f64, high: f64) -> f64 {
         low + self.drawn * (high - low)
     }
 
-    /// Write current_term, voted_for and the log to the disk. Lesson 3 needs it.
+    /// Write current_term, voted_for and the log to disk. Required from lesson 3 on.
     fn save(&mut self) {
         self.actions.push(map([("type", "save".into())]));
     }
 }
 
-// -- Lines of JSON: one event from the node, one response --------------------------------------------------------------
+// -- JSON lines: one response for each event from the node ------------------------------------------------------------
 
 fn main() {
     let mut raft = Raft {
@@ -217,7 +217,7 @@ fn encode_entries(entries: &[Entry]) -> Json {
     Json::List(entries.iter().map(encoded).collect())
 }
 
-/// JSON. Rust has no reader of its own.
+/// A minimal JSON codec, because Rust's standard library does not include one.
 #[derive(Clone, PartialEq)]
 enum Json {
     Null,

@@ -1,12 +1,12 @@
-// My Raft. The paper is at https://raft.github.io/raft.pdf; keep its Figure 2 beside this file.
+// My Raft. Keep Figure 2 of the paper handy: https://raft.github.io/raft.pdf
 //
 // Add one rule at a time, and test it with: raftlab grade my_raft.ts
 import { createInterface } from "node:readline";
 
-/** One entry of the log (§5.3). Store its command as it is. */
+/** A log entry (§5.3). Treat its command as opaque. */
 type Entry = { index: number; term: number; command: unknown };
 
-/** The requests and replies of Figure 2. match_index: up to where the logs are equal. */
+/** The requests and replies of Figure 2. match_index is the last index at which the logs match. */
 type Message =
   | { type: "RequestVote"; term: number; last_log_index: number; last_log_term: number }
   | { type: "VoteReply"; term: number; vote_granted: boolean }
@@ -20,24 +20,24 @@ type Message =
     }
   | { type: "AppendReply"; term: number; success: boolean; match_index: number };
 
-/** One server of the cluster. The scenarios read the fields, so keep their names. */
+/** One server in the cluster. The scenarios read the fields, so do not rename them. */
 class MyRaft {
-  me = ""; // the name of this server
-  peers: string[] = []; // the names of the others
+  me = ""; // this server's name
+  peers: string[] = []; // the names of the other servers
   role: "follower" | "candidate" | "leader" = "follower";
 
   // Figure 2, persistent state on all servers
   current_term = 0;
-  voted_for = ""; // "": nobody
-  log: Entry[] = []; // log[0] is the entry before the first one
+  voted_for = ""; // "" if no vote has been cast
+  log: Entry[] = []; // log[0] is a sentinel that precedes the first entry
 
   // Figure 2, volatile state on all servers. The node applies the entries up to commit_index.
   commit_index = 0;
 
-  /** Called once, with the state on the disk. */
+  /** Called once at startup, after the persisted state has been loaded. */
   start(): void {}
 
-  /** The time of setTimer is over (Figure 2, Rules for Servers; §5.2). */
+  /** Called when the timer set by setTimer expires (Figure 2, Rules for Servers; §5.2). */
   onTimer(): void {}
 
   /** Handle a message from another server. */
@@ -54,41 +54,41 @@ class MyRaft {
     }
   }
 
-  /** A client sends a command. Returns false if this server is not the leader (§5.3). */
+  /** Handle a client command. Return false if this server is not the leader (§5.3). */
   onCommand(command: unknown): boolean {
     return false;
   }
 
   // -- What the node does for you
 
-  /** Send a message. It may be lost, late or repeated. */
+  /** Send a message. It may be lost, delayed or duplicated. */
   send(to: string, message: Message): void {
     this.actions.push({ type: "send", to, message });
   }
 
-  /** Call onTimer after this time. Each call replaces the time of the last one. */
+  /** Call onTimer after this delay. There is only one timer, so each call resets it. */
   setTimer(seconds: number): void {
     this.actions.push({ type: "timer", seconds });
   }
 
-  /** A number between low and high, which is the same during an event. Use no other source. */
+  /** A random number between low and high, constant within an event. Use no other source of randomness. */
   random(low: number, high: number): number {
     return low + this.drawn * (high - low);
   }
 
-  /** Write current_term, voted_for and the log to the disk. Lesson 3 needs it. */
+  /** Write current_term, voted_for and the log to disk. Required from lesson 3 on. */
   save(): void {
     this.actions.push({ type: "save" });
   }
 
-  /** Add an entry to the log. It replaces all entries from its index on. The node sees no other change of log. */
+  /** Add an entry to the log, replacing any at or after its index. The node does not see other log changes. */
   append(entry: Entry): void {
     this.log.splice(entry.index - this.log[0].index, this.log.length, entry);
     if (this.added.length > 0 && entry.index <= this.added[0].index) this.added = [];
     this.added.push(entry);
   }
 
-  // -- Lines of JSON: one event from the node, one response
+  // -- JSON lines: one response for each event from the node
 
   drawn = 0;
   added: Entry[] = [];

@@ -16,7 +16,7 @@ type ClientEnd struct {
 	Transport Transport
 }
 
-// Call has the semantics of the course: caller and handler share no memory, and false means that no reply arrived.
+// Call follows the course's semantics: caller and handler share no memory, and false means that no reply arrived.
 func (end *ClientEnd) Call(serviceMethod string, args any, reply any) bool {
 	method := serviceMethod[strings.LastIndex(serviceMethod, ".")+1:]
 	encoded, ok := end.Transport(method, Encode(args))
@@ -35,7 +35,7 @@ func Encode(value any) []byte {
 	return buffer.Bytes()
 }
 
-// Decode panics if the value has another type than the encoded one.
+// Decode panics if the value's type differs from the encoded type.
 func Decode(encoded []byte, value any) {
 	if err := gob.NewDecoder(bytes.NewReader(encoded)).Decode(value); err != nil {
 		panic(fmt.Sprintf("cannot decode %T: %v", value, err))

@@ -67,7 +67,7 @@ func (i *instance) dead() bool {
 	return i.isDead
 }
 
-// emit adds the disk to each event of a scripted instance, which shows what it had saved at that moment.
+// emit attaches the disk to each event of a scripted instance, to show what it had saved at that moment.
 func (i *instance) emit(kind string, fields event) {
 	w := i.world
 	w.mu.Lock()
@@ -106,7 +106,7 @@ func (i *instance) observeSoon() {
 	signal(i.poked)
 }
 
-// observe has its own goroutine, because GetState blocks while the solution holds its lock.
+// observe runs in its own goroutine, because GetState blocks while the solution holds its lock.
 func (i *instance) observe() {
 	lastTerm, wasLeader, isFirst := 0, false, true
 	for range i.poked {

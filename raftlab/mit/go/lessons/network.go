@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// A call without a reply fails after a random time up to these, as in the course's network.
+	// A call without a reply fails after a random delay of up to these limits, as in the course's network.
 	lostFailsS        = 0.1
 	unreachableFailsS = 1.0
 )
@@ -40,7 +40,7 @@ func (w *world) send(from *instance, to int, method string, args []byte) ([]byte
 	return reply, w.carry(receiver, from, reply)
 }
 
-// carry takes the time that a message needs, or that its call needs to fail. It returns whether the message arrives.
+// carry waits for a message's latency, or for its call to time out, and reports whether the message arrives.
 func (w *world) carry(from, to *instance, message []byte) bool {
 	w.mu.Lock()
 	w.bytes += len(message)

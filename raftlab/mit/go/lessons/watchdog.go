@@ -10,11 +10,11 @@ import (
 )
 
 const (
-	pulseInterval = 100 * time.Millisecond // of both clocks
+	pulseInterval = 100 * time.Millisecond // on both clocks
 	stalledCPUMax = 2 * time.Second
 )
 
-// A watchdog ends the process if the solution computes without ever letting the simulated clock advance.
+// A watchdog kills the process if the solution computes without ever letting the simulated clock advance.
 type watchdog struct {
 	pulses atomic.Int64
 }
@@ -30,7 +30,7 @@ func (d *watchdog) pulseForever() {
 	}
 }
 
-// watch runs on the real clock. It counts CPU time, so that a busy machine changes no result.
+// watch runs on the real clock. It counts CPU time, so that load on the machine does not affect results.
 func (d *watchdog) watch() {
 	pulses, since := d.pulses.Load(), cpuTime()
 	for range time.Tick(pulseInterval) {

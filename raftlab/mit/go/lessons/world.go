@@ -12,7 +12,7 @@ import (
 	"lab/peer"
 )
 
-// A request has the fields that its operation needs.
+// A request sets only the fields that its operation needs.
 type request struct {
 	Op       string
 	Instance int
@@ -45,12 +45,12 @@ type world struct {
 	began     time.Time
 	hasEvents chan struct{}
 
-	mu        sync.Mutex // for all fields below, and for the mutable fields of instances
+	mu        sync.Mutex // guards all fields below and the mutable fields of instances
 	random    *rand.Rand
 	instances map[int]*instance
 	events    []event
 	network
-	openCalls []chan json.RawMessage // of scripted instances, by the number of the call
+	openCalls []chan json.RawMessage // calls made by scripted instances, by call number
 }
 
 func newWorld(seed int64) *world {
@@ -63,7 +63,7 @@ func newWorld(seed int64) *world {
 	}
 }
 
-// execute returns when every goroutine is blocked, so the response has all immediate effects of the request.
+// execute returns when every goroutine is blocked, so the response includes all immediate effects of the request.
 func (w *world) execute(r request) response {
 	target := w.instances[r.Instance]
 	switch r.Op {

@@ -13,7 +13,7 @@ import (
 	"lab/raft"
 )
 
-// A Disk is the content of a Persister.
+// A Disk is the contents of a Persister.
 type Disk struct {
 	State, Snapshot []byte
 }
@@ -26,7 +26,7 @@ type Applied struct {
 	Snapshot   []byte
 }
 
-// Raft has the methods that the lab required in every year.
+// Raft lists the methods that every edition of the lab requires.
 type Raft interface {
 	Start(command any) (index int, term int, isLeader bool)
 	GetState() (term int, isLeader bool)
@@ -43,7 +43,7 @@ type Peer struct {
 	applyCh reflect.Value
 }
 
-// Make starts an instance with this disk. Each save of the solution returns only after save has returned.
+// Make starts an instance with this disk. Each of the solution's saves blocks until save returns.
 func Make(transports []labrpc.Transport, me int, disk Disk, save func(Disk)) *Peer {
 	ends := make([]*labrpc.ClientEnd, len(transports))
 	for i, transport := range transports {

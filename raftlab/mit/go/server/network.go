@@ -12,7 +12,7 @@ import (
 const (
 	dialTimeout = 200 * time.Millisecond
 	callTimeout = time.Second
-	// Solutions retry a failed call at once, because the course's network never fails instantly.
+	// Solutions retry a failed call immediately, because the course's network never fails instantly.
 	failureDelay = 50 * time.Millisecond
 )
 
@@ -38,7 +38,7 @@ func servePeers(address string, node *peer.Peer) {
 	go rpc.Accept(listener)
 }
 
-// A connection leads to one peer, and reconnects after an error.
+// A connection links to one peer and reconnects after an error.
 type connection struct {
 	address string
 	mu      sync.Mutex

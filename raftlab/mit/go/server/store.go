@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	snapshotEntries = 50 // few, so that a node that was down for a second needs a snapshot
+	snapshotEntries = 50 // small, so that a node that was down for a second needs a snapshot
 	commitTimeout   = 2 * time.Second
 	valueBytesMax   = 1 << 20
 )
@@ -67,7 +67,7 @@ func (s *store) apply(message peer.Applied) {
 	}
 	s.index = message.Index
 	var op operation
-	// Anything else is a no-op entry of the solution.
+	// Anything else is a no-op entry added by the solution.
 	if command, _ := message.Command.(string); json.Unmarshal([]byte(command), &op) == nil {
 		result := s.execute(op)
 		if client, ok := s.waiting.LoadAndDelete(op.ID); ok {
@@ -91,7 +91,7 @@ func (s *store) execute(op operation) response {
 	case op.Method == http.MethodPost:
 		s.values[op.Key] += op.Value
 	case len(op.Expected) > 0 && (!exists || value != op.Expected[0]):
-		return response{http.StatusPreconditionFailed, "the key has another value"}
+		return response{http.StatusPreconditionFailed, "the key has a different value"}
 	default:
 		s.values[op.Key] = op.Value
 	}

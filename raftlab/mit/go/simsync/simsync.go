@@ -20,7 +20,7 @@ var (
 	OnceFunc = sync.OnceFunc
 )
 
-// Mutex has the zero value and the methods of the standard type.
+// Mutex has the same zero value and methods as the standard type.
 type Mutex struct {
 	lock RWMutex
 }
@@ -29,7 +29,7 @@ func (m *Mutex) Lock()         { m.lock.Lock() }
 func (m *Mutex) TryLock() bool { return m.lock.TryLock() }
 func (m *Mutex) Unlock()       { m.lock.Unlock() }
 
-// RWMutex has the zero value and the methods of the standard type.
+// RWMutex has the same zero value and methods as the standard type.
 type RWMutex struct {
 	guard    sync.Mutex
 	released sync.Cond

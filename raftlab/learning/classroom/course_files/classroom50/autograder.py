@@ -11,6 +11,6 @@ COURSE = b"""@COURSE@"""
 subprocess.run([sys.executable, "-m", "pip", "install", "--quiet", "@PACKAGE@"], check=True)
 with tempfile.NamedTemporaryFile(buffering=0) as course:
     course.write(COURSE)
-    # -P: a file of the submission must not replace a module of the grader.
+    # -P keeps submitted files from shadowing the grader's modules.
     grade = [sys.executable, "-P", "-m", "raftlab", "grade", "."]
     subprocess.run([*grade, "--platform", "classroom50", "--course", course.name], check=True)

@@ -1,4 +1,4 @@
-// Package labgob stands in for the course's package if a solution comes without it.
+// Package labgob stands in for the course's package if a solution does not include it.
 package labgob
 
 import "encoding/gob"

@@ -1,7 +1,7 @@
-// Package raftapi stands in for the course's package if a solution comes without it.
+// Package raftapi stands in for the course's package if a solution does not include it.
 package raftapi
 
-// Raft has only the methods that the lab required in every year.
+// Raft lists only the methods that every edition of the lab requires.
 type Raft interface {
 	GetState() (term int, isLeader bool)
 	Start(command any) (index int, term int, isLeader bool)

@@ -1,7 +1,7 @@
 // Package tester replaces the course's tester, of which a solution uses only the Persister and annotations.
 package tester
 
-// Annotations are for the timeline of the course's tester, so they do nothing here.
+// Annotations are only used by the course tester's timeline, so they are no-ops here.
 
 func Annotate(...any)                {}
 func AnnotatePoint(...any)           {}

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// Persister stands in for the course's type if a solution comes without it. It has the methods of all years.
+// Persister stands in for the course's type if a solution does not include it. It covers every edition.
 type Persister struct {
 	mu                  sync.Mutex
 	raftstate, snapshot []byte
