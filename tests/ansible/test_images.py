@@ -84,4 +84,4 @@ def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tm
 def test_incomplete_raft_is_rejected_before_the_build(play: Run) -> None:
     own = {"lab_raft": "raftlab/learning/template.py", "images_registry": "any", "images_architecture": "amd64"}
     done = play("playbooks/build.yml", lab_platform_used="kind", **own)
-    assert "template.py is not complete. Line 44: current_term is 3; expected 5" in " ".join(done.output.split())
+    assert "template.py is incomplete. Line 44: current_term is 3; expected 5" in " ".join(done.output.split())

@@ -117,12 +117,12 @@ def test_page_lists_each_drill(page):
 def test_page_states_the_limits_of_a_students_program():
     page = " ".join((ROOT / "docs" / "teaching.md").read_text().split())
     for sentence in (
-        f"A server can use {limits.PROCESS_S_MAX} s of CPU time, {limits.MEMORY_BYTES_MAX >> 30} GB of memory",
-        f"files of {limits.FILE_BYTES_MAX >> 20} MB.",
-        f"One call can take {limits.CALL_S_MAX:g} s of CPU time",
-        f"print {limits.CALL_CHARACTERS_MAX:,} characters in Python, and can take {limits.RESPONSE_S_MAX:g} s in all.",
-        f"A compiler has the same limits, and {limits.BUILD_S_MAX / 60:g} minutes.",
-        f"After {limits.SUBMISSION_S_MAX / 60:g} minutes, the next submission begins.",
+        f"server is limited to {limits.PROCESS_S_MAX} s of CPU time, {limits.MEMORY_BYTES_MAX >> 30} GB of memory",
+        f"{limits.FILE_BYTES_MAX >> 20} MB per file.",
+        f"Each call times out after {limits.RESPONSE_S_MAX:g} s;",
+        f"limited to {limits.CALL_S_MAX:g} s of CPU time and {limits.CALL_CHARACTERS_MAX:,} characters of output.",
+        f"Compilers have the same limits as servers and time out after {limits.BUILD_S_MAX / 60:g} minutes.",
+        f"moves on to the next submission after {limits.SUBMISSION_S_MAX / 60:g} minutes.",
     ):
         assert sentence in page
 

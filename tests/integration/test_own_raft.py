@@ -47,5 +47,5 @@ def test_exception_of_own_raft_is_reported(line, start_cluster, tmp_path):
 
 def test_incomplete_raft_is_not_started(tmp_path):
     result = CliRunner().invoke(local, ["up", "--dir", str(tmp_path / "cluster"), "--raft", str(TEMPLATE)])
-    assert re.search(r"is not complete. Line \d+: current_term is 3; expected 5", str(result.exception))
+    assert re.search(r"is incomplete. Line \d+: current_term is 3; expected 5", str(result.exception))
     assert not (tmp_path / "cluster").exists()

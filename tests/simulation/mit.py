@@ -33,13 +33,13 @@ BUGS = [
         "forgets its vote when it steps down",
         *adding("rf.role = follower\n", "rf.votedFor = nobody"),
         "StepDown",
-        "because n1 has voted for itself in term 1",
+        "because n1 already voted for itself in term 1",
     ),
     Bug(
         "restarts its timer for an old leader",
         *adding("reply.Term, reply.Next = rf.currentTerm", "rf.resetTimer()"),
         "ElectionTimer",
-        "although n3 is the leader of an old term",
+        "even though n3 is a stale leader",
     ),
     Bug(
         "counts votes of an earlier term",
@@ -60,10 +60,10 @@ BUGS = [
         "else if isDue {",
         "else if isDue && !(BUG && rf.role == candidate) {",
         "StartElection",
-        "n1 starts no second election within 10 s.",
+        "n1 does not start a second election within 10 s.",
     ),
-    Bug("needs no votes", *adding("votes := 1", "rf.lead()"), "ManyElections", "lead term"),
-    Bug("votes for a stale log", "&& isUpToDate", "&& (isUpToDate || BUG)", "UpToDateLog", "has the newer term 3"),
+    Bug("needs no votes", *adding("votes := 1", "rf.lead()"), "ManyElections", "are leaders in term"),
+    Bug("votes for a stale log", "&& isUpToDate", "&& (isUpToDate || BUG)", "UpToDateLog", "has a later term (3)"),
     Bug(
         "does not compare the previous term",
         "!= args.PrevLogTerm {",
@@ -75,7 +75,7 @@ BUGS = [
         "truncates on every request",
         *adding("for offset, entry := range", "rf.log = rf.log[:args.PrevLogIndex+1-rf.base]"),
         "LateRequest",
-        "The log of n1 ends with entry 2 of term 1; expected entry 3 of term 1",
+        "n1's log ends with entry 2 from term 1; expected entry 3 from term 1",
     ),
     Bug(
         "commits beyond the last new entry",
@@ -93,7 +93,7 @@ BUGS = [
         "never goes back",
         *skipping("rf.nextIndex[peer] = min(max(reply.Next, rf.matchIndex[peer]+1), rf.lastIndex()+1)"),
         "TryEarlierEntries",
-        "does not send all entries",
+        "does not send it all the entries",
     ),
     Bug(
         "commits alone",
@@ -111,7 +111,7 @@ BUGS = [
         "sends the whole log",
         *adding("if previous < rf.base {", "previous = rf.base"),
         "RPCBytes",
-        "bytes for commands of 300,000 bytes",
+        "bytes to replicate 300,000 bytes of commands",
     ),
     Bug(
         "deadlocks in Start",
@@ -120,9 +120,11 @@ BUGS = [
         "Start does not return",
     ),
     Bug("restores nothing", *skipping("rf.restore()"), "UseStoredState", "current_term is 0; expected 5"),
-    Bug("does not save its vote", *skipping("rf.persist() // the vote"), "SaveVote", "the vote on its disk is None"),
+    Bug("does not save its vote", *skipping("rf.persist() // the vote"), "SaveVote", "its persisted vote is None"),
     Bug("does not save entries", *skipping("rf.persist() // the new entries"), "SaveEntries", "acknowledges entry 4"),
-    Bug("does not save its copy", *skipping("rf.persist() // the leader's own copy"), "SaveAsLeader", "ends at 0"),
+    Bug(
+        "does not save its copy", *skipping("rf.persist() // the leader's own copy"), "SaveAsLeader", "ends at entry 0"
+    ),
     Bug(
         "commits entries of earlier terms",
         "&& rf.termAt(stored) == rf.currentTerm",
@@ -135,7 +137,7 @@ BUGS = [
         "&& rf.termAt(index) == term",
         "&& (rf.termAt(index) == term || BUG)",
         "Install",
-        "ends with entry 6 of term 1; expected entry 5 of term 3",
+        "ends with entry 6 from term 1; expected entry 5 from term 3",
     ),
     Bug(
         "indexes before its log",
@@ -155,13 +157,13 @@ BUGS = [
         "if index > rf.base {",
         "if index > rf.base && !BUG {",
         "SnapshotBasic",
-        "with a snapshot every 10 entries",
+        "a snapshot is taken every 10 entries",
     ),
     Bug(
         "damages the snapshot",
         *adding("rf.log, rf.base, rf.snapshot = log", 'snapshot = []byte("?")'),
         "SnapshotAllCrash",
-        "that the service did not take there",
+        "did not take that snapshot at that index",
     ),
 ]
 

@@ -293,8 +293,8 @@ def test_large_file_takes_no_points(is_packed, tmp_path, monkeypatch):
 def test_link_in_a_submission_is_named(tmp_path):
     write(tmp_path / "export", {"ana/my_raft.py": RAFT, "ben/notes.md": ""})
     (tmp_path / "export/ben/my_raft.py").symlink_to("../ana/my_raft.py")
-    assert "Links do not count" in read({}, tmp_path)[0]["ben", ""]
-    with pytest.raises(SettingsError, match=r"Links do not count.*: my_raft\.py"):
+    assert "Symlinks are ignored" in read({}, tmp_path)[0]["ben", ""]
+    with pytest.raises(SettingsError, match=r"Symlinks are ignored.*: my_raft\.py"):
         find_raft(tmp_path / "export/ben")
 
 
@@ -336,7 +336,7 @@ def test_libarchive_converts_other_archives(tmp_path, monkeypatch):
     files = {"a.rar": b"Rar!\x1a\x07\x01\x00", "b.7z": b"7z\xbc\xaf\x27\x1c"}
     monkeypatch.setenv("PATH", str(tmp_path))
     for reason in read(files, tmp_path / "without")[0].values():
-        assert "needs the program bsdtar" in reason
+        assert "requires bsdtar" in reason
     program = f"#!/bin/sh\nexec /bin/cat {tmp_path}/tar\n"
     write(tmp_path, {"tar": tarred({"raft/my_raft.py": RAFT}, "w"), "bsdtar": program})
     (tmp_path / "bsdtar").chmod(0o755)

@@ -169,7 +169,8 @@ def test_correction_stays_with_the_same_result(school):
     assert len(school.graded) == 2 * len(NAMES)
     assert [row["points"] for row in school.rows()] == [FULL, "7", FULL, FULL]
     assert any(
-        line.startswith("Your corrections stay") and line.endswith(": 3-1 7 (computed: 16)") for line in school.reports
+        line.startswith("Your corrections were kept") and line.endswith(": 3-1 7 (computed: 16)")
+        for line in school.reports
     )
 
 

@@ -61,8 +61,8 @@ def test_lessons_can_be_written_in_several_ways(lessons):
         ("lessons: 1-2\nweights: {1: 4}", ":2: weights: expected a number for each lesson"),
         ("lessons: 1\nweights: {1: -4}", ":2: weights: expected a number for each lesson"),
         ("lessons: 1\nweights: {1: 40%}", ":2: weights: expected a number for each lesson"),
-        ("maximum: 0", ":1: maximum: expected a number above 0"),
-        ("maximum: .nan", ":1: maximum: expected a number above 0"),
+        ("maximum: 0", ":1: maximum: expected a number greater than 0"),
+        ("maximum: .nan", ":1: maximum: expected a number greater than 0"),
         ("maximum: 10,00", ":1: maximum: expected a number such as 10 or 7.5"),
         ("language: fr", ":1: language: expected en or es"),
         ("max: 10", ":1: unknown field max"),
@@ -112,7 +112,7 @@ def test_files_of_the_course_follow_its_file():
     for sheet in map(read, ("TASK.md", "TAREA.md")):
         assert ("| 16 | 5 |" in sheet, "| 10 | 15 |" in sheet, "| 19 |" in sheet) == (True, True, False)
     assert read("TASK.md").endswith("Due on Friday.\n")
-    assert run(grade, "my_raft.py", code=1).endswith("0 of 26 points\nMark: 0 of 20\n")
+    assert run(grade, "my_raft.py", code=1).endswith("0 of 26 points\nGrade: 0 of 20\n")
     for script in ("gradescope/run_autograder", "classroom50/autograder.py"):
         embedded = "{" + read(script).partition("{")[2].rpartition("}")[0] + "}"
         assert read_course(write("embedded.yaml", embedded)) == read_course(Path(NAME))

@@ -101,7 +101,7 @@ def test_learners_without_one_result_are_named(tmp_path):
     marks = "Ana,80,83,x,0042\nAna,7,83,x,0042\nBen,7,83,x,li_b\nEva,7,83,x,eva\n"
     lines, output = copied(tmp_path, marks, BLACKBOARD, "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7"]
-    assert "0042 has several submissions with different points." in output
+    assert "0042 has several submissions with different grades." in output
     assert "Grades.csv: Eva " in output
 
 
@@ -139,15 +139,15 @@ def test_corrections_in_another_format_are_named(tmp_path):
 def test_first_name_of_two_learners_gets_no_points(tmp_path):
     lines, output = copied(tmp_path, "Ana,80,83,x,\nBen,7,83,x,\n", f"{BLACKBOARD}Ruiz,Ana,ruiz,\n", "Raft")
     assert [line.rpartition(",")[2] for line in lines[1:]] == ["Needs Grading", "7", ""]
-    assert "Ana is in several rows of" in output
+    assert "Ana appears in several rows of" in output
 
 
 @pytest.mark.parametrize(
     ("marks", "column", "problem"),
     [
-        ("Ana,7,83,x,55\n", "Lab", r"expected one column 'Lab', found 0\. It has: Student, ID"),
-        ("Ana,7,83,x,eva\n", "Raft", r"has no student of .*marks\.csv"),
-        ("", "Raft", r"marks\.csv does not exist, or has no rows"),
+        ("Ana,7,83,x,55\n", "Lab", r"expected one column 'Lab', found 0\. Columns: Student, ID"),
+        ("Ana,7,83,x,eva\n", "Raft", r"lists none of the students in .*marks\.csv"),
+        ("", "Raft", r"marks\.csv does not exist or is empty"),
     ],
 )
 def test_unusable_request_changes_nothing(marks, column, problem, tmp_path):
@@ -169,11 +169,11 @@ def test_unusable_request_changes_nothing(marks, column, problem, tmp_path):
 def test_mark_is_converted_to_the_maximum_of_the_platform(file, column, line, tmp_path):
     lines, output = copied(tmp_path, 'Ana,69,83,x,"48213, 55, 0042"\n', file, column)
     assert sum(each.endswith(line) for each in lines) == 1, lines
-    assert "Marks out of 83 were converted to the platform's maximum of 10." in output
+    assert "Grades out of 83 were scaled to the gradebook's maximum of 10." in output
 
 
 def test_mark_above_the_maximum_is_named(tmp_path):
-    assert "Ana gets 90, which is above the maximum" in copied(tmp_path, "Ana,90,83,x,48213\n", MOODLE, "Grade")[1]
+    assert "Ana gets 90, which exceeds the maximum" in copied(tmp_path, "Ana,90,83,x,48213\n", MOODLE, "Grade")[1]
 
 
 @pytest.mark.parametrize("title", ["sep=,\n", "Grades of the Raft lab\n\n", "Grade,autumn 2026,,,\n"])

@@ -18,7 +18,7 @@ from tests.simulation.mistakes import results_of
 
 SOLUTIONS = Path(__file__).with_name("languages")
 # The first and the last line of the part that a learner writes.
-BEGIN = re.compile(r"^ *(/\*\*|///) Called once, with the state on the disk\.", re.MULTILINE)
+BEGIN = re.compile(r"^ *(/\*\*|///) Called once at startup, after the persisted state has been loaded\.", re.MULTILINE)
 END = re.compile(r"^ *(// -- What the node does|// -- Messages|/// Add an entry to the log)", re.MULTILINE)
 SCENARIOS = ("BasicAgree", "FailAgree", "Backup")
 RUST_FIELDS = {

@@ -136,7 +136,7 @@ def failure_of(source, tmp_path):
         ("self.voted_for = candidate", "import os; os.abort()", "crashed its process: Fatal Python error: Aborted"),
         ("self.node.send(candidate, ", "for _ in range(3000): self.node.send(candidate, ", "sent more than"),
         ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'"),
-        ("self.node.send(candidate, ", "self.node.send(1, ", "expected the name of a server, found 1"),
+        ("self.node.send(candidate, ", "self.node.send(1, ", "expected a server name, found 1"),
         ("self.log[-1].index, self.log[-1].term))", "-1, self.log[-1].term))", "this RequestVote is invalid"),
         ("def on_message(self, sender: str, ", "def on_message(self, ", "The node calls on_message(sender, message)."),
         ("(peer, request)", "(peer, AppendEntries(1, 9, 0, entries, 0))", "entries[0].index is 1; expected 10"),
@@ -154,12 +154,12 @@ def test_failure_names_the_line(line, replacement, problem, tmp_path, monkeypatc
 @pytest.mark.parametrize(
     ("code", "hint"),
     [
-        ("self.votedFor", "initial value in __init__"),
-        ("current_term", "begin with self."),
+        ("self.votedFor", "every attribute of your class in __init__"),
+        ("current_term", "need the prefix self."),
         ("self.log[9]", "Check the index"),
-        ("{}[candidate]", "Give the key an initial value"),
-        ("None < 1", "can also be None"),
-        ("1 / 0", "Print the values"),
+        ("{}[candidate]", "Initialize the key"),
+        ("None < 1", "may be None"),
+        ("1 / 0", "Add a print"),
         ("self.log = None", ""),  # the problem names the fix
     ],
 )
@@ -218,27 +218,31 @@ def test_failure_names_the_callers(line, replacement, callers, tmp_path):
         (
             "ELECTION_TIMEOUT_S = (0.25, 0.5)",
             "ELECTION_TIMEOUT_S = (250, 500)",
-            "The unit of node.set_timer is seconds",
+            "node.set_timer takes seconds",
         ),
         ('self.append_as_leader(b"")', "self.append_as_leader(None)", "is None; expected bytes"),
         ("self.log = log", "self.log = log[1:] or [Entry(1, 0)]", "the entries 1 to 1; expected 0 to 0"),
-        ("self.log = log or ", "self.log = ", "Keep the log that __init__ gets"),
+        ("self.log = log or ", "self.log = ", "Keep the log passed to __init__"),
         (
             "tuple(self.log[start:])",
             "[each.command for each in self.log[start:]]",
-            "expected an Entry in entries, found b",
+            "expected entries to contain Entry objects, found b",
         ),
-        ("            self.start_election()\n", "            self.node.set_timer(0.01)\n", "starts no election within"),
+        (
+            "            self.start_election()\n",
+            "            self.node.set_timer(0.01)\n",
+            "does not start an election within",
+        ),
         (
             "            self.start_election()\n",
             "            if self.current_term < 5:\n                self.start_election()\n",
-            "starts no second election",
+            "does not start a second election",
         ),
         (
             "            self.send_to_all()\n        else",
             "            import threading\n            thread = threading.Thread(target=self.send_to_all)\n"
             "            thread.start()\n            thread.join()\n        else",
-            "A thread of your class calls the node",
+            "calls the node from another thread",
         ),
     ],
 )
@@ -283,7 +287,7 @@ def test_exception_of_the_lab_accuses_of_no_rule(monkeypatch):
     monkeypatch.setattr(Lab, "server", lambda *_, **__: 1 / 0)
     failure = results_of(SOLUTION, LESSONS[0])[-1].failure
     assert (failure.problem, failure.rule) == ("The lab raised ZeroDivisionError: division by zero", "")
-    assert "bug in the lab" in failure.hint
+    assert "bug in raftlab" in failure.hint
 
 
 def test_page_of_an_exception_accuses_of_no_rule(tmp_path, monkeypatch):

@@ -35,7 +35,7 @@ def test_go_example_passes(lesson, go_example):
     [
         ("exit 3", "exited instead of waiting"),
         ("read line; exit 3", "exited instead of waiting"),
-        ("read line; echo hello", "the response is not valid"),
+        ("read line; echo hello", "invalid response"),
         ("read line; echo '{\"role\": 1}'", r"Expected `str`, got `int` - at `\$.role`"),
     ],
 )
@@ -54,7 +54,7 @@ def test_program_without_end_is_ended(tmp_path, monkeypatch, late_after_output):
     program.write_text('#!/bin/sh\necho "$$ $(ulimit -t) $RAFTLAB_SECRET." >&2\nwhile :; do sleep 1; done\n')
     program.chmod(0o755)
     with (
-        pytest.raises(ProgramError, match=r"not responded within 90 s.* It printed: (\d+) 60 \.") as error,
+        pytest.raises(ProgramError, match=r"did not respond within 90 s.* It printed: (\d+) 60 \.") as error,
         in_child(program),
     ):
         pass

@@ -36,7 +36,7 @@ STICKY = Bug(
     "sticky",
     *adding("rf.observeTerm(args.Term)\n\treply.Term", "if rf.lastIndex() > 0 { return }"),
     "UpToDateLog",
-    "as §6 allows",
+    "which §6 allows",
 )
 
 
@@ -124,7 +124,7 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
     examiner = Examiner(tmp_path / "lessons")
     (scripted,) = run_all(examiner.examine, LESSONS, only="UpToDateLog")
-    assert scripted.not_applicable == "RequestVote has no field that is named like lastLogIndex in Figure 2."
+    assert scripted.not_applicable == "RequestVote has no field whose name resembles Figure 2's lastLogIndex."
     (candidate,) = run_all(examiner.examine, LESSONS, only="StartElection")
     assert candidate.not_applicable == scripted.not_applicable
     (cluster,) = run_all(examiner.examine, LESSONS, only="Persist3")
@@ -145,8 +145,8 @@ def test_scenarios_with_unreadable_rpcs_stay_in_the_maximum(tmp_path, monkeypatc
     assert re.search(r"Review\s.*\sana", whole_class.output, re.DOTALL)
     for text in (" ".join(single.stdout.split()), row["first problem"], row["automated feedback"]):
         assert "Scenarios that could not run earn no points (9 in lesson 2)." in text
-        assert "named like leaderCommit" in text
-        assert "ask the teacher" in text
+        assert "resembles Figure 2's leaderCommit" in text
+        assert "ask your teacher" in text
         assert "failed" not in text.lower()
 
 
@@ -177,7 +177,7 @@ def test_any_file_of_the_package_names_the_solution(tmp_path):
 def test_two_solutions_are_named(tmp_path):
     for name in ("raft", "raft1"):
         mit.write(tmp_path / name, mit.sources())
-    with pytest.raises(SettingsError, match=r"several solutions.*raft/raft.go, .*raft1/raft.go. Name one"):
+    with pytest.raises(SettingsError, match=r"several MIT lab solutions.*raft/raft.go, .*raft1/raft.go. Specify one"):
         find_solution(tmp_path)
 
 

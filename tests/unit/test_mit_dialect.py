@@ -58,9 +58,9 @@ def test_status_code_is_a_success_if_it_equals_the_observed_one():
 @pytest.mark.parametrize(
     ("solution", "reason"),
     [
-        ({"Sequence": 7}, "cannot fill the field Sequence of Append"),
-        ({"IsHeartbeat": True}, "cannot fill the field IsHeartbeat of Append"),
-        ({"From": 2}, "cannot fill the field From of Append"),
+        ({"Sequence": 7}, "how to fill in the Sequence field of Append"),
+        ({"IsHeartbeat": True}, "how to fill in the IsHeartbeat field of Append"),
+        ({"From": 2}, "how to fill in the From field of Append"),
         ({"commit": 2}, "how the RPCs number log entries"),
         ({"first": 2}, "how the RPCs number log entries"),
     ],
