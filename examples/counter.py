@@ -1,8 +1,7 @@
 """A custom state machine in a program that embeds its own node: python counter.py NODE_ID MEMBERS
 
-Start one process for each node in MEMBERS, such as
-n1=127.0.0.1:7001:7000,n2=127.0.0.1:7011:7010,n3=127.0.0.1:7021:7020. The same class also runs on standalone nodes:
-raftctl local up --dir DIR --state-machine counter.py:Counter
+Run it once per node in MEMBERS, such as n1=127.0.0.1:7001:7000,n2=127.0.0.1:7011:7010,n3=127.0.0.1:7021:7020.
+The same class also runs on standalone nodes: raftctl local up --dir DIR --state-machine counter.py:Counter
 """
 
 import asyncio

@@ -84,7 +84,7 @@ def grade(
     jobs: int | None,
     platform: str | None,
 ) -> None:
-    """Test the Raft implementation in FILE and explain the first violated rule.
+    """Test the Raft in FILE and explain the first violated rule.
 
     Each scenario is worth one point. A lesson that was not attempted earns no points, and violating a safety rule costs
     two thirds of the lesson's points. FILE can also be a service on top of Raft (lesson 8). The exit code is 1 if a

@@ -56,18 +56,19 @@ def course() -> None:
 @click.argument("folder", type=click.Path(path_type=Path, file_okay=False))
 @click.option(
     "--package",
-    metavar="ADDRESS",
+    metavar="URL",
     default="",
     show_default=False,
     help="URL that pip can install this package from, such as git+https://… (default: where this copy came from).",
 )
 @click.option("--lesson", "lessons", metavar="LESSONS", multiple=True, help="Lessons to include (default: 1-7).")
-@click.option("--maximum", type=float, metavar="MARK", help="Maximum grade (default: the sum of the points).")
+@click.option("--maximum", type=float, metavar="GRADE", help="Maximum grade (default: the sum of the points).")
 def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | None) -> None:
-    """Write the course file, task sheet, template and autograders to FOLDER, which may be an existing repository.
+    """Create or update the files for a course in FOLDER.
 
-    Instructions are written to README.md, or to COURSE.md if a README.md already exists. After you edit
-    raft-course.yaml, rerun the command to update only the parts that depend on that file.
+    This writes the course file, task sheets, template and autograders. FOLDER may be an existing repository.
+    Instructions go to README.md, or to COURSE.md if a README.md already exists. After you edit raft-course.yaml, rerun
+    the command to update only the parts that depend on that file.
     """
     chosen = _course(folder, lessons, maximum)
     is_update = course_in(folder) is not None
@@ -166,11 +167,11 @@ def _write(file: Path, text: str) -> None:
     help="Column to write the feedback to (default: the LMS's feedback column).",
 )
 def grades(marks: Path, file: Path, column: str, feedback: str) -> None:
-    """Copy the grades from MARKS into COLUMN of FILE, for import into your LMS.
+    """Copy the grades in MARKS to COLUMN of the gradebook FILE.
 
     MARKS is the table written by `raftlab grade --table`, including your corrections. FILE is the gradebook exported
-    from Moodle, Canvas or Blackboard. The result is written to a new file next to it, with the grades scaled to the
-    maximum given in FILE.
+    from Moodle, Canvas or Blackboard. The result is written to a new file next to it, ready for import, with the grades
+    scaled to the maximum given in FILE.
     """
     filled, remarks = fill(marks, file, column, feedback)
     for remark in remarks:

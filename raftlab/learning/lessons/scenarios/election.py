@@ -54,10 +54,10 @@ def one_vote(lab: Lab) -> None:
 
 
 def election_timer(lab: Lab) -> None:
-    """Rules for Servers, Followers (§5.2): the leader's AppendEntries or granting a vote resets the election timer.
+    """Rules for Servers, Followers (§5.2): reset the election timer on hearing from the leader or granting a vote.
 
-    Hint: Nothing else resets the timer. Otherwise, a server that cannot win could keep the others from starting an
-    election.
+    Hint: Do not reset it on any other message. Otherwise, a server that cannot win could keep the others from starting
+    an election.
     """
     server = lab.server(term=2)
     for _ in range(TURNS):

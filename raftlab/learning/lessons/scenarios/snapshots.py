@@ -55,7 +55,7 @@ def request_before_the_log(lab: Lab) -> None:
 
 
 def send_snapshot(lab: Lab) -> None:
-    """§7: the leader sends a snapshot to a follower that needs entries that have already been compacted.
+    """§7: the leader sends a snapshot when the entries that a follower needs have already been compacted.
 
     Hint: Call node.snapshot(peer) instead of node.send if next_index <= log[0].index.
     """
