@@ -64,7 +64,9 @@ def _unless_looping(examine: Examine, stopped_before: int, lesson: Lesson, scena
     """Give up after as many infinite loops as `raftlab grade` does."""
     if endless.Limit.stopped_calls - stopped_before < FAILURES_MAX:
         return examine(lesson, scenario)
-    problem = Text("The scenario did not run: {0} servers of {1} did not respond before.", FAILURES_MAX, "your class")
+    problem = Text(
+        "The scenario did not run because {1} has already failed to respond {0} times.", FAILURES_MAX, "your class"
+    )
     return Result(lesson=lesson.number, scenario=scenario.name, failure=Failure(problem=problem, rule="", hint=""))
 
 

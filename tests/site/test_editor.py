@@ -50,7 +50,7 @@ def test_mistake_is_explained_with_its_line(page: Page, mistake: Any) -> None:
 
 def test_exception_gets_a_hint_of_its_own(page: Page) -> None:
     page.grade(SOLUTION.read_text().replace(FIRST_LINE, f"        self.unknown\n{FIRST_LINE}", 1))
-    assert "initial value in __init__" in page.text("#results details")
+    assert "every attribute of your class in __init__" in page.text("#results details")
 
 
 def test_line_that_cannot_be_imported_is_marked(page: Page) -> None:
