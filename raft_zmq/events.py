@@ -52,7 +52,7 @@ class BecamePreCandidate(CoreEvent, frozen=True, kw_only=True):
 class BecameCandidate(CoreEvent, frozen=True, kw_only=True):
     """The server started a new term and is requesting votes (§5.2)."""
 
-    words = "became candidate of term {term} and voted for itself, with {log}"
+    words = "became candidate in term {term} and voted for itself, with {log}"
     last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
     transfer: bool  # whether the old leader requested this election to transfer leadership (thesis 3.10)
