@@ -93,8 +93,7 @@ export function showServer(element, name, state) {
   });
 }
 
-/** The latest events up to this time. Clicking one jumps to it. @param {import("./recording.js").Recording} recording
-*/
+/** The latest events up to this time; a click jumps to one. @param {import("./recording.js").Recording} recording */
 export function showEvents(element, recording, time, goTo) {
   const events = recording.historyAt(time, EVENTS_SHOWN);
   if (!changes(element, ...events)) return;
