@@ -19,7 +19,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import RaftLabError
+from raft_zmq.errors import OutcomeUnknownError, RaftLabError
 from raft_zmq.local import cluster as local
 from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
@@ -175,16 +175,6 @@ class RunningCluster:
     def wipe(self, name: str) -> None:
         """Delete the data directory of a node that does not run."""
         shutil.rmtree(self.directory / name)
-
-    def delete_data(self, name: str) -> None:
-        """Delete the data directory of a running node, which may create and delete files meanwhile."""
-        directory = self.directory / name
-
-        def is_gone() -> bool:
-            shutil.rmtree(directory, ignore_errors=True)
-            return not directory.exists()
-
-        wait_until(is_gone, f"the deletion of {directory}")
 
     def pause(self, name: str) -> None:
         self._paused.add(name)
@@ -352,10 +342,14 @@ def cluster_of_three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runni
         local.down(cluster.directory)
 
 
-@pytest.fixture
-def no_resends(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let clients wait for a slow node. If they sent a write twice, its rejection would leave the outcome unknown."""
-    monkeypatch.setattr("raft_zmq.client.calls.RESEND_S", TIMEOUT_S / 3)
+def put_with_known_outcome(client: RaftClient, key: bytes, value: bytes) -> None:
+    """Write again if the client resent the request to a slow node, and only the second copy got its rejection."""
+    while True:
+        try:
+            return client.put(key, value)
+        except OutcomeUnknownError as error:
+            if not str(error).startswith("The last attempt was rejected"):
+                raise
 
 
 def _names(nodes: int) -> list[str]:

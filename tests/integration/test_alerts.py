@@ -1,11 +1,9 @@
-"""Each alert of chart/files/alerts.yaml fires when its fault is there, and ends after the repair."""
+"""A real Prometheus scrapes nodes that run out of space. tests/simulation/nodes/test_alerts.py has the other alerts."""
 
 import pytest
 
-from tests.integration.conftest import STEADY_LEADER
 from tests.integration.control_groups import memory_limits  # noqa: F401  (a fixture)
 from tests.integration.prometheus import Prometheus
-from tests.waiting import wait_until
 
 
 @pytest.fixture
@@ -20,52 +18,6 @@ def watch(tmp_path):
     yield start
     for each in started:
         each.stop()
-
-
-@pytest.mark.prometheus
-@pytest.mark.slow
-def test_every_alert_follows_its_fault(start_cluster, watch, tmp_path):
-    cluster = start_cluster(3, auth="none", fault_injection=True, **STEADY_LEADER)
-    prometheus = watch(cluster)
-    prometheus.expect()
-
-    one, other = cluster.followers()
-    cluster.kill(one)
-    prometheus.expect("RaftVoterMissing", "RaftNoFailureTolerated")
-    cluster.kill(other)
-    prometheus.expect("RaftNoLeader")
-    cluster.start(one, other)
-    prometheus.expect()
-
-    follower = cluster.followers()[0]
-    cluster.raftctl("fault", follower, "partition")
-    prometheus.expect("RaftVoterMissing", "RaftNoFailureTolerated", "RaftNodeBehind")
-    cluster.raftctl("fault", follower, "clear")
-    prometheus.expect()
-
-    cluster.raftctl("fault", follower, "slow_disk", "--seconds=0.3")
-    with cluster.workload(clients=2):
-        wait_until(lambda: "RaftSlowDisk" in prometheus.firing(), "the alert about the slow disk")
-    cluster.raftctl("fault", follower, "clear")
-    prometheus.expect()
-
-    def transfer_again() -> bool:
-        cluster.transfer(cluster.followers()[0])
-        return "RaftFrequentElections" in prometheus.firing()
-
-    wait_until(transfer_again, "the alert about elections")
-    prometheus.expect()
-
-    def back_up() -> bool:
-        assert cluster.raftctl("backup", str(tmp_path / "data.backup")).returncode == 0
-        return not prometheus.firing()
-
-    wait_until(back_up, "no alert after a backup")
-    prometheus.expect("RaftBackupTooOld")
-    wait_until(back_up, "the end of the alert")
-
-    cluster.delete_data(cluster.followers()[0])
-    wait_until(lambda: "RaftDataDeleted" in prometheus.firing(), "the alert about deleted data")
 
 
 @pytest.mark.prometheus

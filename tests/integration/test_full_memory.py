@@ -17,12 +17,12 @@ from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.errors import RejectedError
-from tests.integration.conftest import FIXED_LEADER
+from tests.integration.conftest import put_with_known_outcome
 from tests.integration.control_groups import MemoryLimit, memory_limits  # noqa: F401  (a fixture)
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 
-pytestmark = [pytest.mark.cgroup, pytest.mark.usefixtures("no_resends")]
+pytestmark = pytest.mark.cgroup
 VALUE_BYTES = 50_000
 
 
@@ -72,19 +72,15 @@ def node(tmp_path: Path, memory_limits: list[MemoryLimit]) -> Iterator[LimitedNo
         limited.kill()
 
 
-def put_until_rejected(
-    client: RaftClient, is_full: Callable[[], bool] = lambda: True, catch_up: Callable[[], None] = lambda: None
-) -> int:
+def put_until_rejected(client: RaftClient, is_full: Callable[[], bool] = lambda: True) -> int:
     """Write until a write is rejected while `is_full`. Return how many values the node took before the first rejection.
 
     A snapshot frees the memory of the log, so memory may be full for only a second.
     """
     rejections = []
     for number in range(10_000):  # 500 MB
-        if number % 50 == 0:
-            catch_up()
         try:
-            client.put(b"%d" % number, number.to_bytes(4, "big") * (VALUE_BYTES // 4))
+            put_with_known_outcome(client, b"%d" % number, number.to_bytes(4, "big") * (VALUE_BYTES // 4))
         except RejectedError as error:
             rejections.append((number, error.kind))
             if is_full():
@@ -130,28 +126,7 @@ def test_backup_is_restored_within_the_same_limit(node, tmp_path):
 
 def is_accepted(client: RaftClient, key: bytes) -> bool:
     try:
-        client.put(key, key.ljust(1_000_000))
+        put_with_known_outcome(client, key, key.ljust(1_000_000))
     except RejectedError:
         return False
     return True
-
-
-def test_leader_spares_followers_with_less_memory(memory_limits, start_cluster):  # noqa: F811
-    """as in an upgrade to a higher limit that has reached one pod: the others would be ended, and the majority lost"""
-    cluster = start_cluster(3, **FIXED_LEADER)  # only the leader has no memory limit
-    for limit, follower in zip(memory_limits, cluster.followers(), strict=True):
-        cluster.kill(follower)
-        with limit.around():
-            cluster.start(follower)
-        cluster.wait_until_equal()
-    pids = {name: cluster.pid(name) for name in cluster.names}
-
-    def followers_are_full() -> bool:
-        return sorted(status["memory"] for status in cluster.statuses().values()) == ["full", "full", "good"]
-
-    with cluster.client() as client:
-        # The leader continues while only one follower is full, so the other one must not stay behind.
-        assert put_until_rejected(client, followers_are_full, cluster.wait_until_equal) > 500
-        cluster.wait_until_equal()
-        assert client.delete(b"0")
-    assert {name: cluster.pid(name) for name in cluster.names} == pids

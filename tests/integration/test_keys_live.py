@@ -16,7 +16,7 @@ from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
 from raft_zmq.observability.health import health
-from tests.integration.conftest import FIXED_LEADER, RunningCluster, StartCluster
+from tests.integration.conftest import RunningCluster, StartCluster
 from tests.waiting import TIMEOUT_S, wait_until
 
 APP = "app: {role: read-write}\n"
@@ -66,7 +66,7 @@ def test_a_revoked_client_loses_its_session_alone(start_cluster):
             app.put(b"key", b"after its revocation", timeout_s=1.0)
         return "This client's key has been revoked" in str(failed.value)
 
-    cluster = start_cluster(3, **FIXED_LEADER)  # the client could not connect to a new leader
+    cluster = start_cluster(1)  # the revoked client could not connect to a new leader
     write(cluster, "clients.yaml", ADMIN + APP)
     with client_named(cluster, "app") as app, cluster.client() as other:
         app.put(b"key", b"by app")

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.errors import OutcomeUnknownError, RejectedError
-from tests.integration.conftest import FIXED_LEADER
 from tests.waiting import wait_until
 
 MEMORY_GROWTH_MAX_KB = 8 << 10
@@ -48,7 +47,7 @@ def test_clients_that_come_and_go_leave_nothing_behind(start_cluster):
 
 def test_restarting_peer_leaks_no_resources(start_cluster):
     """A leader whose follower has been killed and started six times holds the files that it held before."""
-    cluster = start_cluster(3, **FIXED_LEADER)
+    cluster = start_cluster(3)
     leader = cluster.leader()
     follower = cluster.followers()[0]
     steady = open_files(cluster.pid(leader))  # both followers have replied, so all connections are there

@@ -13,6 +13,7 @@ from raft_zmq.local.folder import create_keys, load
 from raft_zmq.local.ports import free_ports
 from raft_zmq.node.status import VERSION
 from raftlab.checker.command import check_folder
+from tests.integration.conftest import put_with_known_outcome
 from tests.released import OldVersion, becomes_leader, different_keys, unpack
 from tests.waiting import TIMEOUT_S, wait_until
 
@@ -45,7 +46,6 @@ def replace(folder: Path, client: RaftClient, node_id: str) -> None:
     wait_until(lambda: client.status(address).ready, f"{node_id} is ready")
 
 
-@pytest.mark.usefixtures("no_resends")
 def test_nodes_are_replaced_one_by_one(folder, old):
     """The old client records a history, which the checker verifies together with the logs of all nodes."""
     history = folder / "history.jsonl"
@@ -63,7 +63,7 @@ def test_nodes_are_replaced_one_by_one(folder, old):
                 with pytest.raises(OperationError, match="expected"):  # on each node, whatever its version
                     client.append(b"log", bytes(MIB))
                 with pytest.raises((RejectedError, OperationError)):
-                    client.put(b"large", bytes(3 * MIB))
+                    put_with_known_outcome(client, b"large", bytes(3 * MIB))
                 replace(folder, client, node_id)
             wait_until(lambda: _accepts(client, bytes(10 * MIB)), "large values are accepted")
             assert client.append(b"log", bytes(MIB)) == 2 * MIB
@@ -106,7 +106,7 @@ def test_first_release_upgraded_in_two_steps(tmp_path, old):
 
 def _accepts(client: RaftClient, value: bytes) -> bool:
     try:
-        client.put(b"large", value)
+        put_with_known_outcome(client, b"large", value)
     except RejectedError as error:
         if error.kind != "not_ready":
             raise
