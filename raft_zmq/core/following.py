@@ -79,6 +79,7 @@ def _reply(
         sync_ms=round(state.sync_s * 1000),
         memory=state.memory,
         installing=state.is_installing,
+        window_bytes=state.window_bytes,
     )
     state.send_after_sync(sender, reply)
 

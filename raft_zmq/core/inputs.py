@@ -116,9 +116,10 @@ class DiskChanged(Input, frozen=True):
 
 
 class MemoryChanged(Input, frozen=True):
-    """The server's memory level has changed."""
+    """The server's memory level or limit has changed. `window_bytes` is as in AppendReply."""
 
     level: MemoryLevel
+    window_bytes: int = 0
 
 
 class ReportUnreachable(Input, frozen=True):

@@ -79,6 +79,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
         return
     progress.disk_full, progress.sync_s = reply.disk_full, reply.sync_ms / 1000
     progress.memory, progress.installing = reply.memory, reply.installing
+    progress.window_bytes = reply.window_bytes
     if not reply.ok:
         _step_back(state, sender, progress, reply)
         return

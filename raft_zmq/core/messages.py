@@ -132,6 +132,7 @@ class AppendReply(Message, frozen=True, kw_only=True):
     sync_ms: SyncMs = 0
     memory: MemoryLevel = MemoryLevel.GOOD
     installing: bool = False
+    window_bytes: Index = 0  # the most unacknowledged data that its memory limit allows; 0 if it has no limit
 
 
 class MatchCheck(Message, frozen=True, kw_only=True):

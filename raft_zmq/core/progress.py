@@ -29,6 +29,7 @@ class Progress:
         self.read_token = 0  # the newest round of reads that it has confirmed
         self.disk_full = False  # from its last reply
         self.memory = MemoryLevel.GOOD  # from its last reply
+        self.window_bytes = 0  # from its last reply
         self.installing = False  # from its last reply
         self.sync_s = 0.0  # duration of its syncs, from its last reply
         self.sent_read_token = 0  # the newest round of reads sent to it
@@ -52,6 +53,8 @@ class Progress:
     def can_send(self, messages_max: int, bytes_max: int) -> bool:
         """Whether the limits allow another message now."""
         if self.state is ProgressState.REPLICATE:
+            if 0 < self.window_bytes < bytes_max:
+                bytes_max = self.window_bytes
             return len(self._in_flight) < messages_max and self.in_flight_bytes < bytes_max
         return not self.waiting
 

@@ -91,8 +91,8 @@ class Raft:
                 leading.snapshot_gone(state, node_id)
             case inputs.DiskChanged(full):
                 state.disk_full = full
-            case inputs.MemoryChanged(level):
-                state.memory = level
+            case inputs.MemoryChanged(level, window_bytes):
+                state.memory, state.window_bytes = level, window_bytes
             case inputs.ReportUnreachable(node_id):
                 leading.lost_connection(state, node_id)
 

@@ -3,7 +3,7 @@
 `Progress.state` limits the in-flight messages to each follower (thesis 10.2.1):
 
 - PROBE: one message with entries, until the follower's reply shows where the logs match.
-- REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes.
+- REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes, or the follower's window if smaller.
 - SNAPSHOT: one chunk.
 
 Heartbeats do not count. They show when a follower is responsive again, and only then does the leader retransmit a lost

@@ -130,6 +130,7 @@ class Node:
         self._faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
         self._lag = status.Lag()
+        self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
         self._clock_term = 0  # the last term in which this node started the clock
 
@@ -232,6 +233,7 @@ class Node:
     def start(self) -> None:
         """Do the work that is due before the first turn. Raises StorageError."""
         self._report_start()
+        self._check_memory(self._now_s())  # so that the first reply to the leader contains the window
         self._report_checkpoints()
         self._run_rounds()
 
@@ -378,12 +380,13 @@ class Node:
             self._clock.restart(self._now_s())
 
     def _check_memory(self, now_s: float) -> None:
-        before = self._memory.level
         if changed := self._memory.check(now_s):
             self._log.emit(changed)
         self._replica.history.fit_into(self._memory.limit_bytes)
-        if self._memory.level is not before:
-            self._raft.step(now_s, inputs.MemoryChanged(self._memory.level))
+        current = inputs.MemoryChanged(self._memory.level, self._memory.window_bytes)
+        if current != self._reported_memory:
+            self._reported_memory = current
+            self._raft.step(now_s, current)
 
     def _check_successor(self) -> None:
         """Leave a cluster that was recovered from another node's data. Raises RestartError."""
@@ -576,6 +579,7 @@ class Node:
             self._responses.reject(pending, "invalid", str(error))
         else:
             self._responses.done(pending, None)
+            self._send_responses()  # before a slow sync, or the client would resend the fault and so renew it
 
     # -- calls from other parts ----------------------------------------------------------------------------------------
 

@@ -27,6 +27,7 @@ FRAGMENTED_SHARE: Final = 0.90  # up to this, mass deletes clear the full state 
 GROWTH_SHARE: Final = 0.01
 LAST_SHARE: Final = 0.95  # a follower drops entries even if a majority needs it
 OLD_ENTRIES_SHARE: Final = 0.01
+WINDOW_SHARE: Final = 0.0625  # for the leader's entries, which queue up in the socket while the node is stalled
 
 REUSED_BLOCKS: Final = 0.95  # fraction of the blocks that were allocated when memory became full
 FRAGMENTED_BLOCKS: Final = 0.80  # the same above REUSED_SHARE; more than compacting the log frees
@@ -76,6 +77,10 @@ class MemoryWatch:
     def old_entries_bytes_max(self) -> float:
         """Memory budget for pre-snapshot entries at startup. The disk retains more of them than memory did."""
         return OLD_ENTRIES_SHARE * self.limit_bytes or math.inf
+
+    @property
+    def window_bytes(self) -> int:
+        return int(WINDOW_SHARE * self.limit_bytes)
 
     @property
     def state(self) -> str:

@@ -16,7 +16,7 @@ MEASURE_S = 1.0  # measuring is slow, so it is repeated only after this long …
 MEASURE_SHARE = 0.02  # … or after the node has received or read this fraction of its limit
 
 _STRINGS = (bytes, bytearray)
-_CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial)
+_CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial, msgspec.Struct)
 
 
 class SimulatedMemory(MemoryGauge):

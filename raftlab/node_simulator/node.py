@@ -6,8 +6,6 @@ from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
-import msgspec
-
 from raft_zmq import events
 from raft_zmq.cli.data_directory import recover, use_backup
 from raft_zmq.core.config import Config
@@ -54,7 +52,6 @@ class SimulatedNode:
         self.disk = SimulatedDisk(rng)
         self.memory_limit_bytes = 0
         self.clock_rate = 1.0
-        self.core_constants: dict[str, Any] = {}  # overrides for core Config fields that are not settings
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
@@ -114,6 +111,7 @@ class SimulatedNode:
             lambda: host.sockets.received_bytes + self.disk.read_bytes,
             host.now_s,
         )
+        host.sockets.on_receive = host.memory.used_bytes  # a stalled node does not check, but its sockets still fill
         host.process.start_thread(partial(self._run, host, recovers), after_s)
 
     def stop(self) -> None:
@@ -169,7 +167,7 @@ class SimulatedNode:
             self._end("exits")
 
     def _new_core(self, config: Config, *arguments: Any) -> RaftCore:
-        self.core = Raft(msgspec.structs.replace(config, **self.core_constants), *arguments)
+        self.core = Raft(config, *arguments)
         return self.core
 
     def _end(self, how: str) -> None:

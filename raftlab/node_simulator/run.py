@@ -23,8 +23,7 @@ CATCH_UP_S = 2 * WAIT_S  # after the faults; a node backs off up to 10 s when a 
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
-MEMORY_LIMIT_BYTES = 16 * MIB  # an eighth of 128 MiB …
-INFLIGHT_BYTES_MAX = 2 * MIB  # … and of the data that may queue up for a stalled follower
+MEMORY_LIMIT_BYTES = 16 * MIB
 
 
 class Plan(msgspec.Struct, frozen=True):
@@ -100,8 +99,6 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     faults = Faults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
-        if node.memory_limit_bytes:
-            node.core_constants["inflight_bytes_max"] = INFLIGHT_BYTES_MAX
     cluster.form()
     for workload in _workloads(plan):
         cluster.start_workload(workload)

@@ -4,6 +4,7 @@ import itertools
 import math
 import struct
 from collections import deque
+from collections.abc import Callable
 from functools import partial
 from operator import attrgetter
 from typing import Any
@@ -32,6 +33,7 @@ class Context:
         self.sockets: dict[Socket, None] = {}  # the open ones, in order
         self.monitored: dict[str, Dealer] = {}  # by monitor address, until a socket connects to it
         self.received_bytes = 0
+        self.on_receive: Callable[[], object] = lambda: None
 
     def socket(self, kind: int) -> "Socket":
         socket = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}[zmq.SocketType(kind)](self)
@@ -171,6 +173,7 @@ class Socket(Pollable):
     def _receive(self, prefix: Message, message: Message) -> None:
         self.context.received_bytes += sum(map(len, message))
         self.deliver(prefix + message)
+        self.context.on_receive()
 
 
 class Router(Socket):

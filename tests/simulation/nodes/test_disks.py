@@ -176,3 +176,17 @@ def test_disk_failure_during_a_snapshot_stops_the_node(simulate):
     fail(cluster["n1"], "rename", "snapshot")
     assert cluster.raftctl("snapshot").exit_code == 3
     assert "snapshot" in str(cluster["n1"].error)
+
+
+def test_injected_stall_happens_once(simulate):
+    """If the response waited for the slow sync, the client would resend the fault and so stall the node again."""
+    cluster = simulate(fault_injection=True)
+    follower = cluster[cluster.followers()[0]]
+    with cluster.client() as client:
+        client.status(follower.address)
+        follower.disk.extra_sync_s = 0.05  # so that the fault arrives in the same turn as the next entry
+        write(client, 2)
+        client.fault(follower.address, "slow_disk", seconds=3.0, duration_s=1.0)
+        cluster.run_for(3.5)
+    assert [round(slow.sync_s) for slow in follower.logged(events.SlowDisk)] == [3]
+    assert len(follower.logged(events.FaultInjected)) == 1

@@ -70,6 +70,40 @@ def test_leader_accepts_only_deletes_if_a_majority_needs_the_full_follower(simul
         client.put(b"more", VALUE)
 
 
+def test_leader_spares_followers_with_less_memory(simulate):
+    """As in a rolling update to a higher limit. If the followers were OOM-killed, the cluster would lose its quorum."""
+    cluster = simulate(**SIZES)
+    for name in cluster.followers():
+        cluster[name].memory_limit_bytes = LIMIT_BYTES
+    cluster.run_for(1.1)
+    assert fill(cluster) * len(VALUE) > 0.6 * LIMIT_BYTES
+    assert sorted(node.status.memory for node in cluster) == ["full", "full", "good"]
+    cluster.wait_until_equal()
+    assert cluster.client().delete(b"0")
+
+
+@pytest.mark.parametrize("restarts", [False, True], ids=["running", "just restarted"])
+def test_entries_in_flight_fit_into_the_limit_of_a_stalled_follower(simulate, restarts):
+    cluster = simulate()
+    follower = limit_follower(cluster)
+    if restarts:
+        follower.kill()
+    else:
+        follower.pause()
+    with cluster.client() as client:
+        for _ in range(40):  # 10 MiB
+            client.put(b"key", bytes(256 * KIB))
+    if restarts:
+        follower.disk.extra_sync_s = 0.1
+        cluster.start(follower.name)
+        cluster.run_for(1.0)
+    assert cluster.network.sent_bytes[cluster.leader(), follower.name] > 512 * KIB
+    follower.memory_limit_bytes = 0
+    follower.disk.extra_sync_s = 0.0
+    follower.resume()
+    cluster.check()
+
+
 def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     count = fill(cluster)

@@ -65,3 +65,12 @@ def test_node_above_its_memory_limit_fails_the_run(simulate):
     cluster["n1"].memory_limit_bytes = MIB
     with pytest.raises(InvariantError, match="n1 is out of memory"):
         cluster.run_for(2.0)
+
+
+def test_sockets_of_a_paused_node_count_as_its_memory(simulate):
+    cluster = simulate(1, memory_limit_bytes=MIB)
+    client = cluster.client()
+    client.put(b"key", b"value")
+    cluster["n1"].pause()
+    with pytest.raises(InvariantError, match="n1 is out of memory"):
+        client.put(b"key", bytes(MIB))
