@@ -57,7 +57,7 @@ def check_majority(
         f"{listed(_acknowledged_by(alone))} acknowledged {counted(len(alone), 'write')} without a majority of the nodes"
     )
     if formed_s is not None and found[-1].fault.at_s >= formed_s:
-        return Outcome("passed", f"{what} at first, but no longer once the cluster had formed")
+        return Outcome("passed", f"{what} at first, but not after the cluster had formed")
     return Outcome("inconclusive", f"{what}, which may not have been voters yet. Set `ready` in server.yaml.")
 
 
@@ -74,7 +74,7 @@ def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
 
 
 def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
-    """Empty if writes reached the other side all the same, for example because the client program asks another node."""
+    """Empty if writes reached the other side anyway, for example because the client program contacts another node."""
     found = []
     for fault in (one for one in faults if one.effect.state == "installed"):
         unreachable = {node: _unreachable(node, fault) for node in nodes}

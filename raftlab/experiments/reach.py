@@ -47,7 +47,7 @@ def without_effect(faults: Sequence[Fault]) -> list[str]:
 def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
     """For each of the experiment's situations, yield its name, whether it was reached, and the proof or a fix."""
     for name in experiment.situations:
-        # Each kind of step that waits for the situation must reach it. Of several equal steps, one is enough.
+        # Each kind of step that waits for the situation must reach it. Among identical steps, one is enough.
         kinds = dict.fromkeys((step.action, step.target) for step in experiment.steps if step.until == name)
         groups = [[one for one in faults if (one.step.action, one.step.target) == kind] for kind in kinds]
         proofs = [proof(name, seen, group) for group in groups or [[*faults]]]
@@ -94,4 +94,4 @@ def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
             values[one.key][one.node] = one.output
     if key := next((key for key, found in values.items() if len({*found.values()}) > 1), None):
         what = f"{listed(sorted(values[key]))} still disagree on key {key}, {CONVERGED_S:g} s after the last write"
-        yield "convergence", f"{what}. A node has lost data, or is far behind."
+        yield "convergence", f"{what}. A node has lost data or is lagging badly."

@@ -63,7 +63,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     inject(experiment.steps, began_s)
     if step := _step_to_confirm(platform):
         say(
-            f"{platform.now_s() - began_s:5.1f} s  writes without a majority: The other nodes "
+            f"{platform.now_s() - began_s:5.1f} s  writes without a majority: the other nodes "
             f"may not be voters yet. Repeating the step in {platform.limits.warm_up_s:g} s; `ready` avoids this wait."
         )
         platform.wait_until(platform.now_s() + platform.limits.warm_up_s)
