@@ -1,6 +1,6 @@
 """The nodes' Raft logs at a violation, side by side and aligned by index."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from raftlab.checker.facts import RaftLog
@@ -24,7 +24,9 @@ class Table(NamedTuple):
 
     indexes: Sequence[int]
     rows: list[tuple[RaftLog, list[Cell | None]]]
-    is_partial: bool = False  # built from log events, so indexes are skipped and cells can be UNKNOWN
+    # Set only if the table is built from log events, in which case indexes are skipped and cells can be UNKNOWN.
+    rule: str = ""  # the violated one
+    later_s: Mapping[str, float] = {}  # by node: how long after the violation its row applies
 
 
 def side_by_side(logs: Sequence[RaftLog]) -> Table | None:

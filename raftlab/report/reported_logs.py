@@ -70,7 +70,8 @@ def at_first_violation(run: Run, violations: Sequence[Violation]) -> Table | Non
     if violation is None:
         return None
     started = [log for log in run.logs if log.events and log.events[0].ts <= violation.ts]
-    reports = [_Reported(log.events, violation.ts) for log in started]
+    shown_at = {log.node: _time_to_show(log, violation) for log in started}
+    reports = [_Reported(log.events, shown_at[log.node]) for log in started]
     known = {index for reported in reports for index in reported.entries}
     if not known:
         return None
@@ -79,10 +80,16 @@ def at_first_violation(run: Run, violations: Sequence[Violation]) -> Table | Non
     first = max(0, min(middle - COLUMNS // 2, len(columns) - COLUMNS))
     indexes = columns[first : first + COLUMNS]
     rows = [
-        (_row_heading(run, log, violation.ts), [reported.cell(index) for index in indexes])
+        (_row_heading(run, log, shown_at[log.node]), [reported.cell(index) for index in indexes])
         for log, reported in zip(started, reports, strict=True)
     ]
-    return Table(indexes, rows, is_partial=True)
+    later_s = {node: to_unix_s(ts) - to_unix_s(violation.ts) for node, ts in shown_at.items() if ts != violation.ts}
+    return Table(indexes, rows, violation.rule, later_s)
+
+
+def _time_to_show(log: NodeLog, violation: Violation) -> str:
+    """The time of the violation, unless this node logged evidence for it later: the checks compare terms, not times."""
+    return max([violation.ts, *(line.ts for line in log.events if line.place in violation.evidence)])
 
 
 def _row_heading(run: Run, log: NodeLog, ts: str) -> RaftLog:

@@ -46,6 +46,15 @@ def test_entry_is_absent_only_if_the_node_has_just_reported_the_end_of_its_log(t
     assert [cells["raft-0"][index] for index in (31, 32)] == [UNKNOWN, (1, digest(32), True)]
 
 
+def test_node_is_shown_at_its_evidence_if_that_came_later(tmp_path):
+    sample = elected_without_entry_32()
+    sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line.get("index") != 32]
+    sample.change("raft-0", "applied", {"index": 32}, ts="2026-05-04T12:00:05.860000Z")
+    assert [row[32] for row in cells_of(sample, tmp_path).values()] == [(1, digest(32), True), None, UNKNOWN]
+    run = gather(tmp_path)
+    assert "leader, term 1, 1.5 s later" in render(tmp_path, run, check_run(run))
+
+
 def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):
     cells = cells_of(diverged_at_entry_64(), tmp_path)
     assert [row[64] for row in cells.values()] == [*[(2, digest(64), True)] * 2, (2, "0123456789abcdef", True)]
