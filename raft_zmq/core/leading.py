@@ -162,7 +162,7 @@ def handle_snapshot_reply(state: State, sender: str, incarnation: str, reply: Sn
     if progress.waiting and reply.next_offset == progress.snapshot_offset:
         return  # a duplicate reply: sending the chunk again would cause duplicate replies forever
     if reply.next_offset == 0 and progress.snapshot_index < state.log.snapshot_index:
-        sending.begin_snapshot(state, sender, progress)  # the old snapshot may be damaged
+        sending.begin_snapshot(state, sender, progress)  # the old snapshot may be corrupt
         return
     if (acknowledged_bytes := reply.next_offset - progress.snapshot_offset) > 0:
         backpressure.advanced(state, progress, backpressure.SNAPSHOT_SHARE * acknowledged_bytes)
