@@ -29,6 +29,7 @@ from raft_zmq.wire.frames import PROTOCOL_VERSION, ClientHeader
 
 _Client: TypeAlias = Generator[Request, bytes, None]
 
+_RECEIVE_MS = 10  # a blocking receive is cheaper than a poll; a run may last this much longer
 _encode = msgspec.msgpack.Encoder().encode
 
 
@@ -62,7 +63,6 @@ class _Clients:
         """Connect, and send the first request of each client."""
         self.latencies_s: list[float] = []
         self._address, self._timeout_s = address, load.timeout_s
-        self._connections = load.connections
         self._header = codec.encode(ClientHeader(PROTOCOL_VERSION, config.cluster_id))
         self._clients = [_client(number, load) for number in range(load.clients)]
         self._sent_s = [0.0] * load.clients
@@ -70,8 +70,7 @@ class _Clients:
         self._socket = sockets.new_socket(sockets.shared_context(os.getpid()), zmq.ROUTER)
         if config.keys:
             sockets.use_curve(self._socket, config.keys.own, config.keys.servers[0])
-        self._poller = zmq.Poller()
-        self._poller.register(self._socket, zmq.POLLIN)
+        self._socket.set(zmq.RCVTIMEO, _RECEIVE_MS)
         first: dict[bytes, list[Request]] = defaultdict(list)
         for number, client in enumerate(self._clients):
             first[b"%d" % (number % load.connections)].append(next(client))
@@ -83,31 +82,30 @@ class _Clients:
     def start(self) -> None:
         """Run until each client has a session and has written its value."""
         while len(self.latencies_s) < 2 * len(self._clients):
-            self._turn(time.monotonic() + self._timeout_s)
+            self._turn()
 
     def run(self, seconds: float) -> None:
         """Send each client's next request as soon as the previous one completes."""
         ends_s = time.monotonic() + seconds
         while time.monotonic() < ends_s:
-            self._turn(ends_s)
+            self._turn()
 
     def close(self) -> None:
         self._socket.close(linger=0)
 
-    def _turn(self, ends_s: float) -> None:
-        """Wait for responses until that time. Reply to each message with the next requests of its clients."""
-        silent_s = self._heard_s + self._timeout_s
-        waits_s = min(ends_s, silent_s) - time.monotonic()
-        if not self._poller.poll(max(0, round(waits_s * 1000))) and time.monotonic() >= silent_s:
-            raise NotDoneError(f"No response from the leader at {self._address} within {self._timeout_s:g} s.")
-        for _ in range(self._connections):
-            try:
-                connection = self._socket.recv(sockets.LAST_FRAME)
-            except zmq.Again:
+    def _turn(self) -> None:
+        """Wait briefly for a message, and reply with the next requests of its clients."""
+        receive = self._socket.recv
+        try:
+            connection, _header, body = receive(), receive(), receive()
+        except zmq.Again:
+            if time.monotonic() < self._heard_s + self._timeout_s:
                 return
-            _header, body = self._socket.recv(sockets.LAST_FRAME), self._socket.recv(sockets.LAST_FRAME)
-            self._heard_s = time.monotonic()
-            self._send(connection, [self._next_request(response) for response in codec.decode_responses(body)])
+            raise NotDoneError(
+                f"No response from the leader at {self._address} within {self._timeout_s:g} s."
+            ) from None
+        self._heard_s = time.monotonic()
+        self._send(connection, list(map(self._next_request, codec.decode_responses(body))))
 
     def _next_request(self, response: Response) -> Request:
         if not isinstance(response, Done):
@@ -117,9 +115,10 @@ class _Clients:
         return self._clients[number].send(response.body)
 
     def _send(self, connection: bytes, requests: list[Request]) -> None:
-        self._socket.send(connection, sockets.MORE_FRAMES)
-        self._socket.send(self._header, sockets.MORE_FRAMES)
-        self._socket.send(codec.encode(requests), sockets.LAST_FRAME)
+        send = self._socket.send
+        send(connection, sockets.MORE_FRAMES)
+        send(self._header, sockets.MORE_FRAMES)
+        send(codec.encode(requests), sockets.LAST_FRAME)
         now_s = time.monotonic()
         for request in requests:
             self._sent_s[request.request_id] = now_s

@@ -4,9 +4,8 @@ import os
 import random
 import time
 
-import zmq
-
 from raft_zmq.transport import sockets
+from raft_zmq.transport.poller import Poller
 
 
 class Host:
@@ -31,9 +30,9 @@ class Host:
         """The ZeroMQ context. All clients of a process share one."""
         return sockets.shared_context(os.getpid())
 
-    def new_poller(self) -> zmq.Poller:
+    def new_poller(self) -> Poller:
         """A poller for the sockets of `context`. Clients and nodes wait for the network only in its `poll`."""
-        return zmq.Poller()
+        return Poller()
 
 
 REAL_HOST = Host()

@@ -3,9 +3,7 @@
 import asyncio
 import math
 from collections.abc import Callable
-from typing import Any, TypeVar
-
-import zmq
+from typing import TypeVar
 
 from raft_zmq.client.calls import Call, State
 from raft_zmq.client.config import ClientConfig
@@ -14,22 +12,24 @@ from raft_zmq.client.steps import Steps
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
 from raft_zmq.host import Host
+from raft_zmq.transport.poller import Polled, Poller
+from raft_zmq.transport.sockets import Socket
 
 _T = TypeVar("_T")
 
 
-class _LoopPoller(zmq.Poller):
+class _LoopPoller(Poller):
     """A poller that also registers its sockets with the event loop."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:
         super().__init__()
         self._loop, self._on_signal = loop, on_signal
 
-    def register(self, socket: Any, flags: int = zmq.POLLIN) -> None:
-        super().register(socket, flags)
+    def register(self, socket: Polled) -> None:
+        super().register(socket)
         self._loop.add_reader(socket.fileno(), self._on_signal)
 
-    def unregister(self, socket: Any) -> None:
+    def unregister(self, socket: Socket) -> None:
         self._loop.remove_reader(socket.fileno())
         super().unregister(socket)
 
@@ -38,7 +38,7 @@ class _LoopHost(Host):
     def __init__(self, poller: _LoopPoller) -> None:
         self._poller = poller
 
-    def new_poller(self) -> zmq.Poller:
+    def new_poller(self) -> Poller:
         return self._poller
 
 

@@ -3,12 +3,11 @@
 import math
 from collections.abc import Sequence
 
-import zmq
-
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.poller import Polled
 from raft_zmq.wire.client_messages import Response
 
 GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
@@ -27,7 +26,7 @@ class Links:
         self._links: dict[str, ClientConnection] = {}
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
-        self._by_socket: dict[zmq.Socket[bytes], ClientConnection] = {}  # each has two sockets
+        self._by_socket: dict[Polled, ClientConnection] = {}  # each has two sockets
         self._poller = host.new_poller()
 
     def get(self, address: str, now: float) -> ClientConnection:
@@ -43,7 +42,10 @@ class Links:
             self.missing_since.setdefault(address, now)
             for socket in (link.socket, link.monitor.socket):
                 self._by_socket[socket] = link
-                self._poller.register(socket, zmq.POLLIN)
+                self._poller.register(socket)
+        self._poller.recheck(link.socket)  # the caller may send on it
+        if not link.monitor.accepted:  # then `uses_wrong_address` may have queried the monitor
+            self._poller.recheck(link.monitor.socket)
         return link
 
     def check_at(self, address: str) -> float:
@@ -56,12 +58,15 @@ class Links:
         received: list[Received] = []
         changed: list[Changed] = []
         now = self._host.now_s()
-        for socket, _ in ready:
+        for socket in ready:
             link = self._by_socket[socket]
+            self._poller.recheck(link.socket)
             if socket is link.socket:
-                self.heard_at[link.address] = now
-                received.append((link, link.receive()))
+                if responses := link.receive():
+                    self.heard_at[link.address] = now
+                    received.append((link, responses))
             else:
+                self._poller.recheck(link.monitor.socket)
                 changed += [(link, change) for change in link.changes()]
                 if link.connected:
                     self.missing_since.pop(link.address, None)

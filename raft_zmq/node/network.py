@@ -5,8 +5,6 @@ import socket
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 
-import zmq
-
 from raft_zmq import events
 from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.membership import Member, Membership
@@ -59,7 +57,7 @@ class Network:
         self.addresses = addresses
         self._check_keys_at_s = 0.0
         self._poller = host.new_poller()
-        self._mailbox = mailbox.fileno()
+        self._mailbox = mailbox
         with contextlib.ExitStack() as opened:
             context = host.context()
             opened.callback(context.term)
@@ -82,24 +80,30 @@ class Network:
             )
             opened.callback(self.peers.close)
             self._closers = opened.pop_all()
-        self._forwarding = Forwarding(settings.node_id, self.to_peer, self._clients.send)
+        self._forwarding = Forwarding(settings.node_id, self.to_peer, self._to_client)
         for polled in (mailbox, self.peers.socket, self._clients.socket, *([self._zap.socket] if self._zap else [])):
-            self._poller.register(polled, zmq.POLLIN)
+            self._poller.register(polled)
 
     def wait(self, timeout_ms: int) -> Arrivals:
         """Wait for messages until the timeout. Handshakes are handled here."""
-        readable = dict(self._poller.poll(timeout_ms))
+        readable = self._poller.poll(timeout_ms)
         if self._zap is not None and self._zap.socket in readable:
             self._zap.handle()
+            self._poller.recheck(self._zap.socket)
         return self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable
 
     def from_peers(self) -> tuple[list[OtherDelivery], list[Batch]]:
         """Return the messages from other nodes, and the requests that they forwarded."""
         received = self.peers.receive()
+        if self.peers.reader.has_timed_out:
+            self._poller.recheck(self.peers.socket)
         return self._forwarding.receive(self._faults.incoming(received) if self._faults else received)
 
     def from_clients(self) -> list[Batch]:
-        return self._forwarding.send_on(self._clients.receive())
+        received = self._clients.receive()
+        if self._clients.reader.has_timed_out:
+            self._poller.recheck(self._clients.socket)
+        return self._forwarding.send_on(received)
 
     def to_peers(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
         """Send each peer its messages in order. Identical messages for several peers are encoded once."""
@@ -155,6 +159,10 @@ class Network:
         for to, message in self._faults.released(now_s):
             self.peers.send([to], [message])
 
+    def _to_client(self, connection: bytes, responses: Sequence[Response]) -> None:
+        self._clients.send(connection, responses)
+        self._poller.recheck(self._clients.socket)
+
     def _send_in_batches(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
         by_peer: dict[str, list[PeerMessage]] = {}
         for to, message in messages:
@@ -183,8 +191,9 @@ class Network:
         if current == before:
             return
         if current.own != before.own:
-            sockets.replace_key(self._clients.socket, current.own)
-            sockets.replace_key(self.peers.socket, current.own)
+            for port in (self._clients.socket, self.peers.socket):
+                sockets.replace_key(port, current.own)
+                self._poller.recheck(port)
         if current.nodes != before.nodes:
             self.peers.reconnect()
         clients = len({user.name for user in current.clients.values()})

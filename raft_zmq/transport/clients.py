@@ -62,11 +62,11 @@ class ClientPort:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, CLIENTS)
         sockets.bind(self.socket, settings.bind_host, settings.client_port, "client_port")
-        self._reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
+        self.reader = MessageReader(self.socket, frames_max=_FRAMES, clock=clock)
 
     def receive(self) -> list[wire.Batch]:
         """Return received requests, up to a limit."""
-        return [batch for message in self._reader.read() if (batch := self._accept(*message))]
+        return [batch for message in self.reader.read() if (batch := self._accept(*message))]
 
     def send(self, routing_id: bytes, responses: Sequence[wire.Response]) -> None:
         """Send the responses in as few messages as possible, without blocking.

@@ -87,7 +87,7 @@ class PeerTransport:
         if keys is not None:
             sockets.serve_curve(self.socket, keys.current.own, PEERS)
         sockets.bind(self.socket, settings.bind_host, settings.peer_port, "peer_port")
-        self._reader = MessageReader(self.socket, frames_max=1 + PEER_MESSAGES_MAX, clock=clock)
+        self.reader = MessageReader(self.socket, frames_max=1 + PEER_MESSAGES_MAX, clock=clock)
 
     def set_members(
         self,
@@ -144,7 +144,7 @@ class PeerTransport:
     def receive(self) -> list[Delivery]:
         """Return received messages up to a limit, preserving each sender's order."""
         received: list[Delivery] = []
-        for routing_id, frames in self._reader.read():
+        for routing_id, frames in self.reader.read():
             self._accept(routing_id, frames, received)
         self._counters.peer_messages_received += len(received)
         return received

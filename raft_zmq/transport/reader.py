@@ -22,6 +22,7 @@ class MessageReader:
         self._clock = clock
         self._socket = socket
         self._frames_max = frames_max
+        self.has_timed_out = False  # whether the last `read` may have left messages in the socket
         self._more = False  # whether the next frame belongs to an oversized message
 
     def read(self) -> Iterator[Message]:
@@ -30,7 +31,7 @@ class MessageReader:
         A message with too many frames is truncated to frames_max + 1.
         """
         clock, receive, frames_max = self._clock, self._socket.recv, self._frames_max
-        until_s, is_first = clock() + _READ_S, True
+        until_s, is_first, self.has_timed_out = clock() + _READ_S, True, False
         try:
             while clock() < until_s:
                 if self._more:
@@ -48,6 +49,7 @@ class MessageReader:
                 is_first = False
         except zmq.Again:
             return
+        self.has_timed_out = True
 
 
 def user_key(frame: Frame) -> str:

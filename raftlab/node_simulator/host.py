@@ -5,8 +5,6 @@ from collections.abc import Callable
 from random import Random
 from typing import Any, cast
 
-import zmq
-
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import Event, Level, Message
 from raft_zmq.node.host import NodeHost
@@ -14,6 +12,7 @@ from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
 from raft_zmq.transport import sockets
+from raft_zmq.transport.poller import Poller
 from raft_zmq.wire.client_messages import InjectFault
 from raftlab.node_simulator import zeromq
 from raftlab.node_simulator.network import Machine, Network
@@ -65,8 +64,8 @@ class SimulatedHost(NodeHost):
     def context(self) -> sockets.Context:
         return cast(sockets.Context, self.sockets)
 
-    def new_poller(self) -> zmq.Poller:
-        return cast(zmq.Poller, zeromq.Poller(self.process))
+    def new_poller(self) -> Poller:
+        return cast(Poller, zeromq.Poller(self.process))
 
     def socket_pair(self) -> tuple[socket.socket, socket.socket]:
         both_ends = cast(socket.socket, zeromq.SocketPair())

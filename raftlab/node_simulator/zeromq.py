@@ -19,6 +19,7 @@ POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a bu
 RECONNECT_S = (0.02, 0.1)  # delay between connection attempts
 
 _EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
+_NEEDS_RECHECK = attrgetter("needs_recheck")
 _INBOX = attrgetter("inbox")
 _MONITOR_EVENT = struct.Struct("=Hi")
 
@@ -66,6 +67,7 @@ class Pollable:
     def __init__(self) -> None:
         self.inbox: deque[Frame] = deque()
         self.poller: Poller | None = None
+        self.needs_recheck = False  # a real socket might not signal its next message (raft_zmq/transport/poller.py)
 
     def deliver(self, message: Message) -> None:
         for data in message:
@@ -80,24 +82,33 @@ class Poller:
 
     def __init__(self, process: Process) -> None:
         self._process = process
-        self._polled: dict[Pollable, object] = {}  # with what `poll` returns for each
+        self._polled: list[Pollable] = []
+        self._rechecked: set[Pollable] = set()
         self._wakeup: Wakeup | None = None
 
-    def register(self, polled: Pollable, _events: int = _POLLIN) -> None:
-        self._polled[polled] = polled.fileno() if isinstance(polled, SocketPair) else polled
+    def register(self, polled: Pollable) -> None:
+        self._polled.append(polled)
         polled.poller = self
+        self.recheck(polled)
 
     def unregister(self, polled: Pollable) -> None:
-        del self._polled[polled]
+        self._polled.remove(polled)
 
-    def poll(self, timeout_ms: float | None = None) -> list[tuple[object, int]]:
+    def recheck(self, polled: Pollable) -> None:
+        self._rechecked.add(polled)
+
+    def poll(self, timeout_ms: float | None = None) -> list[Pollable]:
+        for polled in self._rechecked:
+            polled.needs_recheck = False
+        self._rechecked.clear()
+        assert not any(map(_NEEDS_RECHECK, self._polled)), "a socket was used without Poller.recheck"
         if timeout_ms == 0 or any(map(_INBOX, self._polled)):
             self._process.sleep(POLL_S)
         else:
             self._wakeup = Wakeup()
             self._process.wait(self._wakeup, math.inf if timeout_ms is None else timeout_ms / 1000)
             self._wakeup = None
-        return [(result, _POLLIN) for polled, result in self._polled.items() if polled.inbox]
+        return list(filter(_INBOX, self._polled))
 
     def wake(self) -> None:
         if self._wakeup is not None:
@@ -115,9 +126,6 @@ class SocketPair(Pollable):
         if not self.inbox:
             raise BlockingIOError
         return self.inbox.popleft().buffer
-
-    def fileno(self) -> int:
-        return -1
 
     def setblocking(self, _blocks: bool) -> None:
         pass
@@ -140,16 +148,19 @@ class Socket(Pollable):
 
     def get(self, option: int) -> Any:
         if option == _EVENTS:
+            self.needs_recheck = bool(self.inbox)
             return _POLLIN if self.inbox else 0
         return self.options.get(option, 0)
 
     def recv(self, _flags: int = 0, copy: bool = True) -> Frame | bytes:
+        self.needs_recheck = bool(self.inbox)
         if not self.inbox:
             raise zmq.Again
         frame = self.inbox.popleft()
         return frame.buffer if copy else frame
 
     def recv_multipart(self, _flags: int = 0) -> Message:
+        self.needs_recheck = bool(self.inbox)
         if not self.inbox:
             raise zmq.Again
         frames = [self.inbox.popleft()]
@@ -158,6 +169,7 @@ class Socket(Pollable):
         return [frame.buffer for frame in frames]
 
     def send(self, data: bytes, flags: int = 0) -> None:
+        self.needs_recheck = True
         self._unfinished.append(data)
         if not flags & _SNDMORE:
             message, self._unfinished = self._unfinished, []

@@ -85,9 +85,10 @@ class SimulatedFakeNode(FakeNode):
 
     def _serve(self) -> None:
         poller = self.host.new_poller()
-        poller.register(self._socket, zmq.POLLIN)
+        poller.register(self._socket)
         while poller.poll():
             self._respond()
+            poller.recheck(self._socket)
 
 
 class LoopbackFakeNode(FakeNode):
