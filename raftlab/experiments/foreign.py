@@ -10,7 +10,7 @@ from typing import Any, ClassVar, Self
 import msgspec
 
 from raft_zmq.waiting import wait
-from raftlab.actions import STOPS
+from raftlab.actions import ENDS_PROCESS, STOPS
 from raftlab.checker.facts import Promises
 from raftlab.checker.gather import OUTPUT, PRIMARY_FILE, PROMISES_FILE, gather
 from raftlab.checker.words import counted
@@ -56,6 +56,7 @@ class ServerPlatform(LivePlatform):
         self.starts_nodes, self.is_raft = deployment.starts_nodes, deployment.is_raft
         self.time_factor, self.all_s = self._pace.time_factor, self._pace.all_s
         self.active = []
+        self._crashes: dict[str, int] = {}  # exit codes of nodes that crashed, and that a later step restarted
 
     def __enter__(self) -> Self:
         self._opened = ExitStack()  # outlives the clusters
@@ -86,6 +87,7 @@ class ServerPlatform(LivePlatform):
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start the server if necessary, and run the smoke test."""
         super().prepare(experiment, seed, folder)
+        self._crashes = {}
         self._cluster = cluster = self._provide_cluster(experiment)
         self._is_intact = not self.starts_nodes  # an error can abort the experiment at any time
         trial = begin(cluster, folder)
@@ -187,9 +189,18 @@ class ServerPlatform(LivePlatform):
             leader = self.leader()
             fault.nodes = tuple(sorted(fault.nodes, key=lambda name: name != leader))
             fault.links, fault.at_s = links(fault.step, fault.nodes, fault.nodes), self.now_s()
+        if self.starts_nodes and fault.step.action in (*ENDS_PROCESS, "failing_disk"):
+            self._note_crashes()
         super().begin(fault)
         if fault.step.until == "backlog":
             self._clients.start_bulk(self.limits.backlog_writes, fault.nodes)
+
+    def _note_crashes(self) -> None:
+        """Remember the nodes that have exited on their own. A node may do so if its disk fails."""
+        stopped = [one for one in self.active if one.step.action in ENDS_PROCESS]
+        failing = [one for one in self.faults if one.step.action == "failing_disk"]
+        excused = {name for fault in (*stopped, *failing) for name in fault.nodes}
+        self._crashes |= {name: code for name, code in self._processes.ended().items() if name not in excused}
 
     def history_since(self, offset_bytes: int) -> str:
         return self._clients.history_since(offset_bytes)
@@ -265,7 +276,7 @@ class ServerPlatform(LivePlatform):
             silent=[name for name in self._names if responded_s.get(name, 0.0) < self._asked_s],
             without_data=sorted(wiped_s),
             not_rejoined=[name for name, end_s in wiped_s.items() if responded_s.get(name, 0.0) < end_s],
-            exit_codes=self._processes.ended(),
+            exit_codes=self._crashes | self._processes.ended(),
         )
 
     def evidence(self) -> Evidence:
@@ -305,7 +316,7 @@ class ServerPlatform(LivePlatform):
         remarks = []
         for name in self._recovery.broken:
             lines = "".join(f"\n    {line}" for line in some_lines(self.folder / f"{name}{OUTPUT}"))
-            what = "crashed" if name in self._processes.ended() else "did not respond"
+            what = "crashed" if name in self._responses().exit_codes else "did not respond"
             remarks.append(f"{name} {what}. It printed:{lines}")
         return remarks
 

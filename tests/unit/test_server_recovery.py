@@ -128,6 +128,26 @@ def test_side_of_the_leader_must_be_known(tmp_path, target):
     assert fault.effect.state == "unknown"
 
 
+@pytest.mark.parametrize(
+    ("earlier", "is_active", "status"),
+    [
+        ("pause", False, "failed"),
+        ("kill", False, "failed"),
+        ("kill", True, "passed"),
+        ("failing_disk", False, "passed"),
+    ],
+)
+def test_crash_counts_even_if_a_later_step_restarts_the_node(tmp_path, earlier, is_active, status):
+    """In a long run, some step restarts every node sooner or later."""
+    platform = describe(tmp_path)
+    platform.faults = [Fault(Step(action=earlier, target="n3"), ("n3",))]
+    platform.active = platform.faults[:is_active]
+    platform._processes = SimpleNamespace(ended=lambda: {"n3": 2})
+    platform.injectors = [SimpleNamespace(actions={"restart"}, begin=lambda _: "")]
+    platform.begin(Fault(Step(action="restart", target="n3"), ("n3",)))
+    assert recovery(platform, "restart", NODES)[0] == status
+
+
 def test_cluster_is_replaced_after_an_error(tmp_path, monkeypatch):
     """Otherwise, all later experiments would meet the same broken nodes."""
     platform, started = describe(tmp_path), []
