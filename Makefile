@@ -35,6 +35,7 @@ WAIT_FOR_DOCKER ?= true
 CODE := raft_zmq raftlab client tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
 CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
+OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
 # The tests on kind mostly wait, so these run at the same time.
 BESIDE_KIND := test-lab
@@ -65,7 +66,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 # build/kind.yaml exists as long as the lab has a cluster.
 NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
 
-.PHONY: unusable help lab destroy publish quick test test-root test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
+.PHONY: unusable help lab destroy publish quick test test-slow test-root test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -83,7 +84,7 @@ quick: $(DEV) ## lint and run the fastest tests, within a minute
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	lint-imports
-	pytest -q -n 2 --dist worksteal -m "not slow" $(CORE_TESTS) $(QUICK_SIMULATIONS)
+	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
 test: $(DEV) ## run the checks and tests that this machine can run
 	@$(call TIMED,check)
@@ -117,12 +118,12 @@ test-code: $(DEV) ## run the unit, simulation and integration tests
 	coverage run -m pytest -n 2 --dist worksteal $(CORE_TESTS)
 	coverage combine --quiet
 	coverage report
-	pytest -n 3 --dist worksteal $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py)) tests/simulation
-	pytest -n 6 --dist worksteal tests/integration
+	pytest -n 3 --dist worksteal -m "not slow" $(OTHER_UNIT_TESTS) tests/simulation
+	pytest -n 6 --dist worksteal -m "not slow" tests/integration
 
 test-lab: $(DEV) tools ## test the chart, the playbooks and other machines
 	helm lint --strict chart
-	pytest -n 2 --dist worksteal -m "not kind" tests/machines tests/chart tests/ansible tests/infra
+	pytest -n 2 --dist worksteal -m "not kind and not slow" tests/machines tests/chart tests/ansible tests/infra
 
 test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	@if docker version >/dev/null 2>&1; then \
@@ -133,6 +134,9 @@ test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	else \
 	  echo 'test-kind: skipped, because Docker is not running (`docker version` fails)'; \
 	fi
+
+test-slow: $(DEV) tools ## run the long variants that `make test` leaves out
+	pytest -n 3 --dist worksteal -m "slow and not kind" --ignore tests/drills --ignore tests/servers
 
 test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (45 minutes)
 	pytest -m kind tests/infra tests/ansible tests/drills tests/servers
@@ -147,7 +151,7 @@ test-root: $(DEV) ## run the tests that need root, with sudo
 	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
 
 test-site: $(DEV) ## build the web page and test it in a browser
-	pytest tests/site
+	pytest -m "not slow" tests/site
 
 tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
 	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_tools_needed=true

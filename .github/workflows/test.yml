@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest]
-        target: [lab test-kind-more, test]
+        target: [lab test-kind-more, test, test-slow]
         include:
           - {system: macos-latest, target: lab LAB_PLATFORM=local}
     steps:

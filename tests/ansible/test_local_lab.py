@@ -35,7 +35,6 @@ def lab(tmp_path: Path) -> dict[str, str]:
     }
 
 
-@pytest.mark.slow
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
     assert started.returncode == 0, started.output

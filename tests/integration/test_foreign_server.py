@@ -9,6 +9,7 @@ import sys
 import time
 from pathlib import Path
 
+import pytest
 import yaml
 
 from tests.servers.foreign import MISTAKES, raftlab, run_experiment, write_server
@@ -114,6 +115,7 @@ def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     assert re.search("is lost|without a quorum", page.read_text())  # a loss is more serious, and comes first
 
 
+@pytest.mark.slow
 def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     """In another folder with another home, and only the zip file."""
     write_server(tmp_path, "acknowledges-alone")

@@ -96,6 +96,7 @@ def test_released_experiment_and_server_run(tmp_path):
         assert code == 0, output
 
 
+@pytest.mark.slow
 @pytest.mark.timeout(900)  # all lessons, with each server in a process of its own
 def test_released_marks_keep_their_corrections(tmp_path):
     files = extract("23e9ff46-files", tmp_path)

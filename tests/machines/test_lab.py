@@ -16,7 +16,7 @@ from tests.conftest import succeeds
 from tests.infra.named_tests import ROOT
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, PYTHONS, clone, installed_pythons, shell
 
-pytestmark = [pytest.mark.slow, pytest.mark.timeout(1200)]
+pytestmark = pytest.mark.timeout(1200)
 
 DEBIAN = "/usr/bin/python3"
 NOBODY = 65534

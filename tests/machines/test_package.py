@@ -12,6 +12,7 @@ import uv
 
 from tests.infra.named_tests import ROOT
 from tests.machines.conftest import installed_pythons
+from tests.sampling import slow
 
 README = (ROOT / "README.md").read_text()
 SECTIONS = ("For students", "For Python developers")
@@ -65,7 +66,7 @@ def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
 
 
 @pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
-@pytest.mark.parametrize("install", [install_newest_with_pip, install_oldest_with_uv])
+@pytest.mark.parametrize("install", [install_newest_with_pip, slow(install_oldest_with_uv)])
 def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], wheel: Path, tmp_path: Path) -> None:
     installed, folder, cluster = tmp_path / "installed", tmp_path / "empty", tmp_path / "cluster"
     install(wheel, installed)

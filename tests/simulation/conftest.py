@@ -1,8 +1,10 @@
 """Fixtures for tests of students' programs."""
 
+import sys
+
 import pytest
 
-from raftlab.learning.runtime import processes
+from raftlab.learning.runtime import endless, processes
 from tests.waiting import TIMEOUT_S
 
 
@@ -18,3 +20,11 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
             server._until_s -= TIMEOUT_S
 
     monkeypatch.setattr(processes.Server, "_read_output", read_late)
+
+
+@pytest.fixture(autouse=True)
+def no_leftover_time_limit():
+    """The page limits a student's class for the life of the interpreter, which would slow down all later tests."""
+    yield
+    if hasattr(sys, "monitoring") and sys.monitoring.get_tool(sys.monitoring.DEBUGGER_ID) == endless.TOOL:
+        sys.monitoring.set_events(sys.monitoring.DEBUGGER_ID, 0)

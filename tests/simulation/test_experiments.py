@@ -115,6 +115,7 @@ def own_raft_can_do(name):
 
 
 @pytest.mark.parametrize("name", [name for name in read.names() if own_raft_can_do(name)])
+@pytest.mark.slow
 def test_figure_2_alone_passes_with_known_exceptions(name):
     one = read.read(read.find(name))
     results = run(one, Simulator(raft=ROOT / "examples" / "my_raft.py"), 1, Path(), lambda line: None)

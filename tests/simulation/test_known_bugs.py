@@ -3,14 +3,21 @@
 import pytest
 
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
+from tests.sampling import slow
 
 LIVENESS_RULES = {15, 30, 32, 33, 34, 37}  # breaking them loses nothing: the cluster stands still
 NO_PROGRESS = "TooSlowError: "
-BY_NAME = pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+RARE = {  # the search takes many seeds
+    "an_empty_disk_founds_a_cluster",
+    "counts_votes_by_message",
+    "membership_outlives_its_entry",
+    "short_timeouts_on_slow_disks",
+    "snapshot_keeps_a_log_that_differs",
+}
 RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32, 33, 34, 36, 37, 38}
 
 
-@BY_NAME
+@pytest.mark.parametrize("bug", [slow(bug) if bug.name in RARE else bug for bug in BUGS], ids=lambda bug: bug.name)
 def test_an_injected_bug_is_caught(bug):
     seed, failure = find(bug)
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT

@@ -22,6 +22,7 @@ from raftlab.learning.lessons.grade import INCLUDED, LESSONS, SEEDS, run_lesson
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import PRINTED_LINES_MAX
+from tests.sampling import sample
 from tests.simulation.designs import DESIGNS, source
 from tests.simulation.mistakes import MISTAKES, SOLUTION, find, results_of
 
@@ -34,7 +35,7 @@ def test_example_passes(lesson):
 
 
 @pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
-@pytest.mark.parametrize("design", DESIGNS)
+@pytest.mark.parametrize("design", sample(DESIGNS))
 def test_other_designs_pass(design, lesson, tmp_path):
     file = tmp_path / "design.py"
     file.write_text(source(design))
@@ -76,6 +77,7 @@ def test_repeated_rejections_are_explained(tmp_path):
 
 
 @pytest.mark.timeout(1200)  # a minute of processor time
+@pytest.mark.slow
 def test_each_scenario_finds_a_mistake_that_no_other_finds(tmp_path, monkeypatch):
     """A single server, which tests one rule, is compared with the others of its kind; a cluster with all scenarios."""
     solution = load(SOLUTION)

@@ -203,6 +203,7 @@ def test_reworded_texts_still_exist():
     assert wording.hint(SAVES[1], "SaveVote") == wording.PERSIST
 
 
+@pytest.mark.slow
 def test_class_table_has_repositories_and_single_files(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     mit.write(Path("class/ana"), mit.before_2025())

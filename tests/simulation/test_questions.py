@@ -10,6 +10,7 @@ from raftlab.playground.run import Run
 from raftlab.playground.situations import IsCommitted, MayBeLost, Situation, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
+from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION
 
 # Ten correct Rafts: other times, and other ways to write a rule.
@@ -66,7 +67,7 @@ def end_of_log(run: Run, name: str) -> tuple[int, int]:
     return log.last_term, log.last_index
 
 
-@pytest.mark.parametrize("variant", VARIANTS)
+@pytest.mark.parametrize("variant", sample(VARIANTS, first=2))
 def test_answers_follow_from_the_rules(variant, tmp_path):
     file = tmp_path / f"{variant}.py"
     file.write_text(text_of(variant))

@@ -73,7 +73,7 @@ RANKS = (
 )
 SOURCES = {name: source for rank in RANKS for name, source in rank.items()}
 
-pytestmark = pytest.mark.timeout(900)  # the first test grades the whole class
+pytestmark = [pytest.mark.slow, pytest.mark.timeout(900)]  # the first test grades the whole class
 
 
 @cache

@@ -14,6 +14,7 @@ from raftlab.simulator.faults import KINDS
 from raftlab.simulator.plan import draw
 from raftlab.simulator.run import check_linearizable, run_plan
 from raftlab.simulator.trace import as_text
+from tests.sampling import sample
 
 SEEDS = range(1, 41)
 GROUP = 5  # seeds in one test
@@ -26,7 +27,7 @@ def groups() -> list[list[int]]:
     return [seeds[start : start + GROUP] for start in range(0, len(seeds), GROUP)]
 
 
-@pytest.mark.parametrize("seeds", groups(), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
+@pytest.mark.parametrize("seeds", sample(groups(), first=2), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 def test_random_faults_keep_every_invariant(seeds):
     for seed in seeds:
         result, world = run_plan(draw(seed))

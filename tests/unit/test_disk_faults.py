@@ -69,7 +69,7 @@ def each_write(path):
     os.write(opened(path, os.O_DSYNC), SYNCED)
 
 def one_write(path):
-    os.pwritev(opened(path), [SYNCED], 0, os.RWF_DSYNC)
+    os.pwritev(opened(path), [SYNCED], 0, 2)  # RWF_DSYNC, which some builds of Python lack
 
 def never(path):
     os.write(opened(path), LATER)
