@@ -55,7 +55,7 @@ class Anomalies:
 
     def _first_wrong_value(self, key: str) -> WrongValue | None:
         first_reads = {read.output: read for read in reversed([*self._reads(key)])}
-        return next(filter(None, map(self._wrong_value, first_reads.values())), None)
+        return next((wrong for read in first_reads.values() if (wrong := self._wrong_value(read))), None)
 
     def _besides_staleness(self, key: str) -> Finding | None:
         """Find a value that no order of the writes produces, or write responses that are consistent with no order."""

@@ -96,7 +96,7 @@ def _step_to_confirm(platform: Platform) -> Step | None:
         return None
     seen = Seen(platform.all_operations(), None)
     fault = unconfirmed(seen.operations, [as_observed(one, seen) for one in platform.faults], platform.node_ids())
-    return fault and replace(fault.step, at=UNSET)
+    return replace(fault.step, at=UNSET) if fault else None
 
 
 def _has_reached_the_rest(experiment: Experiment, platform: Platform) -> bool:
