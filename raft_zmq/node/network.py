@@ -4,6 +4,7 @@ import contextlib
 import socket
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from raft_zmq import events
 from raft_zmq.addresses.book import AddressBook
@@ -27,7 +28,13 @@ from raft_zmq.wire.node_messages import NodeMessage
 
 KEYS_INTERVAL_S = 1.0  # interval for reloading the keys
 
-Arrivals = tuple[bool, bool, bool]  # whether the peer port, the client port and the mailbox are readable
+
+class Arrivals(NamedTuple):
+    """Which sockets may be readable."""
+
+    peers: bool
+    clients: bool
+    mailbox: bool
 
 
 class Network:
@@ -81,7 +88,8 @@ class Network:
             opened.callback(self.peers.close)
             self._closers = opened.pop_all()
         self._forwarding = Forwarding(settings.node_id, self.to_peer, self._to_client)
-        for polled in (mailbox, self.peers.socket, self._clients.socket, *([self._zap.socket] if self._zap else [])):
+        self._poller.register(mailbox)
+        for polled in (self.peers.socket, self._clients.socket, *([self._zap.socket] if self._zap else [])):
             self._poller.register(polled)
 
     def wait(self, timeout_ms: int) -> Arrivals:
@@ -90,7 +98,7 @@ class Network:
         if self._zap is not None and self._zap.socket in readable:
             self._zap.handle()
             self._poller.recheck(self._zap.socket)
-        return self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable
+        return Arrivals(self.peers.socket in readable, self._clients.socket in readable, self._mailbox in readable)
 
     def from_peers(self) -> tuple[list[OtherDelivery], list[Batch]]:
         """Return the messages from other nodes, and the requests that they forwarded."""

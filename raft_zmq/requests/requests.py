@@ -229,7 +229,7 @@ class Requests:
 
     def reject_waiting(self, kind: str, message: str) -> None:
         """Reject the requests that have not reached the core."""
-        writes = self._writes.take(len(self._writes.waiting))
+        writes = self._writes.take(len(self._writes))
         for pending in (*writes, *self._reads.take_waiting(), *self._take_administration()):
             self._responses.reject(pending, kind, message)
 

@@ -37,6 +37,9 @@ class Writes:
         self.waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
 
+    def __len__(self) -> int:
+        return len(self.waiting)
+
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
         decoded = decode_client_command(command)

@@ -7,7 +7,7 @@ only the first message after its socket was found empty, and any use of the sock
 
 import select
 import socket as plain
-from typing import TypeAlias
+from typing import Any, TypeAlias
 
 import zmq
 
@@ -24,7 +24,7 @@ class Poller:
     def __init__(self) -> None:
         self._kernel = select.poll()
         self._by_descriptor: dict[int, Polled] = {}
-        self._unchecked: dict[Socket, int] = {}  # with the event to query
+        self._unchecked: dict[Any, int] = {}  # ZeroMQ sockets, with the event to query
 
     def register(self, socket: Polled) -> None:
         self._by_descriptor[socket.fileno()] = socket
