@@ -62,7 +62,7 @@ def _measure(name: str, plan: Plan) -> Result | None:
     result.seconds = round(time.monotonic() - start_s, 1)
     result.figures, result.doubts = measured.figures, measured.doubts
     if result.others_busy_before > OTHERS_BUSY_MAX:
-        result.doubts.append("other programs used much of the machine, so speeds are too low and times too long")
+        result.doubts.append("the machine was under background load, which lowers throughput and raises latency")
     if measured.etcd:
         result.versions["etcd"] = measured.etcd
     (FOLDER / f"{name}.json").write_bytes(msgspec.json.encode(measured.raw))

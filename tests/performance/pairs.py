@@ -28,7 +28,7 @@ def measure_cells(ours: Run, etcd: Run | None, rounds: int, seconds: float) -> l
             run = sides[side](load)
             if not run["ops"]:
                 raise RaftLabError(
-                    f"{side}: no {op} of {clients} clients ended in {seconds} s; the machine is too busy"
+                    f"{side}: no {op} by {clients} clients completed in {seconds} s; the machine is too busy"
                 )
             runs.setdefault((op, clients, side), []).append(run)
     return [

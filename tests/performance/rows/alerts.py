@@ -1,9 +1,8 @@
 """Alerts: seconds from a fault to its alert.
 
-Prometheus reads the metrics every 15 s and has the rules of the chart with their real times. Each kind of fault has a
-cluster of its own. Meanwhile, another cluster works for half an hour. Its nodes are upgraded from version 0.1.0, one
-after the other, and later restarted in the same way: an alert there is false. RaftBackupTooOld needs two days, so only
-the integration tests cause it.
+Prometheus scrapes every 15 s and evaluates the chart's rules with their real durations. Each kind of fault gets its own
+cluster. Meanwhile, a healthy cluster runs for half an hour, through a rolling upgrade from 0.1.0 and a rolling restart;
+any alert there is a false positive. RaftBackupTooOld takes two days to fire, so only the integration tests cover it.
 """
 
 import os
@@ -66,7 +65,7 @@ def measure(plan: Plan) -> Measured:
             what=f"{one.alert}: {one.fault}",
             value=one.fired_s,
             unit="s",
-            note=f"ended {one.ended_s:.0f} s after the repair",
+            note=f"resolved {one.ended_s:.0f} s after the repair",
         )
         for one in followed
     ]
@@ -81,7 +80,7 @@ def _nodes_fail(plan: Plan, folder: Path) -> Iterator[Followed]:
         yield from _follow(prometheus, missing, "a node fails", lambda: cluster.kill(one), lambda: cluster.start(one))
         both = (one, other)
         yield from _follow(
-            prometheus, ["RaftNoLeader"], "two fail", lambda: cluster.kill(*both), lambda: cluster.start(*both)
+            prometheus, ["RaftNoLeader"], "two nodes fail", lambda: cluster.kill(*both), lambda: cluster.start(*both)
         )
 
 
@@ -89,7 +88,7 @@ def _network_fails(plan: Plan, folder: Path) -> Iterator[Followed]:
     with _cluster(plan, folder) as (cluster, prometheus):
         name = cluster.followers()[0]
         cause = partial(cluster.raftctl, "fault", name, "partition", "--for=3600")
-        yield from _follow(prometheus, ["RaftNodeBehind"], "the network of a node fails", cause, cluster.heal)
+        yield from _follow(prometheus, ["RaftNodeBehind"], "a node is partitioned", cause, cluster.heal)
 
 
 def _disk_is_slow(plan: Plan, folder: Path) -> Iterator[Followed]:
@@ -107,7 +106,7 @@ def _leader_changes(plan: Plan, folder: Path) -> Iterator[Followed]:
             cluster.transfer(cluster.followers()[0])
 
     with _cluster(plan, folder) as (cluster, prometheus):
-        yield from _follow(prometheus, [alert], "the leader changes all the time", transfer, lambda: None)
+        yield from _follow(prometheus, [alert], "the leader keeps changing", transfer, lambda: None)
 
 
 def _disk_fills(plan: Plan, folder: Path) -> Iterator[Followed]:
@@ -115,7 +114,7 @@ def _disk_fills(plan: Plan, folder: Path) -> Iterator[Followed]:
     try:
         with _cluster(plan, folder, nodes=1) as (_, prometheus):
             fill = partial(disk.fill, leave_bytes=5 * MIB)
-            yield from _follow(prometheus, ["RaftDiskNearlyFull"], "8% are free", fill, disk.make_room)
+            yield from _follow(prometheus, ["RaftDiskNearlyFull"], "8% free", fill, disk.make_room)
     finally:
         disk.unmount()
 
@@ -134,7 +133,7 @@ def _memory_fills(plan: Plan, folder: Path) -> Iterator[Followed]:
             start = (sys.executable, "-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={cluster.directory}", "n1")
             subprocess.run(limit.command(*start), check=True, capture_output=True)
             repair = partial(limit.set, 512 * MIB)
-            yield from _follow(prometheus, ["RaftMemoryNearlyFull"], "67% are in use", fill, repair)
+            yield from _follow(prometheus, ["RaftMemoryNearlyFull"], "67% in use", fill, repair)
     finally:
         limit.remove()
 

@@ -1,7 +1,7 @@
-"""Backup of 1,000,000 keys, while clients work.
+"""Backup of 1,000,000 keys under load.
 
-Each value has 100 bytes. Eight clients read and write, first during the backup and then for the same time without one.
-Memory is that of the largest node.
+Values are 100 bytes. Eight clients read and write, first during the backup and then for the same duration without one.
+Memory is reported for the node that uses the most.
 """
 
 import statistics
@@ -49,9 +49,9 @@ def measure(plan: Plan) -> Measured:
     raw = {"times_s": times_s, "memory": memory, "with_backup_s": with_backup_s, "without_s": without_s}
     figures = [
         Figure(what=f"duration, median of {rounds}", value=statistics.median(times_s), unit="s"),
-        Figure(what="size of the file", value=size_bytes / 1e6, unit="MB"),
+        Figure(what="file size", value=size_bytes / 1e6, unit="MB"),
         Figure(
-            what="highest memory of a node", value=max(memory) / 1e6, unit="MB", note=f"{before / 1e6:.0f} MB before"
+            what="peak memory of one node", value=max(memory) / 1e6, unit="MB", note=f"{before / 1e6:.0f} MB before"
         ),
         Figure(what="longest time without an acknowledged write, no backup", value=max(without_s), unit="s"),
         Figure(

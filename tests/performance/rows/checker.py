@@ -1,9 +1,9 @@
-"""Checker: processor time to read and check a client history.
+"""Checker: CPU time to read and check a client history.
 
-16 clients put and get random keys, and one operation in 1,000 has no response. `raftlab verify` reads and checks the
-history, also after one read was changed to an old value. porcupine 1.3 does the same at the same time, in a Go program
-(`tests/performance/porcupine`). Each program is stopped after 60 s of processor time, which depends less on other
-programs than the time on a clock.
+Sixteen clients put and get random keys, and one operation in 1,000 has no response. `raftlab verify` checks the
+history, both as recorded and with one stale read injected. porcupine 1.3 checks the same histories concurrently
+(`tests/performance/porcupine`). Each checker is stopped after 60 s of CPU time, which is less sensitive to background
+load than wall-clock time.
 """
 
 import os
@@ -52,12 +52,12 @@ def measure(plan: Plan) -> Measured:
             assert ("FAILED" in ours.output) == (not is_correct), ours
             assert all(run.output.strip() in ("", str(is_correct).lower()) for run in theirs), theirs
             what = f"{operations:,} operations on {keys} {'key' if keys == 1 else 'keys'}"
-            what += "" if is_correct else ", one old value"
+            what += "" if is_correct else ", one stale read"
             notes = [f"porcupine {number(one.seconds)} s" if one.output else "porcupine: no result" for one in theirs]
             figures.append(Figure(what=what, value=ours.seconds, unit="s", at_most=LIMIT_S, note="".join(notes)))
             runs[what] = found
     memory = max(ours.megabytes for ours, *_ in runs.values())
-    figures.append(Figure(what="highest memory of `raftlab verify`", value=memory, unit="MB", at_most=MEMORY_MB))
+    figures.append(Figure(what="peak memory of `raftlab verify`", value=memory, unit="MB", at_most=MEMORY_MB))
     shutil.rmtree(folder)
     return Measured(figures=figures, raw=runs)
 

@@ -1,8 +1,8 @@
 """Comparison with etcd: separate clients, with one connection each.
 
-Three nodes of this project and three members of etcd run on the same disk, and are loaded in turns with values of 256
-bytes: ours by `client bench`, etcd by h2load, which needs less CPU time. Each client has one request at a time. The
-clients run on the same cores as the nodes. Each ratio is the median over three pairs of runs.
+Both clusters have three nodes and share a disk. Runs alternate between them, with 256-byte values: `client bench`
+drives ours, and h2load, which uses less CPU, drives etcd. Each client has one request in flight. The clients share the
+nodes' cores. Each ratio is the median over three pairs of runs.
 """
 
 from contextlib import ExitStack

@@ -1,7 +1,7 @@
-"""Slow disks: from the failure of the leader to the next leader.
+"""Slow disks: time from leader failure to a new leader.
 
-All three nodes have equally slow disks. The benchmark pauses the leader and measures the time until another node leads.
-The paused node continues before the next round. In the last two lines, the duration of a sync changes all the time.
+All three nodes have equally slow disks. The benchmark pauses the leader and measures the time until another node is
+elected. The paused node resumes before the next round. In the last two rows, sync latency varies randomly.
 """
 
 import statistics

@@ -1,8 +1,8 @@
 """Overload: four times as many clients as the leader accepts.
 
-`client bench` sends four times as many writes at once as `requests_max` allows. The setting is 1,500 here, so that
-one machine can overload the leader. Eight other clients measure how long the leader takes to respond `Busy`. A second
-run adds 50 ms to each sync of the leader.
+`client bench` sends four times as many concurrent writes as `requests_max` allows. The limit is lowered to 1,500 so
+that one machine can overload the leader. Eight other clients measure how long the leader takes to respond with `Busy`.
+A second run adds 50 ms to each of the leader's syncs.
 """
 
 import itertools
@@ -58,7 +58,7 @@ def measure(plan: Plan) -> Measured:
     figures = [
         _time_to_busy(f"{CLIENTS:,} clients", busy_ms, f"{len(busy_ms)} of {len(busy_ms) + len(done_ms)} probes"),
         Figure(what="requests sent ÷ accepted", value=(writes + busy) / writes),
-        Figure(what="additional memory of the leader", value=(resident_max - resident_before) / 1e6, unit="MB"),
+        Figure(what="leader memory growth", value=(resident_max - resident_before) / 1e6, unit="MB"),
         Figure(
             what="accepted writes/s",
             value=writes / elapsed_s,
@@ -73,7 +73,7 @@ def _time_to_busy(when: str, busy_ms: list[float], count: str) -> Figure:
     assert busy_ms, "the leader accepted all writes of the probes"
     ordered = sorted(busy_ms)
     return Figure(
-        what=f"p99 time to the response Busy, {when}",
+        what=f"p99 latency of Busy responses, {when}",
         value=percentile(ordered, 0.99),
         unit="ms",
         note=f"median {percentile(ordered, 0.5):.1f} ms, {count}",

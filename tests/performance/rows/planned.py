@@ -1,8 +1,7 @@
 """Planned actions: the longest time without an acknowledged write.
 
-Eight clients read and write while an administrator works. A stopped node receives SIGTERM, as when Kubernetes replaces
-its pod, and the next one stops when all nodes have caught up. The nodes run on one machine, so the start of a process
-takes CPU time from the others.
+Eight clients read and write during each action. Nodes are stopped with SIGTERM, as in Kubernetes, and each restart
+waits until all nodes have caught up. The nodes share one machine, so a starting node takes CPU time from the others.
 """
 
 from collections.abc import Callable
@@ -52,9 +51,9 @@ def _remove_nodes(cluster: Cluster) -> None:
 
 
 ACTIONS: dict[str, Callable[[Cluster], object]] = {
-    "transfer of the leadership": Cluster.transfer,
-    "restart of the leader": lambda cluster: _restart(cluster, cluster.leader()),
-    "restart of all nodes, one after the other": lambda cluster: _restart(cluster, *cluster.names),
-    "addition of two nodes": _add_nodes,
-    "removal of two nodes, the leader among them": _remove_nodes,
+    "leadership transfer": Cluster.transfer,
+    "leader restart": lambda cluster: _restart(cluster, cluster.leader()),
+    "rolling restart": lambda cluster: _restart(cluster, *cluster.names),
+    "adding two nodes": _add_nodes,
+    "removing two nodes, including the leader": _remove_nodes,
 }

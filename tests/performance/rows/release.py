@@ -1,8 +1,8 @@
 """Changes on Kubernetes: the longest time without an acknowledged write.
 
-Eight clients in a pod read and write while an administrator changes a release of the chart in the lab on kind, with
-kubectl and the playbooks. The drain evicts the leader's pod, which returns when the machine accepts pods again. The
-lost pod is also that of the leader: its process is killed, and its volume deleted. The checker reads the history.
+Eight clients in a pod read and write while kubectl and the playbooks change a Helm release on kind. The drain evicts
+the leader's pod, which returns once the machine is uncordoned. To simulate pod loss, the benchmark kills the leader and
+deletes its volume. The checker then verifies the history.
 """
 
 import itertools

@@ -1,8 +1,7 @@
 """Memory, restart and catch-up with 100,000 and 1,000,000 keys.
 
-Each value has 100 bytes. A follower is killed and started again, first with its data and no load. Then it starts with
-an empty disk while 64 clients write as fast as they can. Times are from the start of the process until it is ready, and
-in the second case also a voter again.
+Values are 100 bytes. A follower is killed and restarted twice: first with its data and no load, then with an empty disk
+while 64 clients write as fast as they can. Times run from process start until the node is a ready voter.
 """
 
 import time
@@ -39,10 +38,8 @@ def _restart(cluster: Cluster, label: str) -> list[Figure]:
     seconds, _ = _start(cluster, follower)
     peak_mb = _peak_bytes(cluster.pid(follower)) / 1e6
     return [
-        Figure(what=f"{label}: memory of a follower", value=running_mb, unit="MB"),
-        Figure(
-            what=f"{label}: highest memory of its restart", value=peak_mb, unit="MB", at_most=round(running_mb * 1.1)
-        ),
+        Figure(what=f"{label}: follower memory", value=running_mb, unit="MB"),
+        Figure(what=f"{label}: peak memory during restart", value=peak_mb, unit="MB", at_most=round(running_mb * 1.1)),
         Figure(what=f"{label}: restart", value=seconds, unit="s"),
     ]
 
@@ -60,10 +57,10 @@ def _catch_up(cluster: Cluster, label: str) -> list[Figure]:
         seconds, response_s = _start(cluster, follower)
         rate = (cluster.status(leader)["commit_index"] - before) / seconds
     installed = len(cluster.events(follower, "snapshot_installed"))
-    note = f"snapshots installed: {installed}; {rate:,.0f} writes per second meanwhile"
+    note = f"snapshots installed: {installed}; {rate:,.0f} writes/s during catch-up"
     return [
         Figure(what=f"{label}: catch-up from an empty disk", value=seconds, unit="s", note=note),
-        Figure(what=f"{label}: its slowest status response", value=response_s, unit="s", at_most=RESPONSE_S_MAX),
+        Figure(what=f"{label}: slowest status response", value=response_s, unit="s", at_most=RESPONSE_S_MAX),
     ]
 
 

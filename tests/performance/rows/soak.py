@@ -1,8 +1,8 @@
-"""Soak test: twenty minutes with failing leaders.
+"""Soak test: twenty minutes of leader failures.
 
-The benchmark kills the leader every 30 s and starts it again. 16 clients load the cluster, and 8 more clients record
-random operations on 20 keys. At the end, the checker reads all logs and the history. Memory is the sum of all three
-nodes. It grows until a node compacts its log, so the benchmark compares the highest values.
+The benchmark kills and restarts the leader every 30 s. Sixteen clients generate load, and eight more record random
+operations on 20 keys. At the end, the checker verifies all logs and the history. Memory is summed over the three nodes.
+It grows between log compactions, so the benchmark compares peaks.
 """
 
 import time
@@ -47,7 +47,7 @@ def _verdict_figures(verdict: Verdict, kills: int) -> list[Figure]:
     failed = [name for name, status in statuses.items() if status == "fail"]
     return [
         Figure(what="acknowledged writes lost", value=len(lost), at_most=0, note=f"{kills} kills"),
-        Figure(what="checks that failed", value=len(failed), at_most=0, note=", ".join(failed)),
+        Figure(what="failed checks", value=len(failed), at_most=0, note=", ".join(failed)),
     ]
 
 
@@ -73,7 +73,7 @@ def _growth(resident: list[int]) -> Figure:
     middle = len(resident) // 2
     first, second = max(resident[:middle]), max(resident[middle:])
     return Figure(
-        what="highest memory, second half ÷ first half",
+        what="peak memory, second half ÷ first half",
         value=second / first,
         at_most=GROWTH_MAX,
         note=f"{second / 1e6:.0f} MB and {first / 1e6:.0f} MB, all nodes together",

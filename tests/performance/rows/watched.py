@@ -1,8 +1,8 @@
-"""Watched disks: how much slower nodes are while the lab sees each sync.
+"""Watched disks: the overhead of intercepting each sync.
 
-Two clusters run as in the experiments `power-failure` and `leader-killed`. Only the first one has watched disks. The
-benchmark loads them in turns, with writes of 256 bytes. Each ratio is the median over all pairs of runs. The lab copies
-the end of the log instead of a sync, which can be faster than the real disk.
+One cluster runs with its syncs intercepted (watched), as in `power-failure`, and one without, as in `leader-killed`.
+Runs alternate between them, with 256-byte writes. Each ratio is the median over all pairs of runs. The lab replaces
+each sync with a copy of the log's tail, which can be faster than a real sync.
 """
 
 import shutil

@@ -1,7 +1,7 @@
-"""Watchers: what 1,000 of them cost the writers.
+"""Watchers: the effect of 1,000 watchers on write throughput.
 
-256 separate clients write values of 256 bytes, in turns without watchers and with 1,000 that have a connection each.
-Idle watchers watch keys that nobody writes. Each busy one watches one of the written keys, so a write reaches four
+256 separate clients write 256-byte values, alternately with no watchers and with 1,000, each on its own connection.
+Idle watchers watch keys that nobody writes. Each busy watcher watches one of the written keys, so a write reaches four
 watchers on average. The watchers run on the same cores as the nodes. Each ratio is the median over three rounds.
 """
 
