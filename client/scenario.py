@@ -96,7 +96,7 @@ class Scenario:
         yield ("read a key that does not exist", "no value", [(Invocation("get", self._key("missing")), None)])
         yield (
             "delete a key twice",
-            "the key exists only the first time, and has no value afterwards",
+            "only the first delete finds the key, and it has no value afterwards",
             [
                 (Invocation("delete", deleted), True),
                 (Invocation("get", deleted), None),
@@ -180,7 +180,7 @@ class Scenario:
             return
         before = self.client.status()
         title = f"kill the leader {before.node_id} while {plan.burst_clients} clients run"
-        with self.log.step(title, f"a leader in a term after {before.term}, and continued operations") as step:
+        with self.log.step(title, f"a leader in a term after {before.term}, and operations resume") as step:
             counts = self._run_clients_during(plan.kill_leader, before.node_id)
             after = self.client.status()
             step.check(

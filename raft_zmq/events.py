@@ -137,7 +137,7 @@ class PeerReincarnated(CoreEvent, frozen=True, kw_only=True):
     """A member returned with a new data directory. It cannot vote until the leader promotes it."""
 
     level = "warning"
-    words = "found {peer} with a new data directory"
+    words = "detected that {peer} has a new data directory"
     peer: str  # ID of the member
     recorded: str  # its incarnation in the configuration
     found: str  # its current incarnation
@@ -303,7 +303,7 @@ class DataDeleted(NodeEvent, frozen=True, kw_only=True):
 class DiskUsable(NodeEvent, frozen=True, kw_only=True):
     """The disk has space for the log again."""
 
-    words = "has disk space again"
+    words = "has free disk space again"
     free_bytes: int  # free space in the current log file
 
 

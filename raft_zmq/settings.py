@@ -51,7 +51,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     )
     bind_host: Annotated[str, Meta(min_length=1, description="address to listen on; * for all interfaces")] = "*"
     client_port: Annotated[Port, Meta(description="port for clients")] = 6000
-    peer_port: Annotated[Port, Meta(description="port for the other nodes")] = 6001
+    peer_port: Annotated[Port, Meta(description="port for connections from other nodes")] = 6001
     http_port: Annotated[Port, Meta(description="port for the cluster page, /livez, /readyz, /metrics and /status")] = (
         8080
     )

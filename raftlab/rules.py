@@ -296,7 +296,7 @@ ONE_CHANGE_AT_A_TIME = Rule(
     "One membership change at a time",
     "§6, thesis 4.1 and its erratum",
     "A leader changes the configuration only after the previous change is committed.",
-    failure="a leader began a membership change before the last one was committed",
+    failure="a leader began a membership change before the previous one was committed",
 )
 MAJORITIES_OVERLAP = Rule(
     "majorities_overlap",
@@ -334,7 +334,7 @@ SIMULATOR = Rule(
     "Simulator",
     "inputs",
     "The simulator checks the rules after every step of every node and stops at the first violation.",
-    failure="the simulator stopped at an error",
+    failure="the simulator stopped on an error",
 )
 EXPECTATION = Rule(
     "expectation",

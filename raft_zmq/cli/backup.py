@@ -110,7 +110,7 @@ def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     founder = _choose_founder(client, timeout_s)
     _wait_until_accepted(client, founder, timeout_s)
     size_bytes = _send(client, founder, content)
-    click.echo("The first node has the data. Waiting for the other nodes to join …")
+    click.echo("The data is restored on the first node. Waiting for the other nodes to join …")
     leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S + size_bytes / JOIN_BYTES_PER_S)
     if leader is None:
         raise NotDoneError(

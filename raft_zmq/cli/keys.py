@@ -56,7 +56,7 @@ def generate(folder: Path, clients: tuple[tuple[str, Role], ...]) -> None:
     """
     roles = dict(clients)
     if len(roles) < len(clients):
-        raise click.BadParameter("expected each name once.", param_hint="--client")
+        raise click.BadParameter("each client name may appear only once.", param_hint="--client")
     names = key_folder.generate(folder, roles)
     click.echo(f"Wrote the keys directory {folder}. Copy it to every node and set keys_dir to it.")
     if kept := [name for name in names if name not in roles]:

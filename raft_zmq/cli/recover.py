@@ -71,7 +71,7 @@ def _explain(nodes: list[Surveyed], chosen: NodeStatus) -> None:
     if silent := [name for name in others if name not in running]:
         click.echo(f"No response: {', '.join(silent)}. If any of them still has its disk, start that node instead.")
     if older := [name for name in others if name in with_data]:
-        click.echo(f"Older data: {', '.join(older)}. Afterwards, give each of these nodes an empty disk.")
+        click.echo(f"Older data: {', '.join(older)}. Afterwards, restart each of them with an empty data directory.")
     last = f"entry {chosen.last_log_index} from term {chosen.last_log_term}"
     click.echo(
         f"Newest data: {chosen.node_id}, up to {last}. Later writes will be lost, even if they were acknowledged."

@@ -83,7 +83,7 @@ def _check_transaction(transaction: commands.Transact) -> None:
         size_bytes += check_key(key) + (0 if value is None else size_of("value", value, VALUE_BYTES_MAX))
     _check_total("transaction", size_bytes)
     if len({bytes(key) for key, _ in transaction.writes}) < len(transaction.writes):
-        raise RejectedError("invalid", "put and delete: expected each key once, found a duplicate")
+        raise RejectedError("invalid", "put and delete: expected unique keys, found a duplicate")
 
 
 def _check_count(name: str, count: int) -> None:

@@ -302,7 +302,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def find_leader(self, *, timeout_s: float | None = None) -> str:
         """Return the leader's address, after confirming its leadership with a read."""
         leader = self._call(partial(wire.Read, query=_encode(commands.Get(b"leader?"))), timeout_s).leader
-        assert leader is not None, "the read has a response, so it went to a leader"
+        assert leader is not None, "the read returned a response, so it must have reached a leader"
         return leader.address
 
     def change_members(

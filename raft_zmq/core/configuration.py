@@ -85,11 +85,11 @@ def _reason_to_reject(state: State, change: ChangeMembership) -> tuple[str, str]
         return "change_in_progress", "another membership change is in progress; try again later"
     ids = [member.node_id for member in (*change.voters, *change.learners)]
     if not change.voters or len(set(ids)) != len(ids):
-        return "invalid", "expected at least one voter, and each server only once; check the names"
+        return "invalid", "expected at least one voter and no duplicate servers; check the names"
     for member in change.voters:
         known = any(member.node_id == voter.node_id for voter in state.membership.voters)
         if not known and not caught_up(state, member.node_id):
-            return "not_ready", f"{member.node_id} is not a learner that has caught up; add it first, or wait"
+            return "not_ready", f"{member.node_id} is not a caught-up learner; add it first, or wait for it to catch up"
     silent = _not_responding(state, change.voters)
     if _lacks_majority(change.voters, silent):
         names = ", ".join(silent)

@@ -115,7 +115,7 @@ class Backups(msgspec.Struct, eq=False):
         try:
             self.storage.backup_receiver.add(request.offset, request.data, backup.accept if request.last else None)
         except PeerError:
-            self.responses.reject(pending, "not_ready", "another restore has started, or a part is missing")
+            self.responses.reject(pending, "not_ready", "another restore has started, or a chunk is missing")
         except StorageError as error:
             self.responses.reject(pending, "invalid", str(error))
         else:

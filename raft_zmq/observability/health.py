@@ -92,7 +92,7 @@ def _second_cluster(newest: NodeStatus, others: list[str]) -> Iterator[str]:
         yield (
             f"Two clusters: {', '.join(others)} and {newest.node_id} belong to different clusters with different "
             "data. Stop writing, and keep a copy of all data directories. Then decide which cluster to keep, and "
-            "give the nodes of the other cluster empty directories."
+            "restart the other cluster's nodes with empty data directories."
         )
 
 
@@ -158,7 +158,8 @@ def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:
         if status.memory == "full" and status.role == "follower" and status.behind and not status.ready:
             yield (
                 f"{status.node_id}: not enough memory for the data ({used} of {limit} MiB in use), so the node "
-                "receives no new entries. Raise its memory limit, or delete keys and then give it an empty disk."
+                "receives no new entries. Raise its memory limit, or delete keys and then restart it with an empty "
+                "data directory."
             )
         elif status.memory == "full":
             yield (

@@ -98,7 +98,7 @@ class Metrics(Collector):
         for name, histogram, text in (
             ("raft_sync_seconds", self._measures.sync_s, "Duration of log syncs"),
             ("raft_commit_seconds", self._measures.commit_s, "Time from a write's arrival to its commit"),
-            ("raft_turn_seconds", self._measures.turn_s, "Duration of event loop turns"),
+            ("raft_turn_seconds", self._measures.turn_s, "Duration of event loop iterations"),
         ):
             yield HistogramMetricFamily(name, text, buckets=histogram.buckets(), sum_value=histogram.sum_s)
 

@@ -24,12 +24,14 @@ def core_input(
         case wire.ChangeMembers() as change:
             unknown = [name for name in (*change.promote, *change.remove) if membership.member(name) is None]
             if unknown:
-                raise SettingsError(f"expected member names, found {', '.join(unknown)}; see `raftctl members list`")
+                raise SettingsError(
+                    f"expected the names of existing members, found {', '.join(unknown)}; see `raftctl members list`"
+                )
             if present := [member.node_id for member in change.add if membership.member(member.node_id)]:
                 raise SettingsError(
-                    f"{', '.join(present)}: expected new nodes, found members. `raftctl members list` shows their "
-                    "addresses. To move a member, start it at its new address, with settings that list a running "
-                    "node. The other nodes then pick up the new address"
+                    f"{', '.join(present)}: expected new nodes, found existing members. `raftctl members list` shows "
+                    "their addresses. To move a member, start it at its new address, with settings that list a "
+                    "running node. The other nodes then pick up the new address"
                 )
             return ChangeMembership(ticket, *_wanted(membership, change))
     raise AssertionError(f"not an admin request: {request}")

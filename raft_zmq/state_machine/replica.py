@@ -188,7 +188,9 @@ class Replica:
             while len(later) < header.later_entries:
                 later += msgspec.msgpack.decode(next(remaining, b""), type=list[Entry])
             if any(entry.index != index for index, entry in enumerate(later, start=header.last_applied + 1)):
-                raise StorageError("The entries in the snapshot do not continue from its state. Use another snapshot.")
+                raise StorageError(
+                    "The entries in the snapshot are not contiguous with its state. Use another snapshot."
+                )
         except (*UNREADABLE, RecursionError) as error:
             raise StorageError(
                 f"Cannot read the snapshot's header and sessions: {error}. Use the version of raft-zmq that wrote it."

@@ -55,7 +55,7 @@ def explained_damage(path: Path, name: str = "", disk: Disk = REAL_DISK) -> Iter
 def _explain(head: bytes, file: str, error: CorruptionError) -> str:
     """Describe what the file is, and what to do next."""
     if not head:
-        return f"is empty, because the command that should have written it failed. {_ANOTHER}"
+        return f"is empty, because the backup command failed. {_ANOTHER}"
     for magic, unpack in UNPACK.items():
         if head.startswith(magic):
             return f"is compressed. Decompress it first: `{unpack} {file} > {_output_for(file, 'unpacked')}`."

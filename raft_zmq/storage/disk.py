@@ -175,7 +175,7 @@ def storage_error(path: Path, error: OSError) -> StorageError:
         return DiskFullError(f"Cannot use {path}: it does not exist. Its directory was deleted or moved.")
     if error.errno in (errno.EMFILE, errno.ENFILE):
         return DiskFullError(
-            f"Cannot open {path}: {error.strerror}. Each connection uses a file descriptor. Close some clients, or "
-            "raise the limit (ulimit -n)."
+            f"Cannot open {path}: {error.strerror}. Each connection uses a file descriptor. Disconnect some clients, "
+            "or raise the limit (ulimit -n)."
         )
     return StorageError(f"Cannot read or write {path}: {error}. Check the disk.")

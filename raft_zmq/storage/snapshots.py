@@ -202,7 +202,7 @@ class Receiver:
             self.abort()
             self._file = TemporaryFile(self._path, self._disk)
         if self._file is None or self._file.total_bytes != offset:
-            raise PeerError(f"snapshot: found a chunk at {offset} without the ones before it")
+            raise PeerError(f"snapshot: received the chunk at offset {offset} before the preceding chunks")
         try:
             self._file.append(data)
             if install:

@@ -207,9 +207,11 @@ def check_complete(directory: Path, identity: Identity | None, replay: Replay, s
     """Raise CorruptionError if the identity, the log, or the entries between snapshot and log are missing."""
     first_log_file = replay.segments[0].path if replay.segments else segment_path(directory, 1)
     if identity is None and (replay.next_sequence > 2 or snapshot_index):  # record 1 may be there after a crash
-        raise CorruptionError(directory / IDENTITY_FILE, 0, "the file is missing, though the log or a snapshot exists")
+        raise CorruptionError(
+            directory / IDENTITY_FILE, 0, "the file is missing, although the log or a snapshot exists"
+        )
     if identity is not None and not replay.segments:
-        raise CorruptionError(first_log_file, 0, "the log is missing, though the identity exists")
+        raise CorruptionError(first_log_file, 0, "the log is missing, although the identity file exists")
     if replay.start_index > snapshot_index:
         raise CorruptionError(
             first_log_file,

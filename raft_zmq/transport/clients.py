@@ -124,7 +124,7 @@ class ClientPort:
                 return "bad_header", ""
             if header.version != PROTOCOL_VERSION:
                 found = f"protocol version: expected {PROTOCOL_VERSION}, found {header.version}."
-                return "protocol_version", f"{found} Update the older program."
+                return "protocol_version", f"{found} Upgrade the older of the client and the node."
             if header.cluster_id != self._cluster_id:
                 found = f"cluster_id: expected {self._cluster_id!r}, found {header.cluster_id!r}."
                 return "cluster_id", f"{found} Correct the client's settings."

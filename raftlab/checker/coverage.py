@@ -35,10 +35,10 @@ def unread_leaders(run: Run) -> list[str]:
     """Describe any elections after the last read, since they could have lost a write unnoticed."""
     reads = [one.call for one in run.histories.operations if one.op == "get" and one.result == "ok"]
     last_read, end = to_utc(run)(max(reads)) if reads else "", _end(run)
-    last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients read nothing"
+    last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients performed no reads"
     return [
-        f"{line.node} became the leader of term {line.term} at {clock(line.ts)}, but {last}. Run a workload across the "
-        "election to see whether writes were lost."
+        f"{line.node} became the leader of term {line.term} at {clock(line.ts)}, but {last}. Keep a workload running "
+        "through the election to see whether writes were lost."
         for line in elections(run)
         if last_read < line.ts and not (end and end <= line.ts)
     ]

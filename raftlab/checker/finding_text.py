@@ -171,7 +171,7 @@ def _read(read: Operation) -> str:
 def _contradiction(finding: f.NotLinearizable) -> Text:
     action, key = capitalized(describe(finding.operation)), finding.operation.key
     if finding.value is UNSET:
-        return Text("{0}, which fits no order of the operations on key {1}.", action, key)
+        return Text("{0}, which is inconsistent with every ordering of the operations on key {1}.", action, key)
     if finding.value is None:
         return Text("{0}, but key {1} did not exist.", action, key)
     return Text("{0}, but key {1} had the value {2}.", action, key, short(finding.value))
@@ -196,7 +196,7 @@ def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
             return tuple(f"{finding.node}: {line}" for line in finding.output)
         case f.NotLinearizable(operation, involved, value):
             moment = f"{operation.name} ({_times(operation, to_utc)})"
-            fitting = f"All responses before {moment} fit an order that ends with this value."
+            fitting = f"All responses before {moment} are consistent with an ordering that ends with this value."
             reason = f"{moment} contradicts earlier responses." if value is UNSET else fitting
             return reason, *_lines(involved, to_utc)
     return _lines(_operations(finding), to_utc)

@@ -50,5 +50,5 @@ def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> H
         return Histories(error=str(error))
     gap = ""
     if isinstance(first := operations[0].id, int) and first > 1:
-        gap = f"The history begins with a client's operation {first}: older lines are missing."
+        gap = f"A client's first recorded operation is number {first}: older lines are missing."
     return Histories(operations, gap, initial_value=initial_value)

@@ -90,7 +90,7 @@ def explain(verdict: Verdict, console: Console) -> None:
         console.print()
     if verdict.smallest_faults is not None:
         faults = ", ".join(verdict.smallest_faults) or "none (it fails without faults)"
-        print_wrapped(console, f"Smallest set of faults that causes it: {faults}")
+        print_wrapped(console, f"Smallest failing set of faults: {faults}")
 
 
 def show_violation(violation: Violation, begin: str, console: Console, zero: str = "") -> None:

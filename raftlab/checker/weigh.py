@@ -24,8 +24,8 @@ PROVEN_MIN = 5  # responses that establish the usual form
 FORMS_SHARE_MAX = 0.25  # if equivalent responses vary more than this, a new form means nothing
 
 ASK = {
-    "done": "counts as success, but no read returns the write",
-    "not done": "counts as a definite failure, but reads return the write",
+    "done": "counts as success, but no read returns the written value",
+    "not done": "counts as a definite failure, but reads return the written value",
     "missing": "counts as a missing key, although the key had been written",
 }
 
@@ -129,7 +129,7 @@ class AmbiguousResponses:
         usual = self._of_done if meaning == "done" else self._of_missing
         others = [other for other in self._operations if other.op == one.op and _form(other) in usual]
         compared = (
-            f" Other responses with this meaning: `{shortened(others[0].answer)}`."
+            f" For comparison, another response with this meaning is `{shortened(others[0].answer)}`."
             if meaning != "not done" and others
             else ""
         )

@@ -142,7 +142,7 @@ def _problems(chosen: Drill[Situation], situation: Situation) -> list[str]:
 def _because(chosen: Drill[Situation], lost: int) -> str:
     if not lost:
         return ""
-    return ": those made after the backup" if chosen.may_lose else ". A different repair would have kept them"
+    return ": those made after the backup" if chosen.may_lose else ". A different repair would have preserved them"
 
 
 def _fill(text: str, situation: Situation) -> str:

@@ -186,7 +186,7 @@ class KubernetesSituation(Situation):
                 if any(node.status and node.status.disk == "full" for node in self.survey()):
                     return
                 client.put(b"picture", bytes(VALUE_BYTES))
-        raise RaftLabError(f"{name} has not noticed its full disk. Start the drill again.")
+        raise RaftLabError(f"{name} has not detected that its disk is full. Start the drill again.")
 
     def fill_the_memory(self) -> None:
         """Lower the limit, and write until the nodes accept no more."""

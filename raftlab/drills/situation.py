@@ -153,7 +153,9 @@ class Situation:
     def wait_for_orders(self, earlier: int = 0) -> None:
         """Wait until the customer has written something after the earlier orders. Raises RaftLabError."""
         if not wait(lambda: len(self.orders()) >= earlier + FIRST_ORDERS, ORDERS_S, POLL_S):
-            raise RaftLabError(f"The customer made too few writes in {ORDERS_S:g} s. Close other programs and retry.")
+            raise RaftLabError(
+                f"The customer completed too few writes in {ORDERS_S:g} s. Close other programs and retry."
+            )
 
     # -- checks common to all drills -----------------------------------------------------------------------------------
 

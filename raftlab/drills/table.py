@@ -120,8 +120,8 @@ DRILLS: tuple[Drill[Any], ...] = (
         title="A disk is slow",
         sees="Alert RaftSlowDisk: A sync on {node} takes 300ms. Each write waits for one.",
         ways={
-            "local": "Look for other programs that use the disk: `ps ax | grep export`. Stop it with `kill`.",
-            "kubernetes": "Look for other programs that use the disk: kubectl delete pod nightly-export -n {namespace}",
+            "local": "Find the program that is using the disk with `ps ax | grep export`, and stop it with `kill`.",
+            "kubernetes": "Stop the program that is using the disk: kubectl delete pod nightly-export -n {namespace}",
         },
         prepare=lambda situation: situation.slow_the_disk(situation.follower()),
         check=_export_has_ended,
@@ -129,7 +129,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[Situation](
         name="lost-disk",
         title="A disk has failed",
-        sees=f'{VOTER_MISSING}\nThe data center writes: "A disk is broken. We threw it away."',
+        sees=f'{VOTER_MISSING}\nThe data center writes: "A disk failed, so we disposed of it."',
         ways={
             "local": f"{START}: with an empty disk, the node catches up from its peers.",
             "kubernetes": NEW_DISK,
@@ -163,7 +163,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[Situation](
         name="leaked-key",
         title="A key has leaked",
-        sees='Someone writes: "I found {dir}/shop.yaml on a public page. You should know."',
+        sees='Someone writes: "I found {dir}/shop.yaml on a public page. Thought you should know."',
         ways={
             "local": "In {dir}/keys/clients.yaml, give shop the role none. The nodes reload it within a second.",
             "kubernetes": f"{UPGRADE} --set auth.clients.shop.role=none. The nodes apply it within two minutes.",
@@ -189,7 +189,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[Situation](
         name="new-leader",
         title="The leader has changed",
-        sees='A colleague writes: "Yesterday another node was the leader! Should we restart something?"',
+        sees='A colleague writes: "A different node was the leader yesterday! Should we restart something?"',
         ways=dict.fromkeys(
             ("local", "kubernetes"),
             "Do nothing. `raftctl status` shows a healthy cluster, and any node may be the leader.",

@@ -34,7 +34,7 @@ LEFT_OUT = "environment variables, hidden files, private keys, or the path of yo
 
 TITLES = {  # by failure, most serious first
     **{str(finding.__struct_config__.tag): described.title for finding, described in KINDS.items()},
-    "write_gap_below": "No write is acknowledged for a long time",
+    "write_gap_below": "Writes are unavailable for an extended period",
 }
 SCRIPT = """#!/bin/sh
 # Reproduces the failure on this machine. Requires Python 3.11 or newer and the programs used in {server}.
@@ -104,7 +104,7 @@ def how_often(experiment: Experiment, outcomes: Sequence[Outcome]) -> str:
     """Describe how often each failure occurred, and after which faults. Inconclusive runs do not count."""
     faults = in_words(experiment.steps)
     after = f"after {listed(faults)}" if faults else "without a fault"
-    seen = f"Seen with {experiment.nodes} nodes on one machine, {after}"
+    seen = f"Observed with {experiment.nodes} nodes on one machine, {after}"
     found = [one.failed for one in outcomes if one.failed is not None]
     counts = Counter(failure for failed in found for failure in failed)
     if not counts:
@@ -135,7 +135,7 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
         f"Server: {copied.version or 'unknown version'}",
         f"Lab: raftlab {version.build('raftlab')}, Python {platform.python_version()}, {system}",
         f"Machine: {os.cpu_count()} CPUs, load average {os.getloadavg()[1]:.1f}",
-        *(f"Lab in this run: {one.detail}" for one in files.expectations if one.expectation == LAB),
+        *(f"Test harness during this run: {one.detail}" for one in files.expectations if one.expectation == LAB),
         *(_without_paths(command, folder) for command in copied.commands),
     ]
     parts = paragraphs(

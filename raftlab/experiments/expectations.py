@@ -221,7 +221,9 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
 
 def _same_leader(observed: Observed, expected: bool) -> Finding:
     changes = [one for one in observed.evidence.elections if one.at_s >= observed.began_s]
-    detail = f"{changes[0].node_id} became leader of term {changes[0].term}" if changes else "no election was won"
+    detail = (
+        f"{changes[0].node_id} became leader of term {changes[0].term}" if changes else "no candidate won an election"
+    )
     return _status((not changes) == expected), detail
 
 

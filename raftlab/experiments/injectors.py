@@ -121,7 +121,7 @@ def effect_of(losses: Mapping[str, Loss]) -> Effect:
     if killed := {name: loss.problem for name, loss in losses.items() if loss.problem}:
         were = "was" if len(killed) == 1 else "were"
         reason = next(iter(killed.values()))
-        return Effect("skipped", f"{listed(killed)} kept unsynced data, and {were} only killed: {reason}")
+        return Effect("skipped", f"{listed(killed)} {were} killed without losing unsynced data: {reason}")
     return power_lost(losses, {name: _in_words(loss.files) for name, loss in losses.items() if loss.files})
 
 

@@ -52,7 +52,9 @@ def check_majority(
     if not alone:
         return Outcome("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
-        return Outcome("passed", f"only {counted(len(alone), 'write')} without a quorum: too few to prove a violation")
+        return Outcome(
+            "passed", f"only {counted(len(alone), 'write')} acknowledged without a quorum: too few to prove a violation"
+        )
     what = (
         f"{listed(_acknowledged_by(alone))} acknowledged {counted(len(alone), 'write')} without a majority of the nodes"
     )

@@ -75,7 +75,10 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
     warm_up = [*seen.acknowledged(end_s=began_s)]
     if len(warm_up) < seen.limits.warm_up_writes:
         fix = " If the server is slow, increase `start_timeout_s` in server.yaml." * is_foreign
-        yield "warm_up", f"only {len(warm_up)} of {seen.limits.warm_up_writes} writes before the first step.{fix}"
+        yield (
+            "warm_up",
+            f"only {len(warm_up)} of {seen.limits.warm_up_writes} writes succeeded before the first step.{fix}",
+        )
     if not forwards and len(several := primaries(seen, ended_s)) > 1:
         fix = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
         yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"

@@ -80,7 +80,7 @@ def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bo
         return result
     detail = f"{listed(primaries)} still acknowledged writes after the last fault"
     if not have_diverged:
-        return Recovery("inconclusive", f"{detail}, although only one node did before it")
+        return Recovery("inconclusive", f"{detail}, although only one node did so before the fault")
     return Recovery("failed", f"{detail} (split brain)", (SplitBrain(tuple(primaries), int(at_s * 1e9)),))
 
 

@@ -63,7 +63,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     inject(experiment.steps, began_s)
     if step := _step_to_confirm(platform):
         say(
-            f"{platform.now_s() - began_s:5.1f} s  writes without a majority: the other nodes "
+            f"{platform.now_s() - began_s:5.1f} s  writes succeeded without a majority: the other nodes "
             f"may not be voters yet. Repeating the step in {platform.limits.warm_up_s:g} s; `ready` avoids this wait."
         )
         platform.wait_until(platform.now_s() + platform.limits.warm_up_s)
@@ -78,7 +78,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     platform.record(observed)
     results = check(experiment, observed, platform.time_factor)
     if not is_healthy:
-        results.append(Result("healthy_again", "inconclusive", f"not within {HEALTHY_S:g} s after the last step"))
+        results.append(Result("healthy_again", "inconclusive", f"not healthy within {HEALTHY_S:g} s of the last step"))
     return results
 
 

@@ -81,7 +81,7 @@ class Runner:
     def _left_out(self, one: Experiment) -> Row | None:
         """The result row if the experiment must be skipped."""
         if self._is_broken:
-            return Row(one.name, NOT_RUN, "The server fails without any fault.")
+            return Row(one.name, NOT_RUN, "The server fails even when no faults are injected.")
         if self.rows and time.monotonic() + length_s(one.steps) + RESERVE * self._overhead_s > self._until_s:
             return Row(one.name, NOT_RUN, "Out of time. Increase --time-limit.")
         why = next(filter(None, map(self._platform.forbids, one.steps)), "")  # may result from an earlier experiment
@@ -133,7 +133,7 @@ class Runner:
         console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
         console.print(f"Report: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
-            console.print(f"For a bug report: raftlab experiment bug-report {folder}")
+            console.print(f"To write a bug report: raftlab experiment bug-report {folder}")
         console.print()
         text = evidence(files, found.violations) if is_of_server else ""
         findings = [violation.finding for violation in found.violations if violation.finding]

@@ -71,9 +71,9 @@ class RunningDatabase(Deployment):
         if self._damage:
             return self._damage
         if step.action == "partition" and (step.target in SHAPES or step.direction != "both"):
-            return "Pods can only be isolated completely."
+            return "Pods can only be fully isolated; partial partitions are not supported."
         if step.action == "partition" and not self.is_raft and step.target in ("all", "majority"):
-            return "A primary does not need a majority."
+            return "A primary-replica database does not need a quorum."
         if step.target == "minority" and 0 < self.nodes < 3:
             return "A minority requires at least three pods."
         if step.action == "kill" and step.target == "majority":

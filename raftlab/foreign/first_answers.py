@@ -71,7 +71,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         return [
             f"{listed(self._done)} acknowledged a write",
             f"{listed(self._readers)} returned all values",
-            *(f"{listed(nodes)} deferred to another node: {said}" for said, nodes in _by_answer(left)),
+            *(f"{listed(nodes)} referred the client to another node: {said}" for said, nodes in _by_answer(left)),
         ]
 
     def notes(self) -> list[str]:
@@ -138,9 +138,9 @@ class FirstAnswers(msgspec.Struct, dict=True):
                 WRONG_S,
             )
         return Problem(
-            f"Reads return no value: {writer} acknowledged the write of {expected!r}, but {self._readers[0]} then "
-            f"found nothing: `{_said(found[0])}`. The lab needs values to detect lost writes. Correct `get` in "
-            "server.yaml or in the client program.",
+            f"Reads return no value: {writer} acknowledged a write of {expected!r}, but a subsequent read from "
+            f"{self._readers[0]} returned nothing: `{_said(found[0])}`. The lab cannot detect lost writes unless "
+            "reads return values. Fix `get` in server.yaml or in the client program.",
             WRONG_S,
         )
 
@@ -214,7 +214,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
 
     def _not_executed(self, what: str, answers: Answers) -> Problem:
         refused = [self.addresses[node] for node, answer in answers.items() if answer.text == REFUSED]
-        must = f" The nodes must accept clients at {listed(refused)}." if refused else ""
+        must = f" The nodes must accept client connections at {listed(refused)}." if refused else ""
         return Problem(f"{what} {_listed_answers(answers)}{must}", is_refused=bool(refused))
 
 

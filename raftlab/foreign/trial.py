@@ -186,7 +186,7 @@ class Trial:
     def _not_ready(self) -> Problem | None:
         for name in self._names if self._cluster.behavior.ready else ():
             if why := self._cluster.clients.check("ready", name):
-                return Problem(f"{name} does not pass `ready`: {shortened(why)}.")
+                return Problem(f"{name} fails the `ready` check: {shortened(why)}.")
         return None
 
     def _try_leader(self) -> Problem | None:

@@ -151,7 +151,7 @@ class SimulatedCluster:
         nodes = [self[name] for name in names]
         for node in nodes:
             node.start()
-        self.run_until(lambda: all(node.node or node.error for node in nodes), f"the start of {', '.join(names)}")
+        self.run_until(lambda: all(node.node or node.error for node in nodes), f"{', '.join(names)} to start")
 
     def kill(self, *names: str) -> None:
         for name in names:
@@ -292,7 +292,7 @@ class SimulatedCluster:
             applied = {statuses[name].last_applied if name in statuses else -1 for name in names}
             return leader is not None and applied == {leader.last_log_index}
 
-        self.run_until(are_equal, f"equal states of {', '.join(names)}", within_s)
+        self.run_until(are_equal, f"{', '.join(names)} to reach the same state", within_s)
 
     def check(self, *names: str) -> None:
         """Stop the workloads and check their results. These nodes (default: all) must reach the same state."""

@@ -83,7 +83,7 @@ def _show_counts(counts: Counter[str]) -> list[str]:
 
 def _explain(result: Result, shows_events: bool) -> None:
     if shows_events:
-        click.echo(f"\nThe last events of seed {result.seed}:")
+        click.echo(f"\nLast events for seed {result.seed}:")
         click.echo("\n".join(as_text(run_plan(draw(result.seed))[1][-LAST_EVENTS:])))
     click.echo(f"\nSeed {result.seed} FAILED:")
     for line in result.failure.splitlines():

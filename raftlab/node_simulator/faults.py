@@ -69,7 +69,7 @@ class Faults:
     def end(self) -> None:
         """Wait until all faults have ended."""
         self._waiting.clear()
-        self.cluster.run_until(lambda: not self.active, "the end of all faults", 60.0)
+        self.cluster.run_until(lambda: not self.active, "all faults to end", 60.0)
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
         if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):

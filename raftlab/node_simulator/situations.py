@@ -26,9 +26,9 @@ SITUATIONS = (
     REPEATED := "a retried write logged twice",
     UNKNOWN := "a write with an unknown outcome",
     LOCK_EXPIRED := "a lock acquired after its holder's claim expired",
-    FENCED := "a write rejected for its fencing token",
+    FENCED := "a write rejected for a stale fencing token",
     CONFLICT := "a transaction rejected by a comparison",
-    WATCH_RESUMED := "a watch resumed at another leader",
+    WATCH_RESUMED := "a watch resumed on a new leader",
     WATCH_COMPACTED := "a watch that fell behind the retained changes",
 )
 _BY_EVENT: dict[type[events.Event], str] = {

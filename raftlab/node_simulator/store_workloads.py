@@ -117,7 +117,7 @@ class Transfers(Workload):
         newest = max(self._acknowledged)
         values = client.get_prefix(BANK) if whole else client.get_many([*ACCOUNTS, SEQUENCE])
         if int(values.get(SEQUENCE, -1)) < newest:
-            raise InvariantError(f"a read at revision {values.revision} lacks the acknowledged transfer {newest}")
+            raise InvariantError(f"a read at revision {values.revision} is missing acknowledged transfer {newest}")
         if SEQUENCE in values:
             (_check_bank if whole else _check_total)(values, "a read")
         return values
@@ -129,7 +129,7 @@ class Transfers(Workload):
         if not client.transact(expect=expect, put=put, delete=[RECEIPT % (number - 1)]):
             self.reached[situations.CONFLICT] += 1
         elif number in self._acknowledged:
-            raise InvariantError(f"two transactions were acknowledged as transfer {number}")
+            raise InvariantError(f"two acknowledged transactions have the same transfer number, {number}")
         else:
             self._acknowledged.add(number)
 
@@ -160,7 +160,7 @@ class Watchers(Workload):
         gaps = self.reached[situations.WATCH_COMPACTED]
         self._catch_up(client, b"second")
         if self.reached[situations.WATCH_COMPACTED] > gaps:
-            raise InvariantError("a watcher that was up to date was told that its next change had been compacted")
+            raise InvariantError("an up-to-date watcher received a compaction error for its next event")
 
     def _catch_up(self, client: RaftClient, marker: bytes) -> None:
         client.put(MARKER, marker)

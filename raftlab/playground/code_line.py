@@ -18,8 +18,8 @@ QUESTIONS = {  # by class attribute: the question, and the rule behind its answe
     ),
     "commit_index": (
         "Which line of your file last advanced {server}'s commit index?",
-        "The leader advances it when a majority has stored an entry from its own term (§5.4.2). Each follower learns "
-        "of it with the next message.",
+        "The leader advances its commit index when a majority has stored an entry from its own term (§5.4.2). "
+        "Followers learn the new index from the next message.",
     ),
 }
 

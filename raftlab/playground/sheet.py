@@ -13,7 +13,7 @@ COLUMNS = Text("server | state | term | voted for | committed up to | log")
 INTRODUCTION = Text(
     "Five servers ran your Raft, and each table shows them at one moment. In a log, `2:w3` is the command w3 from term "
     "2, and `2:-` is a no-op entry. All running servers can reach each other unless the question says otherwise. "
-    "Answer each question and give a reason."
+    "Answer each question and explain your reasoning."
 )
 
 Say = Callable[[str], str]  # translates into the reader's language

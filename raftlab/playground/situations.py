@@ -157,7 +157,7 @@ class WhoCanWin(ShorterLogs):
         "A server rejects a candidate whose log is less up-to-date than its own. The log whose last entry has the "
         "higher term is more up-to-date; if the terms are equal, the longer one is."
     )
-    ask = "{failed} has failed and does not return. Look at the logs: which servers can win the next election?"
+    ask = "{failed} has failed permanently. Look at the logs: which servers can win the next election?"
     why = (
         "Every committed entry is on a majority, and a candidate needs votes from a majority. So at least one voter "
         "has the entry and rejects candidates that lack it. Every new leader therefore has all committed entries "
@@ -197,7 +197,7 @@ class WhoVotes(ShorterLogs):
 class IsCommitted(Situation):
     """A leader that can reach only some servers receives a command."""
 
-    ask = "{leader} has just added {command} to its log. Does {leader} commit it, if the links stay as they are?"
+    ask = "{leader} has just added {command} to its log. Will {leader} commit it if the network stays as it is?"
     why = "An entry is committed when a majority of all servers, including the leader, has stored it (§5.3)."
 
     def prepare(self) -> None:
@@ -229,8 +229,8 @@ class TwoDown(IsCommitted):
     )
     ask = "Two of five servers are down. The leader has just received the command {command}. Will it be committed?"
     why = (
-        "The leader and two followers have it: three of five. Two servers can be slow or down without clients noticing "
-        "(§5.3)."
+        "The leader and two followers have the entry, which makes three of five. Two servers can be slow or down "
+        "without clients noticing (§5.3)."
     )
 
     def separate(self, leader: str) -> None:
@@ -246,9 +246,9 @@ class LeaderAlone(IsCommitted):
         "{command} be committed?"
     )
     why = (
-        "One of five is not a majority, and for good reason: the other four can elect a new leader that has never seen "
-        "{command}. A leader that committed {command} alone would acknowledge a write that the cluster then loses "
-        "(§5.3)."
+        "One server out of five is not a majority, and the rule exists for good reason: the other four can elect a "
+        "new leader that has never seen {command}. A leader that committed {command} alone would acknowledge a "
+        "write that the cluster then loses (§5.3)."
     )
 
     def separate(self, leader: str) -> None:
@@ -259,12 +259,12 @@ class MayBeLost(Situation):
     """A leader fails after replicating its commands to only some servers."""
 
     ask = (
-        "{failed} has failed and does not return. Which of the commands in its log can be lost, if the wrong server "
-        "wins the next election?"
+        "{failed} has failed permanently. Which of the commands in its log could be lost, depending on who wins the "
+        "next election?"
     )
     why = (
-        "A command is safe if every server that can win has it. This holds for every committed entry (§5.4), and for "
-        "entries stored on a majority."
+        "A command is safe if it is on every server that could win the election. This holds for every committed "
+        "entry (§5.4), and for entries stored on a majority."
     )
 
     def prepare(self) -> None:
@@ -299,8 +299,8 @@ class TwoLeaders(Situation):
         "they are the leader?"
     )
     why = (
-        "The three elect a new leader, and the old one does not hear of it. Only the new one can commit entries: the "
-        "old one reaches two of five servers (§5.2, §5.3)."
+        "The three servers in the majority elect a new leader without the old leader's knowledge. Only the new "
+        "leader can commit entries, because the old one can reach only two of the five servers (§5.2, §5.3)."
     )
 
     def prepare(self) -> None:
@@ -323,8 +323,8 @@ class ThreeDown(TwoLeaders):
     know = "A server that fails keeps its log on disk and still counts as a member."
     ask = "Three of five servers are down. How many leaders are there two seconds later?"
     why = (
-        "Two servers cannot cast three votes. The cluster waits, but loses nothing. Watch it continue as soon as a "
-        "third server restarts (§5.2)."
+        "Two servers cannot provide the three votes a leader needs. The cluster is unavailable, but loses no data. "
+        "It resumes as soon as a third server restarts (§5.2)."
     )
 
     def prepare(self) -> None:

@@ -75,7 +75,7 @@ class Disk:
         self._lock = Lock()
         self._watcher: Thread | None = None
         self._synced_s = 0.0
-        self.problem = "the disk was not watched"  # why faults cannot be injected; "" if they can
+        self.problem = "the lab was not intercepting its syncs"  # why faults cannot be injected; "" if they can
         self.delay_s = 0.0  # added to each sync
         self.fails = False  # whether every sync fails
         self.syncs = 0  # total so far

@@ -43,7 +43,7 @@ class Witness:
         """
         connections = [*takewhile(bool, (_connect(address) for _ in range(ATTEMPTS)))]  # a busy server accepts few
         if not connections:
-            return "it accepted no connection even before the partition"
+            return "it was not accepting connections even before the partition"
         self._connections[address] = [*filter(None, connections)]
         timer = self._timeouts[address] = threading.Timer(timeout_s, os._exit, (0,))
         timer.daemon = True

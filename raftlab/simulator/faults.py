@@ -310,7 +310,7 @@ class Faults:
     def crash_all(self) -> None:
         for server in list(self.world.servers.values()):
             if server.up:
-                server.crash("killed with all others")
+                server.crash("killed along with all other servers")
 
     def crash_in_round(self) -> None:
         server = self._some_server()

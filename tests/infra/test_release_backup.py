@@ -34,7 +34,7 @@ def test_a_backup_is_restored_into_another_namespace(tmp_path):
         with new.forwarded("pod/raft-0", tmp_path) as config:
             command = (*raftctl, f"--config={config}", "restore", str(file))
             done = subprocess.run(command, capture_output=True, text=True, timeout=120)
-            assert "has the data" in done.stdout, done  # kubectl can end when the node starts again
+            assert "data is restored" in done.stdout, done  # kubectl can end when the node starts again
         wait_for(lambda: new.voters() == ["raft-0", "raft-1", "raft-2"], 60, "three voters")
         assert new.in_pod("raftctl", "get", "color").stdout.strip() == "blue"
     finally:

@@ -200,7 +200,7 @@ class RunningCluster:
         def done() -> bool:
             nonlocal may_be_done
             result = self.raftctl("members", *arguments)
-            is_repeated = "expected new nodes" in result.stderr or "expected member names" in result.stderr
+            is_repeated = "expected new nodes" in result.stderr or "names of existing members" in result.stderr
             if result.returncode == 0 or (may_be_done and is_repeated):
                 return True
             may_be_done |= "take effect" in result.stderr

@@ -36,7 +36,8 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
     code, output = raftlab(tmp_path, "server", "check")
     assert code == 0, output
     assert re.search(
-        r"(n\d) acknowledged a write ✓ \1 returned all values ✓ n\d and n\d deferred to another node: status 421",
+        r"(n\d) acknowledged a write ✓ \1 returned all values ✓ n\d and n\d "
+        r"referred the client to another node: status 421",
         output,
     )
     assert "✓ the values survived killing and restarting all nodes" in output
@@ -122,7 +123,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     (tmp_path / "short.yaml").write_text(SHORT.replace("3s", "5s"))  # longer than a stall of the leader or the clients
     code, output = run_experiment(tmp_path, "short.yaml")
     assert code == 1, output
-    command = re.search(r"For a bug report: raftlab (experiment bug-report \S+)", output)[1].split()
+    command = re.search(r"To write a bug report: raftlab (experiment bug-report \S+)", output)[1].split()
     code, output = raftlab(tmp_path, *command, "--time-limit", "1s")  # one run each
     assert code == 0, output
     assert "in 1 of 1 run" in output, output
@@ -130,7 +131,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     text = issue.read_text()
     assert "A write is acknowledged without a quorum: in 1 of 1 run" in text  # a loss also needs an election
     assert "`status 200`" in text
-    assert re.search(r"Lab in this run: .*proxy \d", text)
+    assert re.search(r"Test harness during this run: .*proxy \d", text)
     assert str(tmp_path) not in text
     elsewhere = tmp_path / "elsewhere"
     shutil.unpack_archive(issue.parent.with_suffix(".zip"), elsewhere)

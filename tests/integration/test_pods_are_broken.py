@@ -140,7 +140,7 @@ def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: p
     assert problem_after(lambda: machine.cut(pod, [], timeout_s=60)) == ""
     assert "ignores" in problem_after(lambda: machine.pause(pod, timeout_s=60))  # a silent server is not cut off
     assert "only to new connections" in problem_after(reject_new_connections)
-    assert "no connection even before" in watching.connect(address, timeout_s=600)
+    assert "not accepting connections even before" in watching.connect(address, timeout_s=600)
 
 
 def test_witness_needs_only_few_connections() -> None:

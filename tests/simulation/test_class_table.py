@@ -201,7 +201,7 @@ def test_table_keeps_its_link_and_rights(school):
 def test_other_page_is_kept(school):
     page = school.table.with_suffix(".html")
     page.write_text("<!doctype html>\n<title>My course</title>")
-    with pytest.raises(SettingsError, match=r"marks\.html exists, and is not the page of a table"):
+    with pytest.raises(SettingsError, match=r"marks\.html exists and is not a grade table's HTML summary"):
         school.grade()
     assert "My course" in page.read_text()
 

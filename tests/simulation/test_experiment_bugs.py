@@ -32,7 +32,7 @@ def test_failed_experiment_explains_and_writes_report(tmp_path, monkeypatch):
     done = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice"])
     assert done.exit_code == 1, done.output
     assert "FAILED  A server voted for two candidates in one term" in done.output
-    assert "Smallest set of faults that causes it: delay of all nodes, kill of the leader\n" in done.output
+    assert "Smallest failing set of faults: delay of all nodes, kill of the leader\n" in done.output
     (page,) = tmp_path.glob("artifacts/experiments/*/report.html")
     assert "Failed:</span> a server voted for two candidates in one term (Figure 2, §5.2)." in page.read_text()
 

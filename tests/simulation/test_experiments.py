@@ -237,7 +237,7 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
 def test_failed_run_keeps_the_smallest_set_of_faults(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     ran = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice"])
-    told = "Smallest set of faults that causes it: delay of all nodes, kill of the leader\n"
+    told = "Smallest failing set of faults: delay of all nodes, kill of the leader\n"
     assert ran.output.count(told) == 1
     first, second = map(int, re.findall(r"n1\.log:(\d+)", ran.output))
     assert second == first + 1, "the lines are in the order of the file"

@@ -282,7 +282,7 @@ def test_failed_cluster_gets_a_page(tmp_path):
     failure = results_of(file, LESSONS[0], runs=tmp_path)[-1].failure
     assert failure is not None
     assert failure.page == str(tmp_path / "InitialElection" / "report.html")
-    assert "The rule of InitialElection" in Path(failure.page).read_text(encoding="utf-8")
+    assert "The rule checked by InitialElection" in Path(failure.page).read_text(encoding="utf-8")
 
 
 def test_exception_of_the_lab_accuses_of_no_rule(monkeypatch):
@@ -297,7 +297,7 @@ def test_page_of_an_exception_accuses_of_no_rule(tmp_path, monkeypatch):
     result = results_of(SOLUTION, LESSONS[0], runs=tmp_path)[-1]
     page = Path(result.failure.page).read_text(encoding="utf-8")
     assert f"The scenario {result.scenario}: failed." in page
-    assert "The rule of" not in page
+    assert "The rule checked by" not in page
 
 
 def test_exception_in_a_cluster_names_the_message(tmp_path, monkeypatch):

@@ -73,7 +73,7 @@ def test_complete_backup_is_described(backup: Path, run_command: RunCommand) -> 
 @pytest.mark.parametrize(
     ("harm", "found"),
     [
-        (lambda _: b"", "is empty, because the command that should have written it failed. Use another backup"),
+        (lambda _: b"", "is empty, because the backup command failed. Use another backup"),
         (lambda data: data[:-40], "the last block is missing: the file is incomplete. Copy it again"),
         (lambda data: data[:60] + b"?" + data[61:], "is corrupt at offset "),
         (gzip.compress, "is compressed. Decompress it first: `gzip -dc "),

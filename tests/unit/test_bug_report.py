@@ -55,7 +55,7 @@ def test_each_failure_is_counted_for_itself(long_run):
     found = [{"write-without-quorum"}, {"lost-write", "write-without-quorum"}, set(), None]
     outcomes = [Outcome(Path(), one) for one in found]
     seen, *lines = how_often(msgspec.structs.replace(long_run, steps=()), outcomes).splitlines()
-    assert seen == "Seen with 3 nodes on one machine, without a fault:"
+    assert seen == "Observed with 3 nodes on one machine, without a fault:"
     assert lines == [
         "- An acknowledged write is lost: in 1 of 3 runs",
         "- A write is acknowledged without a quorum: in 2 of 3 runs",

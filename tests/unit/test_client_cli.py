@@ -123,7 +123,7 @@ def test_bench_exits_1_if_all_operations_failed(run, config, leader):
         (("run", "--config", "/nowhere/client.yaml"), "/nowhere/client.yaml"),
         (("run", "--config", "CONFIG", "--history", "/nowhere/history"), "--history"),
         (("workload", "--seconds", "1"), "--history"),
-        (("workload", "--config", "CONFIG", "--history", "CONFIG"), "exists, and is not a history"),
+        (("workload", "--config", "CONFIG", "--history", "CONFIG"), "exists and is not a history"),
         (("bench", "--clients", "0"), "--clients"),
         (("follow",), "HISTORY"),
     ],

@@ -55,7 +55,7 @@ def test_power_failure_that_only_kills_is_none():
     power = fault("power_failure", "n1", "n2")
     disk_faults(Nodes({"n1": {"problem": "this needs Linux"}})).begin(power)
     assert power.effect.state == "skipped"
-    assert power.effect.what == "n1 kept unsynced data, and was only killed: this needs Linux"
+    assert power.effect.what == "n1 was killed without losing unsynced data: this needs Linux"
 
 
 def test_node_that_had_ended_is_named_unless_its_disk_failed():

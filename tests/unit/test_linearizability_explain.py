@@ -30,7 +30,8 @@ def test_stale_read_is_explained_with_both_writers() -> None:
     violation = not_linearizable(explanation, lambda moment_ns: utc(moment_ns))
     assert violation.what == "Client b read 'v98', but key k had the value 'v99'."
     assert violation.why == (
-        "All responses before b#1 (00:16:40.000 to 00:16:45.000) fit an order that ends with this value.",
+        "All responses before b#1 (00:16:40.000 to 00:16:45.000) are consistent with an ordering that ends "
+        "with this value.",
         "a#98 (00:16:20.000 to 00:16:25.000): client a wrote 'v98'.",
         "a#99 (00:16:30.000 to 00:16:35.000): client a wrote 'v99'.",
     )
@@ -89,7 +90,10 @@ def test_value_that_needs_a_long_search_is_left_out(monkeypatch: pytest.MonkeyPa
     explanation = explain([*writes, operation("b", 1, "get", 50, 60, output="never written")])
     assert explanation.value is UNSET
     violation = not_linearizable(explanation, lambda moment_ns: utc(moment_ns))
-    assert violation.what == "Client b read 'never written', which fits no order of the operations on key k."
+    assert (
+        violation.what
+        == "Client b read 'never written', which is inconsistent with every ordering of the operations on key k."
+    )
 
 
 def test_long_chain_of_appends_is_shortened() -> None:

@@ -45,11 +45,11 @@ def test_unknown_operation_may_take_effect_after_its_return() -> None:
         ({**GOOD, "call": "ten"}, "$.call"),
         ({**GOOD, "return": 9}, "return at or after call 10, found 9"),
         ({**GOOD, "return": None}, "expected a return time"),
-        ({**GOOD, "value": None}, "a string as value, found None"),
+        ({**GOOD, "value": None}, "a string value, found None"),
         ({**GOOD, "op": "cas", "output": None}, "(bool), found None"),
         ({key: value for key, value in {**GOOD, "op": "cas"}.items() if key != "expected"}, "`expected`"),
         ({key: value for key, value in {**GOOD, "op": "get"}.items() if key != "output"}, "found none"),
-        ({**GOOD, "op": "incr", "value": "x"}, "a 64-bit integer as value, found 'x'"),
+        ({**GOOD, "op": "incr", "value": "x"}, "a 64-bit integer value, found 'x'"),
         ({**GOOD, "op": "append", "output": True}, "(int), found True"),
     ],
 )

@@ -167,7 +167,7 @@ def test_described_answers_are_accepted(tmp_path, clock, client, server):
     problem, tried = run_trial(tmp_path, Store(client, **server).answer)
     assert problem == ""
     assert tried.steps[:2] == ["n1 acknowledged a write", "n1 returned all values"]
-    assert tried.steps[2].startswith("n2 and n3 deferred to another node: status ")
+    assert tried.steps[2].startswith("n2 and n3 referred the client to another node: status ")
 
 
 def test_answers_that_cannot_be_done_before_are_notes(tmp_path, clock):
@@ -244,7 +244,7 @@ def test_silent_server_is_reported_early_with_what_it_printed(tmp_path, clock, c
     early = capsys.readouterr().out
     assert ("placeholders" in early, "placeholders" in problem) == (False, True)
     for text in (problem, early):
-        assert "The nodes must accept clients at n1:1, n2:1 and n3:1." in text
+        assert "The nodes must accept client connections at n1:1, n2:1 and n3:1." in text
         assert "n1 printed:\n    listening on :8080" in text
 
 
@@ -291,7 +291,7 @@ def test_server_that_bypasses_the_proxy_can_be_tested(tmp_path, clock):
     assert (problem, tried.uses_proxy, tried.notes) == ("", False, [trial.NO_PROXY])
 
 
-@pytest.mark.parametrize(("ready_s", "problem"), [(15, ""), (99, "n3 does not pass `ready`: learner. If the server")])
+@pytest.mark.parametrize(("ready_s", "problem"), [(15, ""), (99, "n3 fails the `ready` check: learner. If the server")])
 def test_nothing_begins_before_all_nodes_are_ready(tmp_path, clock, ready_s, problem):
     def check(_, node):
         return "learner" if node == "n3" and clock.now_s < ready_s else ""

@@ -188,7 +188,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
         LOST,
         "The acknowledged write z#1 of key own is lost.",
     ),
-    "old value": (return_old_value, LOST, "fit an order that ends with this value"),
+    "old value": (return_old_value, LOST, "are consistent with an ordering that ends with this value"),
     "failed scenario": (fail_scenario, {"Client scenario"}, "failed, 1 of 2 steps passed"),
 }
 
@@ -323,7 +323,7 @@ def put_and_read(**read: Any) -> str:
         (
             "history.jsonl",
             json.dumps({**PUT, "op": "incr", "value": "9" * 4000, "output": 1}),
-            "expected a 64-bit integer as value, found '999",
+            "expected a 64-bit integer value, found '999",
         ),
         ("history.jsonl", put_and_read(output="1", call=10**400), "`$.call`"),
     ],

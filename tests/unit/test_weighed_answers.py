@@ -45,7 +45,7 @@ def test_acknowledgment_that_looks_unlike_the_others_is_asked_about():
     assert missing.startswith(
         f"What does the response `{FORWARD % 1}` mean? n3 sent it for 1 write, such as put-n3-k#2."
     )
-    assert f"Other responses with this meaning: `{DONE % 0}`." in missing
+    assert f"For comparison, another response with this meaning is `{DONE % 0}`." in missing
 
 
 def test_doubtful_answers_are_no_writes_without_a_majority():
@@ -84,7 +84,7 @@ def test_write_that_took_effect_was_not_certainly_undone():
     violations, missing = check(write, get("n1", "k", 3, write.value))
     assert violations == []
     assert "`status 303: redirect to /k`" in missing
-    assert "It counts as a definite failure, but reads return the write." in missing
+    assert "It counts as a definite failure, but reads return the written value." in missing
 
 
 def test_server_that_mixes_up_answers_has_not_lost_writes():

@@ -36,7 +36,7 @@ def scenario(run: Run) -> Checked | None:
         return Checked(0, "no result", missing=[missing])
     result, passed, steps = results[-1]
     what = f"The client scenario {result}: {passed} of {steps} steps passed."
-    violations = [Violation(what=what, why=("client.log shows each step.",))]
+    violations = [Violation(what=what, why=("See client.log for the result of each step.",))]
     is_passed = result == "passed" and passed == steps
     return Checked(int(steps), f"{result}, {passed} of {steps} steps passed", [] if is_passed else violations)
 
@@ -55,7 +55,9 @@ def acknowledged_writes(run: Run) -> Checked:
         unread = (key for key, own in histories.by_key.items() if not final_read(own))
         unclear += [f"Key {key} was not read after its last write, so a loss would go unnoticed." for key in unread]
     if anomalies.misrouted:
-        unclear = [f"Responses are misrouted, so no read proves a loss. {headline(anomalies.misrouted)}"]
+        unclear = [
+            f"Responses are misrouted, so reads cannot prove that a write was lost. {headline(anomalies.misrouted)}"
+        ]
     missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
     if not checked and not missing:
         missing = ["No acknowledged write is followed by a read of its key. Read all keys at the end."]
@@ -67,9 +69,7 @@ def acknowledged_writes(run: Run) -> Checked:
 
 
 def _unclear(loss: Loss) -> str:
-    return (
-        f"{loss.read.name} contradicts {loss.writes[0].name}, but the later reads do not prove that the write is lost."
-    )
+    return f"{loss.read.name} contradicts {loss.writes[0].name}, but later reads do not prove that the write was lost."
 
 
 def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:

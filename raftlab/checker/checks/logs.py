@@ -63,7 +63,7 @@ def log_matching(run: Run) -> Checked:
         violations.append(_differing(run, first, line, f"{both}, but different entries up to it."))
     for _, lines in groupby(run.of(Checkpoint), lambda line: (line.node, line.process)):
         violations += _decreasing_terms(sorted(lines, key=lambda line: line.event.index))
-    detail = f"{counted(len(compared), 'entry', 'entries')} compared between nodes or process runs"
+    detail = f"{counted(len(compared), 'entry', 'entries')} compared across nodes or restarts"
     return Checked(len(compared), detail, violations)
 
 
@@ -77,7 +77,7 @@ def state_machine_safety(run: Run) -> Checked:
     for first, line in differing:
         what = f"{first.node} and {line.node} applied different entries up to entry {line.event.index}."
         violations.append(_differing(run, first, line, what))
-    detail = f"{counted(len(compared), 'index', 'indexes')} compared between nodes or process runs"
+    detail = f"{counted(len(compared), 'index', 'indexes')} compared across nodes or restarts"
     if compared:
         detail += f", up to {max(compared)}"
     return Checked(len(compared), detail, violations)
@@ -199,7 +199,7 @@ def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violati
         f"{leader.node} counted votes from {listed(others)}."
         if others
         else f"{leader.node} counted only its own vote.",
-        f"The log of {listed(invented)} shows no such vote." if invented else "",
+        f"The log of {listed(invented)} does not record this vote." if invented else "",
         index=commit.index,
         evidence=[commit.line.place],
     )
@@ -232,7 +232,7 @@ def committed_entries_stay(run: Run) -> Checked:
                     committed = max([*earlier, known[line.process, what]], key=lambda one: one.index)
                     if line.event.first_index <= committed.index:
                         violations.append(_deleted(committed, line))
-    return Checked(checked, f"{counted(checked, 'line shows', 'lines show')} what was committed or applied", violations)
+    return Checked(checked, f"{counted(checked, 'line shows', 'lines show')} a commit or applied index", violations)
 
 
 def _decreased(what: str, before: Commit, line: Line[Event], index: int) -> Violation:

@@ -67,11 +67,11 @@ def _contradiction(operation: Operation) -> str:
     if operation.return_ is not None and operation.return_ < operation.call:
         return f"expected return at or after call {operation.call}, found {operation.return_}"
     if op in ("put", "append", "cas") and not isinstance(value, str):
-        return f"expected a string as value, found {value!r}"
+        return f"expected a string value, found {value!r}"
     if op == "cas" and operation.expected is UNSET:
         return "expected the field `expected` (null for an absent key), found none"
     if op == "incr" and not _is_int64(value):
-        return f"expected a 64-bit integer as value, found {str(value)[:80]!r}"
+        return f"expected a 64-bit integer value, found {str(value)[:80]!r}"
     if operation.result != "ok":
         return ""
     if operation.return_ is None:
@@ -81,7 +81,7 @@ def _contradiction(operation: Operation) -> str:
     if op != "put" and type(output) not in OUTPUTS[op]:  # isinstance would accept a bool as an int
         found = "none" if output is UNSET else repr(output)
         wanted = " or ".join("null" if kind is type(None) else kind.__name__ for kind in OUTPUTS[op])
-        return f"expected the output of an ok {op} ({wanted}), found {found}"
+        return f"expected the output of a successful {op} ({wanted}), found {found}"
     return ""
 
 

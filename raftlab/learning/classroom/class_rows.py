@@ -177,6 +177,6 @@ def _changes(replaced: Sequence[tuple[Row, Row]], earlier: Path) -> Iterator[str
         for old, new in replaced
         if number(old[POINTS]) != number(new[POINTS]) and not _has_other_scale(old, new)
     ]
-    yield f"The replaced rows are in {earlier}." + (f" Changed points: {', '.join(changed)}." if changed else "")
+    yield f"The replaced rows were saved to {earlier}." + (f" Changed points: {', '.join(changed)}." if changed else "")
     if kept := [f"{new[NAME]} {new[POINTS]} (computed: {new[COMPUTED]})" for _, new in replaced if _is_corrected(new)]:
         yield f"Your corrections were kept and scaled to the current maximum. Check them: {', '.join(kept)}"

@@ -63,7 +63,9 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
         if not found.submissions:
             raise SettingsError(f"{export} contains no submissions. Expected source files, programs or folders.")
         check_closed(table)
-        check_target(page_of(table), class_page.TEMPLATE.read_bytes().partition(b"{{")[0], "the page of a table")
+        check_target(
+            page_of(table), class_page.TEMPLATE.read_bytes().partition(b"{{")[0], "a grade table's HTML summary"
+        )
         for warning in newer_copies(table):
             report(warning)
         rows = ClassRows(table, columns(course.lessons), found.submissions, report)

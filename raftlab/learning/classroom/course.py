@@ -66,7 +66,7 @@ def course() -> None:
 def new(folder: Path, package: str, lessons: tuple[str, ...], maximum: float | None) -> None:
     """Create or update the files for a course in FOLDER.
 
-    This writes the course file, task sheets, template and autograders. FOLDER may be an existing repository.
+    This generates the course file, handouts, starter code and autograders. FOLDER may be an existing repository.
     Instructions go to README.md, or to COURSE.md if a README.md already exists. After you edit raft-course.yaml, rerun
     the command to update only the parts that depend on that file.
     """

@@ -110,7 +110,9 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
         return msgspec.structs.replace(failure, problem=HIDDEN if failure.rule else failure.problem, events=[])
     if runs and not scenario.brief and lab.made and isinstance(cluster := lab.made[-1], Cluster):
         section, _, claim = scenario.rule.partition(": ")
-        broken = Violation(rule=f"The rule of {scenario.name}", section=section, claim=claim, what=failure.problem)
+        broken = Violation(
+            rule=f"The rule checked by {scenario.name}", section=section, claim=claim, what=failure.problem
+        )
         if not failure.rule:  # an exception aborted the scenario
             broken = Violation(rule=f"The scenario {scenario.name}", what=failure.problem)
         violation = error.violation if isinstance(error, ViolationError) else broken
@@ -145,10 +147,10 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             )
             for (sent, method, received, decisive), _ in program.record.sends.most_common(1):
                 lines, problem = decisive, failure.problem
-                failure.problem = Text("{0} The main source: {1} sends {2}.", problem, method, sent)
+                failure.problem = Text("{0} The main cause is that {1} sends {2}.", problem, method, sent)
                 if received:
                     failure.problem = Text(
-                        "{0} The main source: {1} sends {2} for each {3}.", problem, method, sent, received
+                        "{0} The main cause is that {1} sends {2} for each {3}.", problem, method, sent, received
                     )
                 if sent == "AppendReply":  # a leader retries immediately only after a rejection
                     failure.hint = Text(

@@ -28,7 +28,7 @@ class RandomLog(msgspec.Struct, frozen=True):
     """The random runs of the lesson."""
 
     rule: ClassVar = "§8: each request takes effect exactly once, and reads see the latest write, even after failures."
-    hint: ClassVar = "Trace the events of the server named in the problem, beginning with its last start."
+    hint: ClassVar = "Trace the events of the server named in the error, from the last time it started."
 
     def draw(self, seed: object) -> list[Step]:
         rng = random.Random(f"{seed}/services")

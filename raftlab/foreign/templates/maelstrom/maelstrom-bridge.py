@@ -120,7 +120,7 @@ async def main(index: str, client_address: str, peers: str, *command: str) -> No
     try:
         node = await asyncio.create_subprocess_exec(*command, stdin=pipe, stdout=pipe, limit=LINE_BYTES_MAX)
     except OSError as error:
-        stop(1, f"Cannot run {command[0]}: {error.strerror}. Correct the end of `node` in server.yaml.")
+        stop(1, f"Cannot run {command[0]}: {error.strerror}. Correct the command at the end of `node` in server.yaml.")
     assert node.stdin is not None
     bridge = Bridge(int(index), peers.split(","), node.stdin)
 

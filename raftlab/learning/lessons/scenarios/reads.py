@@ -47,8 +47,8 @@ def reply_before_the_read(lab: Lab) -> None:
     server.read(1)
     server.receive("n2", AppendReply(before.term, True, before.prev_log_index + len(before.entries), before.round))
     problem = (
-        "n1 serves the read, but n2's reply is to a request sent before the read arrived. n2 may have elected another "
-        "leader since then."
+        "n1 serves the read, but n2 was replying to a request sent before the read arrived. n2 may have voted for a "
+        "new leader since then."
     )
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))

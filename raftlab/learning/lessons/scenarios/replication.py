@@ -53,7 +53,7 @@ def late_request(lab: Lab) -> None:
     server.receive("n2", append(1, (1, 1), 1, 1))
     server.receive("n2", append(1, (1, 1), 1))
     server.replies("entry 1 matches", success=True)
-    server.has_log("the second request is a delayed older one, and none of its entries conflict", 1, 1, 1)
+    server.has_log("the second request is an older one that was delayed, and none of its entries conflict", 1, 1, 1)
     server.receive("n2", append(1, (1, 1)))
     server.has_log("a heartbeat carries no entries, so nothing conflicts", 1, 1, 1)
     server.replies("this request only verified entry 1", success=True, match_index=1)
