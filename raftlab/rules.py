@@ -86,7 +86,7 @@ TERM_NEVER_GOES_BACK = Rule(
     "The current term never decreases.",
     "Ignore messages from older terms, and do not clear voted_for within a term.",
     "current_term",
-    failure="a server went back to an earlier term",
+    failure="a server's term decreased",
 )
 DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "durable_term_never_goes_back",
@@ -99,7 +99,7 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
 )
 PRE_VOTE_CHANGES_NOTHING = Rule(
     "pre_vote_changes_nothing",
-    "Pre-votes change nothing",
+    "A pre-vote changes neither term nor vote",
     "Thesis 9.6",
     "A pre-vote request does not change the receiver's term or vote.",
     failure="a pre-vote request changed a server's term or vote",
@@ -191,7 +191,7 @@ COMMIT_INDEX_NEVER_GOES_BACK = Rule(
 )
 LEADER_COMMITS_ITS_OWN_TERM = Rule(
     "leader_commits_its_own_term",
-    "Leaders count only entries of their own term",
+    "Leaders commit only current-term entries by counting replicas",
     "§5.4.2, Figure 8",
     "A leader counts replicas only for entries from its own term. Earlier entries are committed indirectly.",
     "Compare the entry's term with current_term.",
@@ -307,7 +307,7 @@ MAJORITIES_OVERLAP = Rule(
 )
 LATEST_MEMBERSHIP_COUNTS = Rule(
     "latest_membership_counts",
-    "The latest configuration counts",
+    "Servers use their latest configuration",
     "§6",
     "A server uses the latest configuration in its log, even if it is not committed.",
     failure="a server did not use the latest configuration in its log",

@@ -26,7 +26,7 @@ FORMS_SHARE_MAX = 0.25  # if equivalent responses vary more than this, a new for
 ASK = {
     "done": "counts as success, but no read returns the written value",
     "not done": "counts as a definite failure, but reads return the written value",
-    "missing": "counts as a missing key, although the key had been written",
+    "missing": "is treated as a missing key, even though the key had been written",
 }
 
 

@@ -53,7 +53,7 @@ def _all_were_restarted(situation: Situation) -> Problems:
         if node.status and node.status.uptime_s > now_s - situation.state.started_s:
             yield f"{node.node_id} has not been restarted since the kernel update."
     if (waited_s := situation.longest_wait_s()) > RESTART_WAIT_S:
-        yield f"Customers waited {waited_s:.1f} s. A rolling restart should stall them for under a second."
+        yield f"Requests stalled for {waited_s:.1f} s. A rolling restart should cause under a second of downtime."
 
 
 def _shop_has_no_access(situation: Situation) -> Problems:

@@ -29,7 +29,7 @@ SITUATIONS = (
     FENCED := "a write rejected for a stale fencing token",
     CONFLICT := "a transaction rejected by a comparison",
     WATCH_RESUMED := "a watch resumed on a new leader",
-    WATCH_COMPACTED := "a watch that fell behind the retained changes",
+    WATCH_COMPACTED := "a watch whose next revision was compacted",
 )
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,

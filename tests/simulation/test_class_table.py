@@ -374,7 +374,7 @@ def test_table_opened_in_a_run_loses_nothing(school, monkeypatch):
 
     def refuse(file, content):
         if file == school.table:
-            raise SettingsError(f"Cannot write {file}: Permission denied. Close it in other programs, such as Excel.")
+            raise SettingsError(f"Cannot write {file}: Permission denied. Close it if it is open in Excel.")
         file.write_bytes(content)
 
     school.write("new")

@@ -76,7 +76,7 @@ def test_error_that_counts_as_missing_key_is_asked_about():
     write = with_answer(put("n1", "k", 2), DONE % 11)
     violations, missing = check(write, *lost(write, TIMEOUT), get("n2", "k", 9, write.value))
     assert violations == []
-    assert "It counts as a missing key, although the key had been written." in missing
+    assert "It is treated as a missing key, even though the key had been written." in missing
 
 
 def test_write_that_took_effect_was_not_certainly_undone():

@@ -110,7 +110,7 @@ def _course(folder: Path, lessons: tuple[str, ...], maximum: float | None) -> Co
 
 
 def _package_of(folder: Path) -> str:
-    """The pip URL from an existing task sheet, or ""."""
+    """The pip URL from an existing handout, or ""."""
     sheet = folder / "TASK.md"
     found = re.search('pip install "(.+)"', read_text(sheet)) if sheet.is_file() else None
     return found[1] if found else ""
@@ -188,7 +188,7 @@ def _is_other(file: Path, text: str) -> bool:
 
 
 def _table(chosen: Course, language: str) -> str:
-    """The lessons for the task sheet, in Markdown."""
+    """The lessons for the handout, in Markdown."""
     marks = marks_of([], chosen.lessons)
     rows = [
         translate(Text("| Lesson | Paper section | New in your class | Points | Worth |"), language),

@@ -81,7 +81,7 @@ def as_file(course: Course) -> str:
     weights = {lesson.number: lesson.points for lesson in course.lessons}
     maximum = f"maximum: {rounded(course.maximum)}" if course.maximum else "# maximum: 10"
     return (
-        "# After editing, update the task sheet and autograders with: raftlab course new .\n"
+        "# After editing, update the handout and autograders with: raftlab course new .\n"
         f"lessons: {list(weights)}\n"
         f"# weights: {weights}\n"
         f"{maximum}  # maximum grade (default: the sum of the weights)\n"

@@ -50,7 +50,7 @@ def read_sheet(
         if suffix in (".csv", ".tsv", ".txt") or (suffix == ".xls" and encoding_of(content) == "utf-16"):  # Blackboard
             return TextSheet(content, tuple(header), names)
     except OSError as error:
-        raise SettingsError(f"Cannot read {file}: {error.strerror}. Close it in other programs.") from error
+        raise SettingsError(f"Cannot read {file}: {error.strerror}. Close it if it is open elsewhere.") from error
     except Exception as error:  # a damaged file can raise anything
         reason = str(error) if isinstance(error, SettingsError) else f"it is not a table ({error})."
         raise SettingsError(f"Cannot read {file}: {reason} Choose another name, or save the table again.") from error
@@ -92,7 +92,7 @@ def write(file: Path, content: bytes) -> None:
 
 
 def _unwritable(file: Path, error: OSError) -> str:
-    fix = "Close it in other programs, such as Excel." if isinstance(error, PermissionError) else "Check the path."
+    fix = "Close it if it is open in Excel." if isinstance(error, PermissionError) else "Check the path."
     return f"Cannot write {file}: {error.strerror}. {fix}"
 
 
