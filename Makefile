@@ -57,8 +57,15 @@ done
 if [ -t 1 ]; then printf '\r\033[K'; fi
 endef
 export SHOW_INSTALLATION
-INSTALL = PYTHONUNBUFFERED=1 .venv/bin/python -m pip install --disable-pip-version-check --no-compile \
-  --requirement $(1) | bash -c "$$SHOW_INSTALLATION"
+PIP_OPTIONS := --disable-pip-version-check --no-compile
+PIP_INSTALL := .venv/bin/python -m pip install $(PIP_OPTIONS)
+INSTALL = PYTHONUNBUFFERED=1 $(PIP_INSTALL) --requirement $(1) | bash -c "$$SHOW_INSTALLATION"
+# venv spends 10 s on compiling pip and setuptools, so pip is installed by the pip of that Python, if it has a recent one.
+CREATE_VENV = { "$$python" -m venv --clear --without-pip .venv && \
+  "$$python" -m pip --python .venv/bin/python install $(PIP_OPTIONS) --retries=0 pip; } </dev/null >/dev/null 2>&1 || \
+  "$$python" -m venv --clear .venv
+# Uses the second processor while pip installs the package. Tests and local nodes would otherwise wait for it.
+WRITE_BYTE_CODE := import raft_zmq.cli.node, raft_zmq.cli.ctl, ansible.cli.playbook, rich.progress
 # The last step of an installation writes this file. The programs in .venv contain its path, so a moved or copied folder
 # needs a new one, and so does an interrupted installation.
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
@@ -191,9 +198,11 @@ $(VENV): requirements.txt pyproject.toml chart/Chart.yaml $(UNUSABLE)
 	  exit 2; \
 	fi; \
 	echo "Installing the lab into .venv."; \
-	$(if $(UNUSABLE),"$$python" -m venv --clear .venv)
-	@$(call INSTALL,requirements.txt)
-	@.venv/bin/raft-node --help >/dev/null & .venv/bin/raftctl --help >/dev/null; wait $$!  # writes byte code
+	$(if $(UNUSABLE),$(CREATE_VENV))
+	@grep -v '^--editable' requirements.txt > .venv/requirements.txt
+	@$(call INSTALL,.venv/requirements.txt)
+	@.venv/bin/python -c '$(WRITE_BYTE_CODE)' >/dev/null 2>&1 & \
+	$(PIP_INSTALL) --quiet --no-build-isolation --editable .; wait
 	@echo "$(CURDIR)" > $@
 
 $(DEV): requirements-dev.txt $(VENV)
