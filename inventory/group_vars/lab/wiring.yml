@@ -1,6 +1,6 @@
 ---
 # Connects the settings in lab.yml with the variables of the roles. You need not edit this file.
-ansible_connection: local
+ansible_connection: lab_local  # in playbooks/connection_plugins
 ansible_become: false
 ansible_pipelining: true
 ansible_python_interpreter: "{{ ansible_playbook_python }}"

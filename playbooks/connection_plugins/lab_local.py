@@ -1,0 +1,27 @@
+"""Ansible's local connection, with modules that start faster.
+
+Ansible sends each module as a zip file with the source of its libraries, which Python compiles again for every task. On
+the controller, the same libraries are installed, with byte code. They are used if `ansible` is already imported.
+"""
+
+from ansible.plugins.connection.local import Connection as LocalConnection
+
+DOCUMENTATION = """
+name: lab_local
+short_description: Run the modules of ansible-core on the controller
+description: Like ansible.builtin.local, but modules use the installed copy of Ansible.
+extends_documentation_fragment: [connection_pipelining]
+"""
+
+MODULE_WRAPPER = b"\ndef _ansiballz_main("
+BUILTIN_MODULE = b"module_fqn='ansible.modules."  # other modules exist only in the zip file
+
+
+class Connection(LocalConnection):
+    """Adds one import to each built-in module that Ansible pipes to Python."""
+
+    def exec_command(self, cmd: str, in_data: bytes | None = None, sudoable: bool = True) -> tuple[int, bytes, bytes]:
+        """Run a command. Any other input stays unchanged."""
+        if in_data and BUILTIN_MODULE in in_data:
+            in_data = in_data.replace(MODULE_WRAPPER, b"\nimport ansible" + MODULE_WRAPPER, 1)
+        return super().exec_command(cmd, in_data, sudoable)
