@@ -65,6 +65,7 @@ class Releases(Lab):
             "name": "client",
             "image": self.get("pod", "raft-0")["spec"]["containers"][0]["image"],
             "command": command,
+            "resources": {"requests": {"cpu": "30m"}},  # otherwise, it hardly runs on a busy machine
             "volumeMounts": [{"name": "config", "mountPath": "/config"}],
         }
         spec = {
