@@ -14,7 +14,7 @@ import pytest
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
 from tests.infra.named_tests import ROOT
-from tests.infra.test_install import CHART, Releases
+from tests.infra.test_install import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -25,6 +25,24 @@ AS_A_PROGRAM = {  # what a person does at the terminal
     "raftctl recover": "raftctl recover --yes",
     "20261222T030000Z.backup": NEWEST,
 }
+
+
+# A snapshot frees the memory of the log, so a single rejection does not show that the store is full.
+FILL = """
+import os, time
+from raft_zmq import RaftClient
+from raft_zmq.errors import RejectedError
+client, value, keys, rejections = RaftClient("/config/client.yaml", timeout_s=60), os.urandom(500_000), 0, 0
+while rejections < 15:
+    try:
+        client.put(b"%d" % keys, value)
+        keys, rejections = keys + 1, 0
+    except RejectedError as error:
+        assert error.kind == "memory_full", error
+        rejections += 1
+        time.sleep(1)
+print(keys)
+"""
 
 
 def steps(title: str) -> str:
@@ -70,14 +88,41 @@ def follow(release: Releases, tmp_path: Path) -> Callable[[str], None]:
     return follow
 
 
-def test_a_cluster_continues_with_the_data_of_one_node(release, follow):
+def lose_two_volumes(release: Releases) -> None:
     for name in ("raft-1", "raft-2"):
         volume = release.kubectl("get", "pvc", f"data-{name}", "--output=jsonpath={.spec.volumeName}")
         release.kubectl("delete", "pv", volume, "--wait=false")
         release.kubectl("patch", "pv", volume, '--patch={"metadata": {"finalizers": null}}')
     release.kubectl("delete", "pod", "raft-1", "raft-2")
+
+
+def test_a_cluster_continues_with_the_data_of_one_node(release, follow):
+    lose_two_volumes(release)
     follow("Recover from a single node")
 
 
 def test_a_scheduled_backup_restores_the_cluster(release, follow):
     follow("Restore a backup")
+
+
+def test_full_store_is_restored_and_recovered_within_the_default_memory_limit(release, follow):
+    release.start_client("fill", "python", "-c", FILL)
+    wait_for(lambda: release.get("pod", "fill")["status"]["phase"] in ("Succeeded", "Failed"), 400, "a full store")
+    keys = int(release.kubectl("logs", "fill"))
+    assert keys > 1000, "half of the memory is for data"
+
+    def check(step: str) -> None:
+        assert len(release.in_pod("raftctl", "get", str(keys - 1), "--json").stdout) > 500_000
+        for pod, (_, restarts) in release.pods().items():
+            peak = release.in_pod("grep", "VmHWM", "/proc/1/status", pod=pod).stdout.split()[1]
+            print(f"{step}: {pod} has {keys} keys, a peak of {int(peak) >> 10} MiB and {restarts} restarts")
+            assert restarts == 0
+
+    check("full")
+    release.kubectl("create", "job", "full", "--from=cronjob/raft-backup")
+    release.kubectl("wait", "job/full", "--for=condition=complete", "--timeout=200s")
+    follow("Restore a backup")
+    check("restored")
+    lose_two_volumes(release)
+    follow("Recover from a single node")
+    check("recovered")
