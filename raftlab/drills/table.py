@@ -15,7 +15,7 @@ from raftlab.drills.kubernetes import KubernetesSituation
 from raftlab.drills.local import LocalSituation
 from raftlab.drills.situation import LEAKED, Situation
 
-VOTER_MISSING = "Alert RaftVoterMissing: Voters that do not respond to the leader: 1."
+VOTER_MISSING = "Alert RaftVoterMissing: Voters not responding to the leader: 1."
 NO_LEADER = "Alert RaftNoLeader: The cluster has no leader, so it cannot serve reads or writes."
 START = "raftctl local start --dir {dir} NODE"
 UPGRADE = "helm upgrade raft ./chart -n {namespace} --reset-then-reuse-values"
@@ -118,7 +118,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[Situation](
         name="slow-disk",
         title="A disk is slow",
-        sees="Alert RaftSlowDisk: A sync on {node} takes 300ms. Each write waits for one.",
+        sees="Alert RaftSlowDisk: Syncs on {node} take 300ms. Every write waits for a sync.",
         ways={
             "local": "Find the program that is using the disk with `ps ax | grep export`, and stop it with `kill`.",
             "kubernetes": "Stop the program that is using the disk: kubectl delete pod nightly-export -n {namespace}",
@@ -232,7 +232,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[KubernetesSituation](
         name="full-disk",
         title="A disk is full",
-        sees="Alert RaftDiskNearlyFull: The disk of {node} has 0% free space.",
+        sees="Alert RaftDiskNearlyFull: The disk on {node} has 0% free space.",
         ways={
             "kubernetes": "`kubectl exec {node} -n {namespace} -- du -a /var/lib/raft` shows an old core dump. Delete "
             "it with `rm`."
@@ -242,7 +242,7 @@ DRILLS: tuple[Drill[Any], ...] = (
     Drill[KubernetesSituation](
         name="memory-limit",
         title="The memory limit is wrong",
-        sees="Alert RaftMemoryNearlyFull: raft-0 uses 75% of its memory limit.\n"
+        sees="Alert RaftMemoryNearlyFull: raft-0 is using 75% of its memory limit.\n"
         'A customer writes: "I cannot place orders!"',
         ways={"kubernetes": f"{UPGRADE} --set resources.limits.memory=1Gi"},
         prepare=lambda situation: situation.fill_the_memory(),

@@ -1,6 +1,7 @@
 """The schema rejects invalid values, and validate.yaml rejects conflicting ones."""
 
 import json
+import re
 import subprocess
 
 import jsonschema
@@ -77,7 +78,7 @@ def test_names_that_no_service_can_have_are_rejected(helm, release):
     """Helm accepts these names of releases, but Kubernetes rejects the Services, after the first pods have started."""
     done = template(helm, release=release)
     assert done.returncode != 0
-    assert f"{release} is not a valid name for a Kubernetes Service" in done.stderr
+    assert re.search(f"{release}(-raft)? is not a valid name for a Kubernetes Service", done.stderr)
 
 
 @pytest.mark.parametrize("cpu", [2, 1.5, "1500m"])

@@ -62,7 +62,7 @@ def test_full_disk_during_a_write_is_one_line(run_command, number):
     """Python names the file if it cannot be opened, but not if a later write fails."""
     code, out, err = run_command(command(OSError(number, os.strerror(number))))
     assert (code, out) == (2, "")
-    assert err == f"cmd: Cannot write a file: {os.strerror(number).lower()}. Free some disk space.\n"
+    assert err == f"cmd: Cannot write a file: {os.strerror(number).lower()}. Free up some disk space.\n"
 
 
 def test_other_errors_keep_their_traceback(run_command):

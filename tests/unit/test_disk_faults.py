@@ -16,7 +16,7 @@ pytestmark = pytest.mark.skipif(not system_calls.is_possible(), reason="needs Li
 
 # Each function gets the path of a file with its own name, and leaves it with both texts, of which one is synced.
 PROGRAM = """
-import mmap, os, subprocess, sys, time
+import ctypes, mmap, os, subprocess, sys, time
 SYNCED, LATER = b"synced", b" later"
 
 def opened(path, flags=0):
@@ -69,7 +69,9 @@ def each_write(path):
     os.write(opened(path, os.O_DSYNC), SYNCED)
 
 def one_write(path):
-    os.pwritev(opened(path), [SYNCED], 0, 2)  # RWF_DSYNC, which some builds of Python lack
+    RWF_DSYNC = 2  # in some builds of Python, os.pwritev accepts no flags
+    vector = (ctypes.c_char_p * 2)(SYNCED, len(SYNCED))
+    assert ctypes.CDLL(None).pwritev2(opened(path), vector, 1, ctypes.c_long(0), RWF_DSYNC) == len(SYNCED)
 
 def never(path):
     os.write(opened(path), LATER)

@@ -141,7 +141,7 @@ def test_names_of_clients_are_checked(name: str, tmp_path: Path) -> None:
         (lambda path: path.write_text("hunter2"), "at least 32 characters"),
         (lambda path: path.write_text(f"previous {OLD}"), "at least 32 characters"),
         (lambda path: path.write_text(f"next {OLD}"), "a line without `next`"),
-        (lambda path: path.write_bytes(b"\xff" * 40), "Copy the file of another node"),
+        (lambda path: path.write_bytes(b"\xff" * 40), "Copy the file from another node"),
     ],
 )
 def test_a_wrong_secret_is_named_and_not_quoted(harm: Callable[[Path], object], expected: str, folder: Path) -> None:

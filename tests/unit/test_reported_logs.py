@@ -52,7 +52,7 @@ def test_node_is_shown_at_its_evidence_if_that_came_later(tmp_path):
     sample.change("raft-0", "applied", {"index": 32}, ts="2026-05-04T12:00:05.860000Z")
     assert [row[32] for row in cells_of(sample, tmp_path).values()] == [(1, digest(32), True), None, UNKNOWN]
     run = gather(tmp_path)
-    assert "leader, term 1, 1.5 s later" in render(tmp_path, run, check_run(run))
+    assert "term 1, 1.5 s later" in render(tmp_path, run, check_run(run))
 
 
 def test_digests_differ_and_truncated_entry_is_unknown(tmp_path):

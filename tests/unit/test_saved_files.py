@@ -99,7 +99,7 @@ def test_content_is_the_same(tmp_path: Path, name: str, encoding: str, newline: 
     wanted = reader(save(tmp_path / "original", name, text))
     saved = save(tmp_path / "saved", name, text.replace("\n", newline) + newline, encoding)
     if name.endswith(".py") and encoding.startswith("utf-16"):  # Python reads no UTF-16
-        with pytest.raises(SettingsError, match=r"my_raft\.py: expected text in UTF-8, found UTF-16"):
+        with pytest.raises(SettingsError, match=r"my_raft\.py: expected UTF-8 text, found UTF-16"):
             reader(saved)
     else:
         assert reader(saved) == wanted

@@ -69,7 +69,7 @@ def test_a_failed_write_or_sync_is_the_end(tmp_path, call):
     with opened(tmp_path, disk=disk) as storage:
         put(storage, entries=log(1, 2))
         disk.failing = True
-        with pytest.raises(StorageError, match="The node stops"):
+        with pytest.raises(StorageError, match="The node is stopping"):
             put(storage, entries=log(3, 3))
         disk.failing = False
         with pytest.raises(StorageError, match="an earlier write failed"):

@@ -64,6 +64,14 @@ def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_w
         return Durability(is_known=False)
 
 
+def is_lost(loss: Loss, operations: Sequence[Operation], nodes: int, last_write: float) -> bool | None:
+    """`durability` in its released form: whether a write is lost, or None if the history is inconclusive."""
+    if not loss.read.node:  # without node names, reads are assumed to go through a quorum
+        return loss.shown_by is None
+    found = durability(loss, operations, nodes, last_write)
+    return found.lost is not None if found.is_known else None
+
+
 def _final_loss(
     first: Loss, final: Sequence[Operation], finder: "LossFinder", operations: Sequence[Operation]
 ) -> Loss | None:
@@ -71,10 +79,10 @@ def _final_loss(
     if not all(map(finder.misses, final)):
         return None
     missed = finder.missed(final[0], finder.misses(final[0]))
-    return _with_proof(first, operations) if first.writes[0] in missed else Loss(final[0], missed)
+    return with_proof(first, operations) if first.writes[0] in missed else Loss(final[0], missed)
 
 
-def _with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
+def with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
     """Attach the first read after which the write stays missing. An earlier read may have hit a lagging node."""
     write = loss.writes[0]
     reads = [one for one in operations if one.op == "get" and one.result == "ok" and one.call >= loss.read.call]
