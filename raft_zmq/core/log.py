@@ -1,18 +1,10 @@
 """The log in memory (§5.3), and how much of it is synced."""
 
-from collections.abc import Iterable, Sequence
-from operator import attrgetter
+from collections.abc import Sequence
 
 from raft_zmq.core.messages import Entry
 
 ENTRY_BYTES = 32  # maximum size of an entry in a message, without its data
-
-_data_of = attrgetter("data")
-
-
-def data_bytes(entries: Iterable[Entry]) -> int:
-    """The total size of the data in these entries."""
-    return sum(map(len, map(_data_of, entries)))
 
 
 class RaftLog:

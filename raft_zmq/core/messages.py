@@ -5,6 +5,8 @@ encoded as arrays. A new field must be added at the end and needs a default, so 
 """
 
 import enum
+from collections.abc import Iterable
+from operator import attrgetter
 from typing import Annotated
 
 import msgspec
@@ -42,6 +44,14 @@ class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
     term: Term
     kind: EntryKind
     data: bytes
+
+
+_data_of = attrgetter("data")
+
+
+def data_bytes(entries: Iterable[Entry]) -> int:
+    """The total size of the data in these entries."""
+    return sum(map(len, map(_data_of, entries)))
 
 
 class HardState(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -5,9 +5,8 @@ from collections.abc import Sequence
 from raft_zmq.core import membership as memberships
 from raft_zmq.core import quorum
 from raft_zmq.core.interface import Role
-from raft_zmq.core.log import data_bytes
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import Entry, EntryKind
+from raft_zmq.core.messages import Entry, EntryKind, data_bytes
 from raft_zmq.core.progress import Progress
 from raft_zmq.core.ready import TransferDone
 from raft_zmq.core.state import SYNCS_IN_A_ROW, State

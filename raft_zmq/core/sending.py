@@ -16,8 +16,7 @@ from raft_zmq.core import backpressure, reads, rules
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.interface import Follower
-from raft_zmq.core.log import data_bytes
-from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, MemoryLevel
+from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, MemoryLevel, data_bytes
 from raft_zmq.core.progress import Progress, ProgressState
 from raft_zmq.core.state import State
 from raft_zmq.events import SnapshotSendStarted

@@ -15,9 +15,8 @@ import msgspec
 from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore
-from raft_zmq.core.log import data_bytes
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import Entry
+from raft_zmq.core.messages import Entry, data_bytes
 from raft_zmq.measures import Counters
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost

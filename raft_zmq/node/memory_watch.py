@@ -13,8 +13,15 @@ from typing import Final
 import msgspec
 
 from raft_zmq import events
-from raft_zmq.core.log import data_bytes
-from raft_zmq.core.messages import AppendEntries, AppendReply, Entry, InstallSnapshot, MemoryLevel, PeerMessage
+from raft_zmq.core.messages import (
+    AppendEntries,
+    AppendReply,
+    Entry,
+    InstallSnapshot,
+    MemoryLevel,
+    PeerMessage,
+    data_bytes,
+)
 from raft_zmq.node.memory_gauge import MemoryGauge
 
 # Fractions of the limit:
