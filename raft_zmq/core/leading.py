@@ -176,13 +176,6 @@ def commit(state: State) -> None:
         configuration.committed(state)
 
 
-def synced(state: State) -> None:
-    """Count the leader's own copy (rule 2). It completes a majority only on its own, or after a follower's copy."""
-    copied = [progress for progress in state.progress.values() if progress.match_index > state.commit_index]
-    if copied or len(state.membership.voters) < 2:
-        commit(state)
-
-
 def check_quorum(state: State) -> None:
     """Step down if no majority has replied within an election timeout (thesis 6.2; rule 24).
 

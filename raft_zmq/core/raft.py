@@ -150,7 +150,7 @@ class Raft:
         state.last_applied = max(state.last_applied, self._applying_up_to)
         self._applying_up_to = None
         if state.log.stable_index > state.commit_index and state.role is Role.LEADER:
-            leading.synced(state)
+            leading.commit(state)
 
     @property
     def log(self) -> RaftLog:
