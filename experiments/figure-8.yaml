@@ -1,5 +1,6 @@
 name: figure-8
-lesson: A leader commits entries from earlier terms only along with an entry from its own term (Figure 8 of the Raft paper).
+lesson: >-
+  A leader commits entries from earlier terms only along with an entry from its own term (Figure 8 of the Raft paper).
 nodes: 5
 workload: {clients: 8, keys: 2}
 steps:

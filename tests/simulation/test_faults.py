@@ -20,6 +20,7 @@ from raftlab.simulator.world import World, noop_command
 from tests.sampling import slow
 
 CHAOS_S = 4.0
+THREE_SEEDS = pytest.mark.parametrize("survives", [(1, 2, 3)], indirect=True, ids=str)  # for rare events
 UNDER_LOAD = Options(servers=5, clients=3, think_s=0.02, snapshot_entries=20, trailing_entries=5)
 
 
@@ -149,6 +150,7 @@ def test_swapped_addresses(survives):
     assert survives("swap_addresses", seconds=1.0)["message_cut"]
 
 
+@THREE_SEEDS
 def test_loss_of_messages(survives):
     """loss of messages: up to half of them"""
     assert survives("loss")["message_lost"] > 50
@@ -187,6 +189,7 @@ def test_full_disk(survives):
     assert survives("full_disk")["restart"]
 
 
+@THREE_SEEDS
 def test_lost_unsynced_writes(survives):
     """lost un-synced writes: a kill between write and sync leaves all of the last record, none, or a torn part"""
     counts = survives("crash", "crash_in_round", sync_s=(0.02, 0.06))

@@ -223,7 +223,7 @@ def test_failure_names_the_callers(line, replacement, callers, tmp_path):
             "node.set_timer takes seconds",
         ),
         ('self.append_as_leader(b"")', "self.append_as_leader(None)", "is None; expected bytes"),
-        ("self.log = log", "self.log = log[1:] or [Entry(1, 0)]", "the entries 1 to 1; expected 0 to 0"),
+        ("self.log = log", "self.log = log[1:] or [Entry(1, 0)]", "contains entries 1 to 1; expected 0 to 0"),
         ("self.log = log or ", "self.log = ", "Keep the log passed to __init__"),
         (
             "tuple(self.log[start:])",

@@ -36,7 +36,7 @@
     msg: >-
       {{ 'Would delete' if ansible_check_mode else 'Deleting' }} the cluster {{ kind_cluster_name }} and all its data.
       Helm releases: {{ 'unknown, because the cluster is not responding' if kind_cluster_releases.rc != 0 else
-      kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}. {{- kind_cluster_hint | default('') }}
+      kind_cluster_releases.stdout.split() | unique | join(', ') or 'none' }}.{{ kind_cluster_hint | default('') }}
   changed_when: ansible_check_mode
 
 - name: Remove the cluster

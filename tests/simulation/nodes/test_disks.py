@@ -165,7 +165,7 @@ def test_failed_sync_ends_the_node(simulate):
     fail(node := cluster["n1"], "fdatasync", "wal-")  # so the first election cannot be stored
     with pytest.raises((NotDoneError, OutcomeUnknownError)):
         cluster.client().bootstrap_cluster(node.address)
-    assert "The node stops" in str(node.error)
+    assert "The node is stopping" in str(node.error)
     assert isinstance(node.logged(events.Event)[-1], events.NodeStopped)
     assert not node.logged(events.BecameLeader)
 

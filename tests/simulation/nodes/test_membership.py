@@ -110,7 +110,7 @@ def test_permanent_learner_does_not_vote(simulate):
     cluster.kill("n2")
     cluster.put(b"key", b"without the learner")
     cluster.run_for(1.0)
-    assert cluster.raftctl("members", "promote", "n2").failed(1, "caught up")
+    assert cluster.raftctl("members", "promote", "n2").failed(1, "not a caught-up learner")
     cluster.start("n2")
     cluster.wait_until_equal()
     cluster.succeed("members", "promote", "n2")
