@@ -24,6 +24,10 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
+    - name: Evaluate the environment once  # otherwise every later task compiles its templates again
+      ansible.builtin.set_fact:
+        lab_environment: "{{ lab_environment }}"
+
     - name: Check that the log directory is unused
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/logs"

@@ -43,6 +43,7 @@ def tags(play: Run, sources: Path, tmp_path: Path) -> Callable[..., list[str]]:
     return tags
 
 
+@pytest.mark.slow
 def test_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> None:
     found = tags(
         "echo changed >> client/cli.py",

@@ -35,6 +35,7 @@ def lab(tmp_path: Path) -> dict[str, str]:
     }
 
 
+@pytest.mark.slow
 def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     started = play("playbooks/deploy.yml", lab_nodes="3", **lab)
     assert started.returncode == 0, started.output
@@ -81,6 +82,7 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.slow
 def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """Their inventory reaches localhost by SSH, and one of their roles has the name of one of ours."""
     (tmp_path / "hosts").write_text("[lab]\nlocalhost ansible_connection=ssh ansible_ssh_executable=/bin/false\n")

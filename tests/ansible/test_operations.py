@@ -64,6 +64,7 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
+@pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)

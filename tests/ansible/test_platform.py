@@ -136,6 +136,7 @@ LABS = {  # by the containers on the machine
 }
 
 
+@pytest.mark.slow
 def test_each_checkout_has_a_lab_of_its_own(play: Run, tmp_path: Path) -> None:
     """Inside each cluster, the port of the registry is the same."""
     docker = tmp_path / "docker"
@@ -172,6 +173,7 @@ esac
 """
 
 
+@pytest.mark.slow
 def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp_path: Path) -> None:
     for name in ("docker", "kind", "helm", "kubectl"):
         (tmp_path / name).write_text(READ_ONLY)

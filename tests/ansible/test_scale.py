@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.ansible.conftest import ROOT
+from tests.sampling import slow
 
 
 @pytest.fixture
@@ -33,7 +34,7 @@ def scale(play, tmp_path):
     return scale
 
 
-@pytest.mark.parametrize("stop_at", [1, 2, 3])
+@pytest.mark.parametrize("stop_at", [slow(1), 2, slow(3)])
 def test_removal_continues_after_an_interruption(scale, stop_at):
     """The leader is one of the removed nodes."""
     done, release = scale(5, 3, stop_at=stop_at)

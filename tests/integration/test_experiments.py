@@ -18,18 +18,19 @@ from raftlab.experiments.local import Local
 from raftlab.experiments.run import run
 from raftlab.experiments.targets import Fault
 from tests.integration.conftest import FIXED_LEADER
+from tests.sampling import sample
 from tests.waiting import wait_until
 
 # A third of them: each kind of action at least once, and no expectation that a short stall of the machine breaks.
 CHOSEN = (
+    "leader-killed",
+    "leader-isolated",
+    "leader-paused",
     "bridge-partition",
     "first-leader",
     "full-disk",
     "leader-cannot-hear",
-    "leader-isolated",
-    "leader-killed",
     "leader-lost-disk",
-    "leader-paused",
     "lost-messages",
     "majority-down",
     "member-added-during-partition",
@@ -46,7 +47,7 @@ expect: {}
 """
 
 
-@pytest.mark.parametrize("name", CHOSEN)
+@pytest.mark.parametrize("name", sample(CHOSEN, first=3))
 def test_experiment_passes_on_real_processes(tmp_path, monkeypatch, name):
     experiment = read.read(read.find(name))
     if experiment.expect.same_leader is True:
@@ -71,6 +72,7 @@ def test_kill_that_begins_late_also_ends_late(monkeypatch):
     assert waits == [5.0]
 
 
+@pytest.mark.slow
 def test_real_node_that_votes_twice_is_found(tmp_path):
     experiment = read.read(read.find("split-votes"))
     with Local(raft=VOTES_TWICE) as platform:

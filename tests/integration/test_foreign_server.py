@@ -52,9 +52,10 @@ def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
         file.write("in_memory: true\n")
     code, output = run_experiment(tmp_path, "power-failure")
     assert code == 2
-    assert "The server keeps nothing on disk, so it cannot survive this." in output
+    assert "The server keeps nothing on disk, so it cannot survive this fault." in output
 
 
+@pytest.mark.slow
 def test_errors_with_status_200_are_named_and_then_tolerated(tmp_path):
     """A correct server must not be accused because server.yaml does not say what its answers mean."""
     write_server(tmp_path, "status-200")
@@ -96,6 +97,7 @@ def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     assert "INCONCLUSIVE" in output
 
 
+@pytest.mark.slow
 def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     """Each step that runs a command, except for the installation, and with one experiment instead of all."""
     repository = tmp_path / "repository"
