@@ -39,7 +39,7 @@ esac
         ("scale", {**ELSEWHERE, "lab_nodes": "0"}, "lab_nodes: expected a whole number from 1 to 99, found '0'."),
         ("scale", ELSEWHERE, "Choose the number of nodes with -e lab_nodes=5"),
         ("backup", ELSEWHERE, "Choose the file with -e backup=FILE"),
-        ("restore", {**ELSEWHERE, "backup": "missing.backup"}, "missing.backup. Check its name."),
+        ("restore", {**ELSEWHERE, "backup": "missing.backup"}, "missing.backup does not exist. Check the path."),
     ],
 )
 def test_unusable_request_is_rejected(play, playbook, variables, problem):
