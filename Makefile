@@ -97,7 +97,7 @@ test: $(DEV) ## run the checks and tests that this machine can run
 	@$(call TIMED,check)
 	@$(call TIMED,test-code)
 	@$(WAIT_FOR_DOCKER)
-	@$(call TIMED,test-deployment) BESIDE_KIND="test-site test-lab"
+	@$(call TIMED,test-deployment) BESIDE_KIND="test-lab test-site"
 
 test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 	@log=$$(mktemp); nice $(MAKE) --no-print-directory --keep-going $(BESIDE_KIND) >"$$log" 2>&1 & other=$$!; \
