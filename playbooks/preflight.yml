@@ -24,9 +24,8 @@
         name: "{{ lab_roles }}/lab_platform"
       when: lab_platform_used is not defined
 
-    - name: Evaluate the environment once  # otherwise every later task compiles its templates again
-      ansible.builtin.set_fact:
-        lab_environment: "{{ lab_environment }}"
+    - name: Freeze the environment  # it depends on the platform
+      ansible.builtin.import_tasks: tasks/freeze_environment.yml
 
     - name: Check that the log directory is unused
       ansible.builtin.include_role:
