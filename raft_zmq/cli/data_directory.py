@@ -26,7 +26,7 @@ from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 def new_replica(settings: Settings) -> Replica:
     """Create an empty replica with the configured state machine. Raises SettingsError."""
     replica = Replica(new_machine(settings.state_machine), survives_errors=settings.on_apply_error == "continue")
-    replica.history.bytes_max = 0  # there are no watchers
+    replica.history.bytes_max = 0  # no watchers
     return replica
 
 

@@ -33,7 +33,7 @@ def paragraphs(*parts: str) -> str:
 
 
 def folded(title: str, lines: Sequence[str], kind: str = "text") -> str:
-    """A collapsible block; "" if there are no lines."""
+    """A collapsible block; "" for empty input."""
     return f"<details><summary>{title}</summary>\n\n{code(lines, kind)}\n\n</details>" if lines else ""
 
 

@@ -35,7 +35,7 @@ _TEST = "Fix the bug first: raftlab grade {file}"
 def questions(file: Path, seed: int, language: str) -> None:
     """Generate five questions about a run of the Raft in FILE.
 
-    Whoever wrote the code should be able to answer them. The answers go in a second file for the teacher.
+    The author of the code should be able to answer them. The answers go in a second file for the teacher.
     """
     try:
         drawn = [(question, question.answer()) for question in draw(file, seed)]

@@ -37,5 +37,5 @@ def duration(seconds: float) -> str:
 
 
 def percentile(ordered: Sequence[float], share: float) -> float:
-    """Return the nearest-rank percentile, or 0 if there are no values."""
+    """Return the nearest-rank percentile, or 0 for an empty sequence."""
     return ordered[max(0, math.ceil(share * len(ordered)) - 1)] if ordered else 0.0
