@@ -61,7 +61,6 @@ class Requests:
         self._lock_waits = LockWaits(replica, responses)
         self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # admin requests for the next turn
-        self._credit_bytes = math.inf  # proposal credit as of the last Ready; each proposal triggers a new Ready
         self._status: Status | None = None  # until the next event
         self._tickets = itertools.count(1)
         self._asked: dict[int, list[Pending]] = {}  # by ticket, until the core decides
@@ -137,9 +136,9 @@ class Requests:
     def begin_turn(self) -> list[Input]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
         asked: list[Input] = []
-        if self._writes.waiting and self._credit_bytes > 0:  # a follower that catches up gives the credit
+        if self._writes.may_propose:
             ticket = next(self._tickets)
-            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX, self._credit_bytes)
+            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX)
             asked.append(Propose(ticket, list(map(command_of, writes))))
         if self._reads.waiting:
             ticket = next(self._tickets)
@@ -162,7 +161,7 @@ class Requests:
         return taken
 
     def decided(self, ready: Ready, last_applied: int) -> None:
-        self._credit_bytes = math.inf if ready.credit_bytes is None else ready.credit_bytes
+        self._writes.credit_bytes = math.inf if ready.credit_bytes is None else ready.credit_bytes
         if ready.events:
             self._status = None
         for accepted in ready.accepted:
@@ -229,15 +228,13 @@ class Requests:
 
     def reject_waiting(self, kind: str, message: str) -> None:
         """Reject the requests that have not reached the core."""
-        writes = self._writes.take(len(self._writes))
-        for pending in (*writes, *self._reads.take_waiting(), *self._take_administration()):
+        for pending in (*self._writes.take_all(), *self._reads.take_waiting(), *self._take_administration()):
             self._responses.reject(pending, kind, message)
 
     @property
     def has_work(self) -> bool:
         """Whether the next turn has work to do immediately."""
-        may_propose = self._writes.waiting and self._credit_bytes > 0
-        return bool(may_propose or self._reads or self._administration or self._watches)
+        return bool(self._writes.may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests and uncommitted writes. Any thread may call this."""

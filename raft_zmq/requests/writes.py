@@ -18,6 +18,10 @@ from raft_zmq.wire.commands import (
 )
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
 
+# Bytes that may wait beyond the credit. A longer queue would outlast the clients' timeouts, and could exceed the memory
+# limit when it is applied all at once.
+THROTTLED_BYTES_MAX = 2 << 20
+
 command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
 
 
@@ -25,6 +29,9 @@ class Writes:
     """A node's queue of unproposed writes. It accepts only commands that every member can apply.
 
     `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store.
+
+    A follower that is catching up limits `credit_bytes`. Commands for locks and sessions are small and need no credit,
+    because a holder would lose its lock if the renewal had to wait.
     """
 
     def __init__(
@@ -34,11 +41,17 @@ class Writes:
         self._is_store = is_store
         self._responses = responses
         self._waiting_bytes_max = waiting_bytes_max
-        self.waiting: deque[Pending] = deque()
+        self._waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
+        self._urgent: deque[Pending] = deque()  # for locks and sessions
+        self.credit_bytes = math.inf  # as of the last Ready; each proposal triggers a new Ready
 
     def __len__(self) -> int:
-        return len(self.waiting)
+        return len(self._urgent) + len(self._waiting)
+
+    @property
+    def may_propose(self) -> bool:
+        return bool(self._urgent or (self._waiting and self.credit_bytes > 0))
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
@@ -62,17 +75,31 @@ class Writes:
             self._responses.reject(pending, "not_ready", f"{message}, found {len(command)}. Try again later")
         elif memory_full and not frees_memory(decoded):
             self._responses.reject(pending, "memory_full", memory_full)
-        elif self.waiting and self._waiting_bytes + len(command) > self._waiting_bytes_max:
+        elif type(decoded) is not SessionCommand:
+            self._urgent.append(pending)
+        elif self._waiting and self._exceeds_limit(self._waiting_bytes + len(command)):
             self._responses.retry_later(pending)
         else:
-            self.waiting.append(pending)
+            self._waiting.append(pending)
             self._waiting_bytes += len(command)
 
-    def take(self, count: int, credit_bytes: float = math.inf) -> list[Pending]:
-        """Remove the oldest writes, at most `count`. Only the last one may exceed the credit."""
-        if credit_bytes < self._waiting_bytes:
-            ends = itertools.accumulate(len(command_of(write)) for write in itertools.islice(self.waiting, count))
-            count = min(count, 1 + sum(end < credit_bytes for end in ends))
-        taken = [self.waiting.popleft() for _ in range(min(count, len(self.waiting)))]
+    def _exceeds_limit(self, size_bytes: int) -> bool:
+        return size_bytes > min(self._waiting_bytes_max, max(self.credit_bytes, 0) + THROTTLED_BYTES_MAX)
+
+    def take(self, count: int) -> list[Pending]:
+        """Remove the next writes, at most `count`. Only the last one may exceed the credit."""
+        urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))] if self._urgent else []
+        count -= len(urgent)
+        if self.credit_bytes < self._waiting_bytes:
+            sizes = (len(command_of(write)) for write in itertools.islice(self._waiting, count))
+            count = min(count, sum(start < self.credit_bytes for start in itertools.accumulate(sizes, initial=0)))
+        taken = [self._waiting.popleft() for _ in range(min(count, len(self._waiting)))]
         self._waiting_bytes -= sum(map(len, map(command_of, taken)))
+        return urgent + taken
+
+    def take_all(self) -> list[Pending]:
+        taken = [*self._urgent, *self._waiting]
+        self._urgent.clear()
+        self._waiting.clear()
+        self._waiting_bytes = 0
         return taken

@@ -3,6 +3,10 @@
 import pytest
 
 from raft_zmq import events
+from raft_zmq.client import lock as locking
+from raft_zmq.client.lock import Lock
+from raft_zmq.client.steps import run
+from raft_zmq.client.store import Store
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import Writes
 
@@ -53,6 +57,47 @@ def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
     assert 0 < writes.steps < 20
     follower.kill()
     cluster.wait_for_steps(writes, 40, within_s=3.0)
+
+
+@pytest.fixture
+def throttled(returning):
+    """A cluster that accepts 512 KiB/s, and whose clients have 8 MiB in flight."""
+    cluster, follower = returning()
+    follower.disk.bytes_per_s = 2 * MIB
+    cluster.start(follower.name)
+    cluster.run_for(1.1)
+    writes = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
+    cluster.run_for(0.5)
+    return cluster, writes
+
+
+def test_throttling_does_not_delay_lock_renewals(throttled):
+    cluster, writes = throttled
+    with cluster.client() as client:
+        store, lock = Store(client.engine), Lock(b"job", 1.0, client.host)
+        run(store.engine, locking.acquire(lock, store, 0.0, 1.0))
+        for _ in range(6):
+            run(store.engine, locking.renew(lock, store))
+            assert lock.held
+    assert writes.steps < 32, "some clients have been waiting all the time"
+
+
+def test_throttled_writes_keep_succeeding(throttled):
+    """With a long queue, the leader would spend all credit on writes whose clients have timed out."""
+    cluster, writes = throttled
+    cluster.run_for(5.0)
+    cluster.wait_for_steps(writes, 4, within_s=3.0)
+    assert not cluster.are_voters(), "the follower is still catching up"
+
+
+def test_throttled_writes_take_little_memory(throttled):
+    """They are applied all at once when the throttling ends, without another check of the memory."""
+    cluster, writes = throttled
+    leader = cluster[cluster.leader()]
+    leader.memory_limit_bytes = 256 * MIB  # only then is the usage measured
+    cluster.run_for(1.2)
+    stored_bytes = 8 * MIB + 2 * writes.steps * 256 * KIB  # new values are also in the log
+    assert 8 * MIB < leader.status.memory_bytes < stored_bytes + 4 * MIB
 
 
 def test_node_responds_and_clients_write_while_a_snapshot_is_installed(returning):
