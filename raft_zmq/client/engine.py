@@ -19,6 +19,7 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 
 import msgspec
+import zmq
 
 from raft_zmq import old_names
 from raft_zmq.client.calls import Call, State
@@ -213,6 +214,11 @@ class Engine:
                 for call in calls:
                     self._end(call, error)
                 continue
+            except zmq.ZMQError as error:  # such as too many open files, which may pass
+                self.view.store_rejection(address, f"cannot connect: {error.strerror}")
+                for call in calls:
+                    self._pause(call, now, SUSPECT_S)
+                continue
             if route is None:
                 self._waiting += calls
                 continue
@@ -227,7 +233,10 @@ class Engine:
         leader = self.view.leader
         if leader is None or call.address or call.state is not State.WAITING or leader.reached_at != leader.address:
             return False
-        link = self._links.get(leader.address, now)
+        try:
+            link = self._links.get(leader.address, now)
+        except zmq.ZMQError:
+            return False
         if link.connected:
             call.leader, self._waiting = leader, []
             self._send(link, (call,), now, "")

@@ -30,10 +30,10 @@ class Links:
         self._poller = host.new_poller()
 
     def get(self, address: str, now: float) -> ClientConnection:
-        """Return the link to that address. A new link connects in the background."""
+        """Return the link to that address, which connects in the background. Raises ZMQError if it cannot be opened."""
         link = self._links.get(address)
         if link is not None and (now >= self._replace_at(link) or link.uses_wrong_address(now)):
-            self._close(link)
+            self._close(self._links.pop(address))
             link = None
         if link is None:
             config, host = self._config, self._host

@@ -46,7 +46,11 @@ class Connection:
         self.socket = sockets.new_socket(context, zmq.DEALER, sockets.io_thread_for(context, address))
         for option, value in options.items():
             self.socket.set(option, value)
-        self.monitor = ConnectionMonitor(self.socket, clock)
+        try:
+            self.monitor = ConnectionMonitor(self.socket, clock)
+        except zmq.ZMQError:
+            self.socket.close(linger=0)
+            raise
         try:
             self._connect()
         except SettingsError:

@@ -1,6 +1,8 @@
 """How requests reach the leader, and what the client reports if they do not."""
 
+import asyncio
 import contextlib
+import errno
 import math
 import re
 import time
@@ -8,7 +10,9 @@ from unittest.mock import Mock
 
 import msgspec
 import pytest
+import zmq
 
+from raft_zmq import AsyncClient
 from raft_zmq.client.calls import Call, State
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.client.engine import SILENCE_S, Engine
@@ -16,6 +20,7 @@ from raft_zmq.client.leader import ClusterView
 from raft_zmq.client.links import BROKEN_S
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import NotDoneError, OperationError, OutcomeUnknownError, RejectedError, SettingsError
+from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import (
     Busy,
     ChangeMembers,
@@ -327,6 +332,29 @@ def test_request_that_is_sent_once_ends_soon_after_its_node(node):
     assert engine.has_ended(call, 1.1)
     assert isinstance(call.error, OutcomeUnknownError)
     engine.close()
+
+
+def test_client_recovers_when_it_can_open_files_again(node, connect, host, monkeypatch):
+    Leader(node)
+    client = connect(node)
+    client.put(b"k", b"1")
+    with monkeypatch.context() as patch:
+        patch.setattr(ClientConnection, "uses_wrong_address", lambda *_: True)  # so that it is replaced
+        patch.setattr(host.sockets, "socket", Mock(side_effect=zmq.ZMQError(errno.EMFILE)))
+        with pytest.raises(NotDoneError, match="cannot connect: Too many open files"):
+            client.get(b"k", timeout_s=1.0)
+    assert client.get(b"k") == b"1"
+
+
+def test_async_call_times_out_if_no_socket_can_be_opened(monkeypatch):
+    async def get():
+        async with asyncio.timeout(TIMEOUT_S), AsyncClient(nobody, timeout_s=0.05) as raft:
+            await raft.get(b"k")
+
+    nobody = ClientConfig(cluster_id="raft", endpoints=(Endpoint("a", "127.0.0.1:9"),), keys=None)
+    monkeypatch.setattr(zmq.Socket, "monitor", Mock(side_effect=zmq.ZMQError(errno.EMFILE)))
+    with pytest.raises(NotDoneError, match="Too many open files"):
+        asyncio.run(get())
 
 
 def test_membership_change_is_never_sent_twice(node, connect):
