@@ -10,7 +10,8 @@ import msgspec
 from raft_zmq.cli.context import Control, json_option, pass_control, show_table
 from raft_zmq.cli.tables import log_table, nodes_table
 from raft_zmq.client.bootstrap import bootstrap
-from raft_zmq.client.survey import Surveyed
+from raft_zmq.client.client import RaftClient
+from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
 from raft_zmq.observability.health import health
 from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS
@@ -32,7 +33,7 @@ def status(control: Control) -> None:
     responds.
     """
     client = control.client()
-    nodes = client.survey(timeout_s=min(control.timeout_s, 1.0))
+    nodes = _survey_until_one_responds(client, control.timeout_s)
     control.show(nodes, nodes_table(nodes))
     if not control.as_json:
         _show_health(nodes)
@@ -41,6 +42,15 @@ def status(control: Control) -> None:
             f"No node responded: {client.engine.view.describe_responses()}. Check that the nodes are running and "
             "that the configured addresses and keys are correct."
         )
+
+
+def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Surveyed]:
+    """A node that is down delays the table by only a second. If none responds, this machine or its link may be slow."""
+    until_s = client.host.now_s() + timeout_s
+    nodes = client.survey(timeout_s=min(timeout_s, DEFAULT_SURVEY_S))
+    while not any(node.status for node in nodes) and (left_s := until_s - client.host.now_s()) > 0:
+        nodes = client.survey(timeout_s=min(left_s, DEFAULT_SURVEY_S))
+    return nodes
 
 
 def _show_health(nodes: list[Surveyed]) -> None:

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from tests.released import OldVersion
-from tests.waiting import wait_until
 
 ROOT = Path(__file__).parents[2]
 
@@ -18,15 +17,7 @@ def run(directory: Path, command: str) -> "subprocess.CompletedProcess[str]":
     """Run a command line as a user of that release typed it; $C is the folder of the cluster."""
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
     environment = {**os.environ, "C": str(directory), "PATH": path}
-    runs = []
-
-    def has_result() -> bool:
-        """A node has only a second to respond to `raftctl status`."""
-        runs.append(subprocess.run(["sh", "-c", command], capture_output=True, text=True, cwd=ROOT, env=environment))
-        return "No node responded" not in runs[-1].stderr
-
-    wait_until(has_result, "a response of the node")
-    return runs[-1]
+    return subprocess.run(["sh", "-c", command], capture_output=True, text=True, cwd=ROOT, env=environment)
 
 
 @pytest.fixture

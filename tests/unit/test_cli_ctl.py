@@ -230,6 +230,13 @@ def test_status_shows_the_node(run, node):
     assert health == "1 of 1 voters responding. The cluster tolerates no failures."
 
 
+def test_status_waits_for_the_first_response_until_the_timeout(run, node, network):
+    responder, node.responder = node.responder, lambda request: None
+    network.scheduler.at(4.0, setattr, node, "responder", responder)
+    assert run("--timeout-s=3", "status")[0] == 3
+    assert run("--timeout-s=3", "status")[0] == 0
+
+
 def test_status_shows_versions_that_differ():
     newer = msgspec.structs.replace(LARGE, node_id="raft-1", version="9.9.9")
     table = nodes_table([Surveyed(status.node_id, "h:1", status) for status in (LARGE, newer)])
