@@ -100,12 +100,17 @@ test: $(DEV) ## run the checks and tests that this machine can run
 	@$(call TIMED,test-deployment) BESIDE_KIND="test-lab test-site"
 
 test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
-	@log=$$(mktemp); nice $(MAKE) --no-print-directory --keep-going $(BESIDE_KIND) >"$$log" 2>&1 & other=$$!; \
-	trap "kill $$other 2>/dev/null || true" EXIT; \
-	$(call TIMED,test-kind) && kind=passed || kind=failed; \
-	echo "$(BESIDE_KIND):"; wait $$other && other=passed || other=failed; \
-	cat "$$log"; rm "$$log"; echo "test-kind: $$kind, $(BESIDE_KIND): $$other"; $(NAME_LAB); \
-	[ "$$kind $$other" = "passed passed" ]
+	@logs=$$(mktemp -d); pids=(); failed=; \
+	for target in $(BESIDE_KIND); do \
+	  nice $(MAKE) --no-print-directory $$target >"$$logs/$$target" 2>&1 & pids+=($$!); \
+	done; \
+	trap "kill $${pids[*]} 2>/dev/null || true; rm -r $$logs" EXIT; \
+	$(call TIMED,test-kind) || failed=" test-kind"; \
+	set -- "$${pids[@]}"; \
+	for target in $(BESIDE_KIND); do \
+	  echo "$$target:"; wait $$1 || failed="$$failed $$target"; shift; cat "$$logs/$$target"; \
+	done; \
+	$(NAME_LAB); [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 
 check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
 	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
@@ -125,8 +130,7 @@ test-code: $(DEV) ## run the unit, simulation and integration tests
 	coverage run -m pytest -n 2 --dist worksteal $(CORE_TESTS)
 	coverage combine --quiet
 	coverage report
-	pytest -n 3 --dist worksteal -m "not slow" $(OTHER_UNIT_TESTS) tests/simulation
-	pytest -n 6 --dist worksteal -m "not slow" tests/integration
+	pytest -n 6 --dist worksteal -m "not slow" tests/integration $(OTHER_UNIT_TESTS) tests/simulation
 
 test-lab: $(DEV) tools ## test the chart, the playbooks and other machines
 	helm lint --strict chart
