@@ -34,15 +34,6 @@ from tests.waiting import TIMEOUT_S, wait_until
 StartCluster = Callable[..., "RunningCluster"]
 Setting = str | int | float | bool
 
-# For tests that need few elections, but wait for a timeout. On a busy machine, heartbeats are late and syncs are slow.
-STEADY_LEADER: dict[str, Setting] = {
-    "election_timeout_s_min": 2.0,
-    "election_timeout_s_max": 3.0,
-    "slow_disk_s": 60.0,
-}
-# For tests in which only a transfer may change the leader, even if a node stands still for seconds.
-FIXED_LEADER: dict[str, Setting] = {**STEADY_LEADER, "election_timeout_s_min": 8.0, "election_timeout_s_max": 10.0}
-
 NOTICED_S = 0.3  # time in which a leader notices that a node has lost its disk
 
 
@@ -332,9 +323,9 @@ def start_cluster(tmp_path: Path) -> Iterator[StartCluster]:
 
 
 @pytest.fixture(scope="module")
-def cluster_of_three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
-    """One cluster for all tests of a file that leave it healthy."""
-    cluster = RunningCluster(tmp_path_factory.mktemp("shared"), _names(3), FIXED_LEADER)
+def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster]:
+    """A cluster of one node, which keeps its leader on a busy machine, for all tests of a file."""
+    cluster = RunningCluster(tmp_path_factory.mktemp("shared"), _names(1), {})
     try:
         cluster.wait_until_formed()
         yield cluster

@@ -8,20 +8,18 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.gather import gather
-from raftlab.experiments import local, read
-from raftlab.experiments.expectations import verdict
+from raftlab.experiments import read
 from raftlab.experiments.local import Local
 from raftlab.experiments.run import run
 from raftlab.experiments.targets import Fault
-from tests.integration.conftest import FIXED_LEADER
 from tests.sampling import sample
+from tests.verdicts import assert_passed
 from tests.waiting import wait_until
 
-# A third of them: each kind of action at least once, and no expectation that a short stall of the machine breaks.
+# A third of them, with each kind of action at least once.
 CHOSEN = (
     "leader-killed",
     "leader-isolated",
@@ -48,17 +46,11 @@ expect: {}
 
 
 @pytest.mark.parametrize("name", sample(CHOSEN, first=3))
-def test_experiment_passes_on_real_processes(tmp_path, monkeypatch, name):
-    experiment = read.read(read.find(name))
-    if experiment.expect.same_leader is True:
-        monkeypatch.setattr(local, "SETTINGS", local.SETTINGS | FIXED_LEADER)
-    if name == "full-disk":  # its limit for the gap must be longer than a stall, and shorter than the fault
-        experiment = replace(experiment, steps=(replace(experiment.steps[0], duration="6s"),))
-        monkeypatch.setattr(Local, "time_factor", 5.0)
+def test_experiment_passes_on_real_processes(tmp_path, name):
     with Local() as platform:
-        results = run(experiment, platform, 1, tmp_path, print)
-    assert verdict(results) == "passed", results
+        results = run(read.read(read.find(name)), platform, 1, tmp_path, print)
     assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in tmp_path.iterdir()}
+    assert_passed(results)
 
 
 def test_kill_that_begins_late_also_ends_late(monkeypatch):

@@ -1,27 +1,36 @@
 """Real processes that are stopped, paused or started twice."""
 
+import asyncio
+import json
 import os
+import pathlib
 import signal
 import subprocess
 import sys
 import time
 
+from raft_zmq import AsyncClient, RaftClient
+from raft_zmq.client.bootstrap import bootstrap
+from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Status
-from tests.integration.conftest import FIXED_LEADER
+from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
 
 
-def test_sigterm_transfers_leadership_and_ends_the_node(start_cluster):
-    cluster = start_cluster(3, **FIXED_LEADER)
-    leader = cluster.leader()
-    os.kill(cluster.pid(leader), signal.SIGTERM)
-    wait_until(lambda: not cluster.pid(leader), f"the end of {leader}")
-    (stopped,) = cluster.events(leader, "node_stopped")
-    assert stopped["reason"] == "SIGTERM"
-    others = [name for name in cluster.names if name != leader]
-    cluster.wait_for_leader_among(others)
-    assert any(event["transfer"] for name in others for event in cluster.events(name, "became_candidate"))
+def test_client_continues_after_the_leader_gets_sigterm(start_cluster):
+    """tests/simulation/nodes/test_failover.py shows that the failover needs no election timeout."""
+    cluster = start_cluster(3)
+
+    async def count_across_a_failover():
+        async with AsyncClient(cluster.config_file, timeout_s=TIMEOUT_S) as raft:
+            first, leader = await raft.incr(b"count"), cluster.leader()
+            os.kill(cluster.pid(leader), signal.SIGTERM)
+            wait_until(lambda: not cluster.pid(leader), f"the end of {leader}")
+            assert [event["reason"] for event in cluster.events(leader, "node_stopped")] == ["SIGTERM"]
+            return first, await raft.incr(b"count")
+
+    assert asyncio.run(count_across_a_failover()) == (1, 2)
 
 
 def test_second_cluster_in_a_folder_is_rejected(start_cluster):
@@ -50,3 +59,25 @@ def test_paused_node_survives_a_client_that_gave_up(start_cluster):
         for _ in range(10):  # meanwhile, the node reads the old requests
             client.put(b"key", b"value")
     assert len(cluster.events("n1", "node_started")) == 1
+
+
+def test_node_serves_and_stops_although_nobody_reads_its_log(tmp_path):
+    settings = lone_node(tmp_path / "data")
+    (tmp_path / "node.yaml").write_text(json.dumps(settings))
+    endpoint = Endpoint("n1", f"127.0.0.1:{settings['client_port']}")
+    unread, log = os.pipe()
+    with pathlib.Path(unread).open("rb"), pathlib.Path(log).open("wb", buffering=0) as output:
+        os.set_blocking(log, False)
+        while output.write(b"\n" * 512):
+            pass
+        os.set_blocking(log, True)
+        command = [sys.executable, "-m", "raft_zmq.cli.node", f"--config={tmp_path}/node.yaml"]
+        with subprocess.Popen(command, stdout=output) as node:
+            try:
+                with RaftClient(ClientConfig(cluster_id="raft", endpoints=(endpoint,), keys=None)) as client:
+                    bootstrap(client, TIMEOUT_S)
+                    client.put(b"key", b"value", timeout_s=TIMEOUT_S)
+                node.terminate()
+                assert node.wait(TIMEOUT_S) == 0
+            finally:
+                node.kill()

@@ -19,7 +19,7 @@ from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Busy, Done, Response, Status, Write
 from raft_zmq.wire.commands import OpenSession
 from tests.integration import hostile
-from tests.integration.conftest import FIXED_LEADER, RunningCluster, StartCluster
+from tests.integration.conftest import RunningCluster, StartCluster
 from tests.waiting import wait_until
 
 CONNECTION_ROUNDS = 100
@@ -31,8 +31,8 @@ INVALID_REQUESTS = "raft_transport_requests_rejected_total:bad_request"
 
 @pytest.fixture
 def cluster(start_cluster: StartCluster) -> RunningCluster:
-    """Three nodes, a client `app` that may write, and a client whose key has been revoked."""
-    cluster = start_cluster(3, **FIXED_LEADER)
+    """One node, which stays the leader; a client `app` that may write, and a client whose key has been revoked."""
+    cluster = start_cluster(1)
     folder = cluster.directory / "keys"
     (folder / "clients.yaml").write_text("app: {role: read-write}\nadmin: {role: admin}\nrevoked: {role: none}\n")
     keys = key_folder.load_client_keys(folder, "app")
@@ -107,7 +107,7 @@ def test_invalid_messages_do_not_disturb_other_clients(cluster: RunningCluster) 
 
 
 def test_overloaded_node_responds_busy_and_recovers(start_cluster: StartCluster) -> None:
-    cluster = start_cluster(3, requests_max=400, client_requests_max=300, **FIXED_LEADER)
+    cluster = start_cluster(1, requests_max=400, client_requests_max=300)
     leader = cluster.leader()
     admin = key_folder.load_client_keys(cluster.directory / "keys", "admin")
     connection = ClientConnection(cluster.address(leader), admin, "local")

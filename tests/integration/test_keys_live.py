@@ -16,6 +16,7 @@ from raft_zmq.local import cluster as local
 from raft_zmq.local import folder
 from raft_zmq.local.ports import HOST
 from raft_zmq.observability.health import health
+from raft_zmq.wire.client_messages import Status
 from tests.integration.conftest import RunningCluster, StartCluster
 from tests.waiting import TIMEOUT_S, wait_until
 
@@ -61,17 +62,15 @@ def is_accepted(client: RaftClient) -> bool:
 
 
 def test_a_revoked_client_loses_its_session_alone(start_cluster):
-    def learns_the_reason() -> bool:
-        with pytest.raises((OutcomeUnknownError, NotDoneError)) as failed:
-            app.put(b"key", b"after its revocation", timeout_s=1.0)
-        return "This client's key has been revoked" in str(failed.value)
-
     cluster = start_cluster(1)  # the revoked client could not connect to a new leader
     write(cluster, "clients.yaml", ADMIN + APP)
     with client_named(cluster, "app") as app, cluster.client() as other:
         app.put(b"key", b"by app")
         write(cluster, "clients.yaml", ADMIN + "app: {role: none}\n")
-        wait_until(learns_the_reason, "the reason in the error")
+        app.engine.ask(Status, TIMEOUT_S)
+        wait_until(lambda: app.engine.turn(0.1) or app.engine.view.rejection_by(cluster.address("n1")), "a rejection")
+        with pytest.raises((OutcomeUnknownError, NotDoneError), match="This client's key has been revoked"):
+            app.put(b"key", b"after its revocation", timeout_s=0.1)
         assert other.get(b"key") == b"by app"
 
 

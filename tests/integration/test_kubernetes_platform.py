@@ -7,9 +7,9 @@ import pytest
 
 from raft_zmq.local import cluster as local
 from raftlab.experiments import kubernetes, read
-from raftlab.experiments.expectations import verdict
 from raftlab.experiments.kubernetes import Kubernetes
 from raftlab.experiments.run import run
+from tests.verdicts import assert_passed
 
 NODES = ["raft-0", "raft-1", "raft-2"]
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1", "securityContext": {}, "resources": {}}]}
@@ -68,6 +68,6 @@ def test_experiment_runs_through_kubectl(pod, tmp_path):
     (removed / "raft-3.log").write_text(first_line.replace("raft-0", "raft-3") + "\n")
     with Kubernetes() as platform:
         results = run(experiment, platform, 1, folder, print)
-    assert verdict(results) == "passed", results
     assert {f"{name}.log" for name in [*NODES, "raft-3"]} <= {path.name for path in folder.iterdir()}
     assert (pod / "calls").read_text().splitlines()[-1] == "delete pod", "no pod stays"
+    assert_passed(results)

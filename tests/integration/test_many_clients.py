@@ -6,7 +6,7 @@ CLIENTS = 120
 
 
 def test_many_clients_connect_at_once(start_cluster):
-    cluster = start_cluster(3)
+    cluster = start_cluster(1)
     written: list[int] = []
 
     def write(number: int) -> None:

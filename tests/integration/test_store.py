@@ -1,4 +1,4 @@
-"""The clients, commands and examples of the store with real sockets. Faults are in tests/simulation/test_store.py."""
+"""The clients, commands and examples of the store with real sockets. The simulator tests them with faults."""
 
 import ast
 import asyncio
@@ -35,15 +35,15 @@ EXAMPLES = Path(__file__).parents[2] / "examples"
 
 
 @pytest.fixture
-def client(cluster_of_three):
-    with RaftClient(cluster_of_three.config_file, timeout_s=TIMEOUT_S) as client:
+def client(shared_node):
+    with RaftClient(shared_node.config_file, timeout_s=TIMEOUT_S) as client:
         yield client
 
 
 @pytest.fixture
-def with_async_client(cluster_of_three):
+def with_async_client(shared_node):
     async def run(test):
-        async with asyncio.timeout(TIMEOUT_S), AsyncClient(cluster_of_three.config_file, timeout_s=TIMEOUT_S) as raft:
+        async with asyncio.timeout(TIMEOUT_S), AsyncClient(shared_node.config_file, timeout_s=TIMEOUT_S) as raft:
             await test(raft)
 
     return lambda test: asyncio.run(run(test))
@@ -151,16 +151,16 @@ def test_cancelled_waiter_leaves_the_queue(client, with_async_client):
         assert not first.held
 
 
-def test_raftctl_lock_passes_token_and_exit_code(cluster_of_three, client):
-    done = cluster_of_three.raftctl("lock", "cli", "--ttl-s=3600", "--", "sh", "-c", "echo $RAFTCTL_LOCK_TOKEN; exit 7")
+def test_raftctl_lock_passes_token_and_exit_code(shared_node, client):
+    done = shared_node.raftctl("lock", "cli", "--ttl-s=3600", "--", "sh", "-c", "echo $RAFTCTL_LOCK_TOKEN; exit 7")
     assert done.returncode == 7
     with client.lock(b"cli", ttl_s=3600, wait_s=0) as lock:
         assert lock.token > int(done.stdout)
-        assert cluster_of_three.raftctl("lock", "cli", "--wait-s=0", "--", "true").returncode == 1
+        assert shared_node.raftctl("lock", "cli", "--wait-s=0", "--", "true").returncode == 1
 
 
-def test_raftctl_lock_kills_the_command_of_a_lost_lock(cluster_of_three, client):
-    with raftctl(cluster_of_three, "lock", "lost", "--ttl-s=2", "--", "sh", "-c", "echo; sleep 600; true") as holder:
+def test_raftctl_lock_kills_the_command_of_a_lost_lock(shared_node, client):
+    with raftctl(shared_node, "lock", "lost", "--ttl-s=2", "--", "sh", "-c", "echo; sleep 600; true") as holder:
         holder.stdout.readline()
         holder.send_signal(signal.SIGSTOP)
         with client.lock(b"lost", ttl_s=3600):
@@ -169,29 +169,29 @@ def test_raftctl_lock_kills_the_command_of_a_lost_lock(cluster_of_three, client)
             assert holder.returncode == 1
 
 
-def test_raftctl_watch(cluster_of_three, client):
+def test_raftctl_watch(shared_node, client):
     revision = client.get_many([]).revision
     client.put(b"cli/a", b"\xff")
     client.delete(b"cli/a")
-    with raftctl(cluster_of_three, "watch", "cli/", f"--after={revision}") as watch:
+    with raftctl(shared_node, "watch", "cli/", f"--after={revision}") as watch:
         assert [watch.stdout.readline().split()[1:] for _ in range(2)] == [
             ["put", "cli/a", r"\xff"],
             ["delete", "cli/a"],
         ]
-    with raftctl(cluster_of_three, "watch", "cli/", f"--after={revision}", "--json") as watch:
+    with raftctl(shared_node, "watch", "cli/", f"--after={revision}", "--json") as watch:
         assert json.loads(watch.stdout.readline())["value_base64"] == "/w=="
 
 
-def test_example_one_job(cluster_of_three):
+def test_example_one_job(shared_node):
     def token_of_a_process():
-        with started(EXAMPLES / "one_job.py", cluster_of_three.config_file) as process:
+        with started(EXAMPLES / "one_job.py", shared_node.config_file) as process:
             return int(process.stdout.readline().split()[-1])
 
     assert token_of_a_process() < token_of_a_process()
 
 
-def test_example_on_change(cluster_of_three, client):
-    with started(EXAMPLES / "on_change.py", cluster_of_three.config_file) as process:
+def test_example_on_change(shared_node, client):
+    with started(EXAMPLES / "on_change.py", shared_node.config_file) as process:
         os.set_blocking(process.stdout.fileno(), False)
         wait_until(lambda: client.put(b"config/start", b"") or process.stdout.readline(), "the watch has started")
         os.set_blocking(process.stdout.fileno(), True)
@@ -201,9 +201,9 @@ def test_example_on_change(cluster_of_three, client):
         assert [next(lines) for _ in range(100)] == [f"b'config/n' b'{number}'\n" for number in range(100)]
 
 
-def test_example_transfer(cluster_of_three, client):
+def test_example_transfer(shared_node, client):
     client.transact(put={b"ann": b"100", b"bob": b"0"})
-    arguments = (EXAMPLES / "transfer.py", cluster_of_three.config_file, "ann", "bob", 60)
+    arguments = (EXAMPLES / "transfer.py", shared_node.config_file, "ann", "bob", 60)
     with started(*arguments) as first, started(*arguments) as second:
         assert {first.stdout.read(), second.stdout.read()} == {"True\n", "False\n"}
     assert client.get_many([b"ann", b"bob"]) == {b"ann": b"40", b"bob": b"60"}

@@ -25,7 +25,6 @@ from raft_zmq.local import cluster as local
 from raft_zmq.local.folder import load
 from raft_zmq.local.ports import HOST
 from tests.integration.background import Background
-from tests.integration.conftest import STEADY_LEADER
 from tests.integration.control_groups import MemoryLimit
 from tests.integration.disks import SmallDisk
 from tests.integration.prometheus import Prometheus
@@ -176,7 +175,7 @@ def _is_ready(client: RaftClient, address: str) -> bool:
 def _cluster(plan: Plan, folder: Path, nodes: int = 3) -> Iterator[tuple[Cluster, Prometheus]]:
     """Run a cluster that Prometheus watches during a `with` block."""
     names = [f"n{number + 1}" for number in range(nodes)]
-    cluster = Cluster(folder / CLUSTER, names, {"fault_injection": True, "segment_bytes": MIB, **STEADY_LEADER})
+    cluster = Cluster(folder / CLUSTER, names, {"fault_injection": True, "segment_bytes": MIB})
     with _prometheus(plan, folder, cluster.directory) as prometheus:
         yield cluster, prometheus
 
