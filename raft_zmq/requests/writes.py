@@ -11,6 +11,8 @@ from raft_zmq.state_machine.kv import failed
 from raft_zmq.wire.commands import (
     SINCE_VERSION,
     UNREADABLE,
+    ClaimLock,
+    ReleaseLock,
     SessionCommand,
     decode_client_command,
     decode_operation,
@@ -30,8 +32,8 @@ class Writes:
 
     `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store.
 
-    A follower that is catching up limits `credit_bytes`. Commands for locks and sessions are small and need no credit,
-    because a holder would lose its lock if the renewal had to wait.
+    A follower that is catching up limits `credit_bytes`. Commands for locks are small and need no credit, because a
+    holder would lose its lock if the renewal had to wait.
     """
 
     def __init__(
@@ -43,7 +45,7 @@ class Writes:
         self._waiting_bytes_max = waiting_bytes_max
         self._waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
-        self._urgent: deque[Pending] = deque()  # for locks and sessions
+        self._urgent: deque[Pending] = deque()  # for locks
         self.credit_bytes = math.inf  # as of the last Ready; each proposal triggers a new Ready
 
     def __len__(self) -> int:
@@ -75,7 +77,7 @@ class Writes:
             self._responses.reject(pending, "not_ready", f"{message}, found {len(command)}. Try again later")
         elif memory_full and not frees_memory(decoded):
             self._responses.reject(pending, "memory_full", memory_full)
-        elif type(decoded) is not SessionCommand:
+        elif kind is ClaimLock or kind is ReleaseLock:
             self._urgent.append(pending)
         elif self._waiting and self._exceeds_limit(self._waiting_bytes + len(command)):
             self._responses.retry_later(pending)
