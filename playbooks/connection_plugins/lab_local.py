@@ -4,7 +4,10 @@ Ansible sends each module as a zip file with the source of its libraries, which 
 the controller, the same libraries are installed, with byte code. They are used if `ansible` is already imported.
 """
 
+import gc
+
 from ansible.plugins.connection.local import Connection as LocalConnection
+from ansible.plugins.loader import filter_loader, lookup_loader, test_loader
 
 DOCUMENTATION = """
 name: lab_local
@@ -15,6 +18,13 @@ extends_documentation_fragment: [connection_pipelining]
 
 MODULE_WRAPPER = b"\ndef _ansiballz_main("
 BUILTIN_MODULE = b"module_fqn='ansible.modules."  # other modules exist only in the zip file
+
+# Ansible imports this file before it forks a process for each task. Otherwise, each would load these plugins again.
+filter_loader.get("default")
+test_loader.get("match")
+lookup_loader.get("env", class_only=True)
+gc.freeze()  # a garbage collection in those processes would touch, and so copy, all memory of this one
+gc.set_threshold(50_000)
 
 
 class Connection(LocalConnection):
