@@ -47,7 +47,7 @@ template_once = functools.cache(template)
 
 def read_manifests(done: subprocess.CompletedProcess[str]) -> Manifests:
     assert done.returncode == 0, done.stderr
-    manifests = [manifest for manifest in yaml.safe_load_all(done.stdout) if manifest]
+    manifests = [manifest for manifest in yaml.load_all(done.stdout, yaml.CSafeLoader) if manifest]
     by_name = {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in manifests}
     assert len(by_name) == len(manifests), "two resources of one kind have the same name"
     return by_name

@@ -38,7 +38,7 @@ def test_leader_is_cut_off_and_a_class_graded_in_firefox() -> None:
         visit.click("[data-tab=course]")
         visit.click("[data-choice=n5]")
         visit.reads("#course", "Correct: n5.")
-        kept = "navigator.serviceWorker.controller?.state === 'activated'"
+        kept = "!!navigator.serviceWorker.controller"  # it takes control after it has cached all files
         wait_until(lambda: browser.evaluate(kept), "the files in the browser", TIMEOUT_S)
         with without_network(server):
             visit.click("[data-tab=own]")
