@@ -7,16 +7,16 @@ Full disks and full memory follow the same two rules:
    Deleting keys frees memory but not the log, so deletes are still allowed when memory is full; the caller
    distinguishes them from other writes.
 
-A follower that needs a snapshot catches up only if it receives data faster than clients write. Each byte that it
-acknowledges therefore earns the clients a fraction of a byte of credit, and the caller proposes writes only while there
-is credit. A follower that stops making progress no longer slows the clients.
+A follower that needs a snapshot, or a learner that awaits promotion, catches up only if it receives data faster than
+clients write. Each byte that it acknowledges therefore earns the clients a fraction of a byte of credit, and the caller
+proposes writes only while there is credit. A follower that stops making progress no longer slows the clients.
 """
 
 from collections.abc import Iterable
 
 from raft_zmq.core import quorum, rules
 from raft_zmq.core.messages import MemoryLevel
-from raft_zmq.core.progress import Progress
+from raft_zmq.core.progress import Progress, ProgressState
 from raft_zmq.core.state import State
 
 SNAPSHOT_SHARE = 0.25  # credit per snapshot byte; the leader keeps that much log in memory meanwhile
@@ -62,6 +62,7 @@ def _are_needed(state: State, node_ids: Iterable[str]) -> bool:
 
 
 def begin_catch_up(state: State, progress: Progress) -> None:
+    progress.catching_up = True
     progress.credit_bytes = INITIAL_SHARE * state.config.snapshot_log_bytes
     progress.advanced_s = state.now_s
 
@@ -80,7 +81,9 @@ def still_installing(state: State, progress: Progress) -> None:
 
 def sets_the_pace(state: State, progress: Progress) -> bool:
     """Whether the follower is catching up and making progress. On a slow link, its replies may be seconds apart."""
-    if not progress.catching_up or progress.out_of_space or progress.first_index_needed() < state.log.first_index:
+    is_streaming = progress.state is ProgressState.REPLICATE  # then the log no longer needs the entries in flight
+    next_index = progress.next_index if is_streaming else progress.first_index_needed()
+    if not progress.catching_up or progress.out_of_space or next_index < state.log.first_index:
         return False
     return state.now_s - progress.advanced_s < 2 * (state.config.election_timeout_s_max + progress.gap_s)
 

@@ -4,8 +4,8 @@ from collections.abc import Iterable
 
 import msgspec
 
+from raft_zmq.core import backpressure, quorum, rules, sending, transfer
 from raft_zmq.core import membership as memberships
-from raft_zmq.core import quorum, rules, sending, transfer
 from raft_zmq.core.inputs import ChangeMembership
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Member, Membership
@@ -196,7 +196,17 @@ def tick(state: State) -> None:
     """At each heartbeat, check removed servers, and make the changes that had to wait."""
     continue_requested_change(state)
     _stop_tracking_removed(state)
+    _pace_lagging_learners(state)
     _apply_automatic_changes(state)
+
+
+def _pace_lagging_learners(state: State) -> None:
+    """A learner that receives entries only as fast as clients write them would never be promoted."""
+    for member in state.membership.learners:
+        progress = state.progress.get(member.node_id)
+        is_receiving = progress and progress.state is ProgressState.REPLICATE and not progress.catching_up
+        if progress and is_receiving and member.auto_promote and not caught_up(state, member.node_id):
+            backpressure.begin_catch_up(state, progress)
 
 
 def _apply_automatic_changes(state: State) -> None:

@@ -39,7 +39,7 @@ class Progress:
         self.snapshot_membership = b""  # the encoded configuration at snapshot_index
         self.snapshot_offset = 0
         self.takes_chunks = False  # it has acknowledged a chunk since this transfer began
-        self.catching_up = False  # True from the start of a snapshot transfer until the follower has caught up
+        self.catching_up = False  # True from a snapshot transfer, or while a learner lags, until it has caught up
         self.credit_bytes = 0.0  # meanwhile, clients may write this much before it acknowledges more (backpressure.py)
         self.advanced_s = now_s  # when it last made progress in catching up
         self.gap_s = 0.0  # the longest recent time without such progress
@@ -96,7 +96,6 @@ class Progress:
         self.state = ProgressState.SNAPSHOT
         self.snapshot_index, self.snapshot_term, self.snapshot_offset = index, term, 0
         self.snapshot_membership, self.takes_chunks = membership, False
-        self.catching_up = True
 
     def first_index_needed(self) -> int:
         """The first entry to keep for this follower. 0 if there is none, or if it has not accepted a chunk yet."""

@@ -47,6 +47,16 @@ def test_follower_catches_up_although_clients_write_faster_than_it_can(returning
     assert writes.steps > steps + 10, "the clients are slowed, not stopped"
 
 
+@pytest.mark.parametrize("log_bytes", [8 * MIB, MIB], ids=["from the log", "compacted while entries are in flight"])
+def test_learner_catches_up_although_it_is_only_as_fast_as_the_clients(simulate, log_bytes):
+    cluster = simulate(network_bytes_per_s=4 * MIB, snapshot_log_bytes=log_bytes)
+    follower = cluster[cluster.followers()[0]]
+    follower.wipe()
+    cluster.wait_for_steps(cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4)), 12)
+    cluster.start(follower.name)
+    cluster.wait_for_voters()
+
+
 def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
     cluster, follower = returning()
     follower.disk.bytes_per_s = 2 * MIB
