@@ -301,7 +301,8 @@ class RunningCluster:
             assert check.status != "fail", f"{check.name} ({check.section}): {verdict.violations}"
         if self._workloads:
             passed = {check.name for check in verdict.checks if check.status == "pass"}
-            assert {"Linearizability", "No acknowledged write lost", "State Machine Safety"} <= passed
+            assert {"Linearizability", "No acknowledged write lost"} <= passed
+            assert "State Machine Safety" in passed or len(self.names) == 1  # it compares nodes
 
 
 @pytest.fixture

@@ -9,7 +9,7 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.keys.key_folder import load_client_keys
-from tests.waiting import wait_until
+from tests.integration.test_keys_live import write
 
 
 def test_a_backup_goes_through_pipes(start_cluster, tmp_path):
@@ -35,15 +35,12 @@ def test_a_backup_goes_through_pipes(start_cluster, tmp_path):
 def test_client_without_the_role_learns_which_one_helps(start_cluster, tmp_path):
     cluster = start_cluster(1)
     keys = cluster.directory / "keys"
-    (keys / "clients.yaml").write_text("{admin: {role: admin}, reader: {role: read-only}}")
+    write(cluster, "clients.yaml", "{admin: {role: admin}, reader: {role: read-only}}")
     reader = config.load(cluster.config_file)
     reader = msgspec.structs.replace(reader, keys=load_client_keys(keys, "reader"))
     (tmp_path / "reader.yaml").write_text(config.to_yaml(reader))
-
-    def asked():
-        return cluster.raftctl(f"--config={tmp_path}/reader.yaml", "--timeout-s=2", "backup", str(tmp_path / "b"))
-
-    wait_until(lambda: "requires the admin role, but client reader has the read-only" in asked().stderr, "the role")
+    rejected = cluster.raftctl(f"--config={tmp_path}/reader.yaml", "backup", str(tmp_path / "b"))
+    assert "requires the admin role, but client reader has the read-only" in rejected.stderr
 
 
 @pytest.mark.mount

@@ -3,7 +3,6 @@
 import asyncio
 import json
 import os
-import pathlib
 import signal
 import subprocess
 import sys
@@ -66,7 +65,7 @@ def test_node_serves_and_stops_although_nobody_reads_its_log(tmp_path):
     (tmp_path / "node.yaml").write_text(json.dumps(settings))
     endpoint = Endpoint("n1", f"127.0.0.1:{settings['client_port']}")
     unread, log = os.pipe()
-    with pathlib.Path(unread).open("rb"), pathlib.Path(log).open("wb", buffering=0) as output:
+    with os.fdopen(unread, "rb"), os.fdopen(log, "wb", buffering=0) as output:
         os.set_blocking(log, False)
         while output.write(b"\n" * 512):
             pass

@@ -127,6 +127,8 @@ def test_backup_is_restored_within_the_same_limit(node, tmp_path):
 def is_accepted(client: RaftClient, key: bytes) -> bool:
     try:
         put_with_known_outcome(client, key, key.ljust(1_000_000))
-    except RejectedError:
+    except RejectedError as error:
+        if error.kind != "memory_full":
+            raise
         return False
     return True

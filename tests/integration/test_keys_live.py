@@ -94,10 +94,9 @@ def test_a_replaced_secret_revokes_all_keys_at_once(cluster):
     with cluster.client() as before:
         before.put(b"key", b"value")
         write(cluster, "cluster.secret", secrets.token_hex(32))
+        with client_named(cluster, "admin") as after:
+            assert after.get(b"key") == b"value", "the nodes have found each other again"
         assert not is_accepted(before)
-    with client_named(cluster, "admin") as after:
-        wait_until(lambda: is_accepted(after), "the nodes to find each other again")
-        assert after.get(b"key") == b"value"
 
 
 def test_unreadable_keys_change_nothing_and_are_logged_once(cluster):

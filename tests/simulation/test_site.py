@@ -89,6 +89,7 @@ def test_an_earlier_action_replaces_what_followed():
     assert update["plan"]["actions"] == [[0.5, "cut", ["n5"]], [1.0, "heal", []]]
 
 
+BUGS = choices().bugs
 HARMS = {
     "votes_twice": "Split brain",
     "heartbeat_leaves_the_leader_in_office": "Split brain",
@@ -99,7 +100,7 @@ HARMS = {
 }
 
 
-@pytest.mark.parametrize("bug", choices().bugs, ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_injected_bug_runs_until_its_harm_is_visible(bug):
     with closing(Playground(bug.plan)) as playground:
         playground.advance(5.0)
@@ -111,7 +112,7 @@ def test_injected_bug_runs_until_its_harm_is_visible(bug):
     assert broken_s <= records.now_s == playground.now_s < 5.0
 
 
-@pytest.mark.parametrize("bug", choices().bugs, ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_same_actions_are_harmless_without_the_bug(bug):
     """This other bug changes only pre-votes, which the page does not use. It turns the checks for harm on."""
     with closing(Playground(msgspec.structs.replace(bug.plan, bug="pre_vote_changes_the_term"))) as playground:

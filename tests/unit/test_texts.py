@@ -1,6 +1,7 @@
 """Each sentence that people read exists in all languages."""
 
 import ast
+import functools
 import json
 import re
 from collections.abc import Iterator
@@ -52,8 +53,8 @@ def of_python() -> Iterator[str]:
 
 
 def of_page() -> Iterator[str]:
-    english = (ROOT / "site/page/english.js").read_text(encoding="utf-8")
-    yield from map(json.loads, PAGE_TEXT.findall(english))
+    source = (ROOT / "site/page/english.js").read_text(encoding="utf-8")
+    yield from map(json.loads, PAGE_TEXT.findall(source))
 
 
 def of_data() -> Iterator[str]:
@@ -105,7 +106,9 @@ def has_words(text: str) -> bool:
     return bool(re.search("[A-Za-z]{2}", re.sub(r"{\w+}", "", text)))
 
 
-ENGLISH = set(filter(has_words, (*of_python(), *of_page(), *of_data(), *of_lessons(), *of_checks())))
+@functools.cache
+def english() -> set[str]:
+    return set(filter(has_words, (*of_python(), *of_page(), *of_data(), *of_lessons(), *of_checks())))
 
 
 def parts(text: str) -> set[str]:
@@ -115,10 +118,10 @@ def parts(text: str) -> set[str]:
 @pytest.mark.parametrize("language", TRANSLATIONS)
 def test_each_text_has_a_translation_with_the_same_parts(language):
     translations = TRANSLATIONS[language]
-    missing = ENGLISH - translations.keys()
+    missing = english() - translations.keys()
     entries = "\n".join(str(polib.POEntry(msgid=text)) for text in sorted(missing))
     assert not missing, f"add to raftlab/texts/{language}.po:\n{entries}"
-    assert not translations.keys() - ENGLISH, "no code uses these texts: remove them"
+    assert not translations.keys() - english(), "no code uses these texts: remove them"
     assert [text for text, other in translations.items() if parts(text) != parts(other)] == []
 
 
