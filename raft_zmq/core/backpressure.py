@@ -23,6 +23,7 @@ SNAPSHOT_SHARE = 0.25  # credit per snapshot byte; the leader keeps that much lo
 ENTRIES_SHARE = 0.5  # credit per entry byte; below 1, so that the follower's backlog shrinks
 INITIAL_SHARE = 0.25  # initial credit, as a fraction of `snapshot_log_bytes`; a light load is never slowed
 INSTALLING_BYTES_PER_S = 1 << 20  # credit while the follower restores its state and acknowledges nothing
+SMALL_BACKLOG_BYTES = 256 << 10  # a follower with less is late because of its latency, which throttling cannot help
 GAP_DECAY = 0.9  # decay of the longest gap between acknowledgements, applied at each one
 GAP_S_MAX = 15.0
 
@@ -77,6 +78,12 @@ def advanced(state: State, progress: Progress, earned_bytes: float) -> None:
 
 def still_installing(state: State, progress: Progress) -> None:
     advanced(state, progress, INSTALLING_BYTES_PER_S * min(state.now_s - progress.advanced_s, GAP_S_MAX))
+
+
+def keeps_up(state: State, progress: Progress) -> bool:
+    """Whether the follower lacks only a few entries, all of which are in flight."""
+    has_all = progress.state is ProgressState.REPLICATE and progress.next_index > state.log.last_index
+    return has_all and progress.in_flight_bytes < SMALL_BACKLOG_BYTES
 
 
 def sets_the_pace(state: State, progress: Progress) -> bool:

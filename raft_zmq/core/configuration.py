@@ -204,8 +204,9 @@ def _pace_lagging_learners(state: State) -> None:
     """A learner that receives entries only as fast as clients write them would never be promoted."""
     for member in state.membership.learners:
         progress = state.progress.get(member.node_id)
-        is_receiving = progress and progress.state is ProgressState.REPLICATE and not progress.catching_up
-        if progress and is_receiving and member.auto_promote and not caught_up(state, member.node_id):
+        if progress is None or progress.state is not ProgressState.REPLICATE or progress.catching_up:
+            continue
+        if member.auto_promote and not (caught_up(state, member.node_id) or backpressure.keeps_up(state, progress)):
             backpressure.begin_catch_up(state, progress)
 
 

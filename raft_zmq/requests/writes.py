@@ -79,14 +79,16 @@ class Writes:
             self._responses.reject(pending, "memory_full", memory_full)
         elif kind is ClaimLock or kind is ReleaseLock:
             self._urgent.append(pending)
-        elif self._waiting and self._exceeds_limit(self._waiting_bytes + len(command)):
+        elif self._waiting and not self._has_space_for(command):
             self._responses.retry_later(pending)
         else:
             self._waiting.append(pending)
             self._waiting_bytes += len(command)
 
-    def _exceeds_limit(self, size_bytes: int) -> bool:
-        return size_bytes > min(self._waiting_bytes_max, max(self.credit_bytes, 0) + THROTTLED_BYTES_MAX)
+    def _has_space_for(self, command: bytes) -> bool:
+        """The last command may exceed the limit for throttling. Otherwise, a large one would never get its turn."""
+        throttled_bytes = self._waiting_bytes - max(self.credit_bytes, 0)
+        return throttled_bytes < THROTTLED_BYTES_MAX and self._waiting_bytes + len(command) <= self._waiting_bytes_max
 
     def take(self, count: int) -> list[Pending]:
         """Remove the next writes, at most `count`. Only the last one may exceed the credit."""

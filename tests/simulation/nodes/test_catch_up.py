@@ -8,7 +8,7 @@ from raft_zmq.client.lock import Lock
 from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.node_simulator.workloads import Writes
+from raftlab.node_simulator.workloads import Workload, Writes
 
 KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
@@ -57,6 +57,27 @@ def test_learner_catches_up_although_it_is_only_as_fast_as_the_clients(simulate,
     cluster.wait_for_voters()
 
 
+def test_learner_that_is_late_but_keeps_up_does_not_stall_writes(simulate):
+    """Lock commands are not throttled, so the log never pauses long enough for this learner to reach its end."""
+
+    class Locker(Workload):
+        clients, pause_s = 1, 0.02
+
+        def step(self, client, name, rng):
+            run(client.engine, locking.release(Lock(b"job", 1.0, client.host), Store(client.engine), 1.0))
+
+    cluster = simulate(snapshot_log_bytes=MIB)
+    learner = cluster[cluster.followers()[0]]
+    learner.wipe()
+    learner.disk.extra_sync_s = 0.3
+    cluster.start_workload(Locker())
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=16 * KIB, keys=1, pause_s=0.1))
+    cluster.start(learner.name)
+    cluster.run_for(10.0)
+    cluster.wait_for_steps(writes, 10, within_s=2.0)
+    assert not cluster.are_voters()
+
+
 def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
     cluster, follower = returning()
     follower.disk.bytes_per_s = 2 * MIB
@@ -98,6 +119,16 @@ def test_throttled_writes_keep_succeeding(throttled):
     cluster.run_for(5.0)
     cluster.wait_for_steps(writes, 4, within_s=3.0)
     assert not cluster.are_voters(), "the follower is still catching up"
+
+
+def test_throttled_write_may_be_larger_than_the_queue(returning):
+    cluster, follower = returning()
+    follower.disk.bytes_per_s = 2 * MIB
+    cluster.start(follower.name)
+    cluster.run_for(1.1)
+    cluster.wait_for_steps(cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4)), 4)
+    cluster.put(b"large", bytes(3 * MIB))
+    assert not cluster.are_voters()
 
 
 def test_throttled_writes_take_little_memory(throttled):
