@@ -46,10 +46,11 @@ def status(control: Control) -> None:
 
 def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Surveyed]:
     """A node that is down delays the table by only a second. If none responds, this machine or its link may be slow."""
-    until_s = client.host.now_s() + timeout_s
-    nodes = client.survey(timeout_s=min(timeout_s, DEFAULT_SURVEY_S))
+    until_s, wait_s = client.host.now_s() + timeout_s, DEFAULT_SURVEY_S
+    nodes = client.survey(timeout_s=min(timeout_s, wait_s))
     while not any(node.status for node in nodes) and (left_s := until_s - client.host.now_s()) > 0:
-        nodes = client.survey(timeout_s=min(left_s, DEFAULT_SURVEY_S))
+        wait_s *= 2
+        nodes = client.survey(timeout_s=min(left_s, wait_s))
     return nodes
 
 

@@ -237,6 +237,11 @@ def test_status_waits_for_the_first_response_until_the_timeout(run, node, networ
     assert run("--timeout-s=3", "status")[0] == 0
 
 
+def test_status_works_on_a_slow_link(run, node, network):
+    network.latency_s = (0.6, 0.6)
+    assert run("--timeout-s=30", "status")[0] == 0
+
+
 def test_status_shows_versions_that_differ():
     newer = msgspec.structs.replace(LARGE, node_id="raft-1", version="9.9.9")
     table = nodes_table([Surveyed(status.node_id, "h:1", status) for status in (LARGE, newer)])
