@@ -104,7 +104,7 @@ test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 	for target in $(BESIDE_KIND); do \
 	  nice $(MAKE) --no-print-directory $$target >"$$logs/$$target" 2>&1 & pids+=($$!); \
 	done; \
-	trap "kill $${pids[*]} 2>/dev/null || true; rm -r $$logs" EXIT; \
+	trap "kill $${pids[*]} 2>/dev/null || true; rm -r '$$logs'" EXIT; \
 	$(call TIMED,test-kind) || failed=" test-kind"; \
 	set -- "$${pids[@]}"; \
 	for target in $(BESIDE_KIND); do \
@@ -115,11 +115,13 @@ test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
 	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
 
+# Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker.
 check-python:
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	mypy
 	lint-imports
+	pytest --collect-only -qq | sed '/^tests.*: [0-9]*$$/d'
 
 check-yaml:
 	yamllint .

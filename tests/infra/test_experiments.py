@@ -44,7 +44,7 @@ def quota(lab: Lab) -> Iterator[None]:
 
 
 def raftctl(lab: Lab, *arguments: str) -> str:
-    """What raftctl prints in the first pod. It fails if no node responds within a second, as on a busy machine."""
+    """What raftctl prints in the first pod. A node that needs over a second to respond is shown as down."""
     return str(lab.container(NODES[0], "raft").run(shlex.join(["raftctl", *arguments])).stdout)
 
 
