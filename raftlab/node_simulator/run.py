@@ -1,5 +1,6 @@
 """Run one seed: inject faults under client load, clear them, then check liveness and the clients' results."""
 
+import gc
 import traceback
 from collections import Counter
 from random import Random
@@ -73,7 +74,9 @@ def draw(seed: int, load: str = "") -> Plan:
 
 
 def run_seed(seed: int) -> Result:
-    return run_plan(draw(seed))[0]
+    result = run_plan(draw(seed))[0]
+    gc.collect()  # a cluster has reference cycles, and holds many megabytes in too few objects to trigger a collection
+    return result
 
 
 def run_plan(plan: Plan) -> tuple[Result, list[Line]]:

@@ -1,6 +1,7 @@
 """Random faults with a few fixed seeds. `make simulate` runs many others."""
 
 import functools
+import gc
 import itertools
 import os
 import subprocess
@@ -12,7 +13,8 @@ from click.testing import CliRunner
 
 from raftlab.node_simulator import command
 from raftlab.node_simulator.injected_bugs import BUGS, HEADER, row
-from raftlab.node_simulator.run import Plan, draw, run_plan
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 
@@ -80,6 +82,16 @@ def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
     assert result.exit_code == 1
     assert "0 of 1 seeds failed" in result.output
     assert "a snapshot transfer interrupted by an election" in " ".join(result.output.split("Inconclusive")[1].split())
+
+
+def test_memory_does_not_grow_with_the_number_of_seeds():
+    def nodes():
+        return sum(type(each) is SimulatedNode for each in gc.get_objects())
+
+    gc.collect()
+    before = nodes()
+    run_seed(next(seed for seed in itertools.count() if (draw(seed).load, draw(seed).nodes) == ("light", 1)))
+    assert nodes() == before
 
 
 def test_option_chooses_the_simulator_of_the_core():
