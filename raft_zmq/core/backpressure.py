@@ -80,7 +80,7 @@ def still_installing(state: State, progress: Progress) -> None:
     advanced(state, progress, INSTALLING_BYTES_PER_S * min(state.now_s - progress.advanced_s, GAP_S_MAX))
 
 
-def keeps_up(state: State, progress: Progress) -> bool:
+def _keeps_up(state: State, progress: Progress) -> bool:
     """Whether the follower lacks only a few entries, all of which are in flight."""
     has_all = progress.state is ProgressState.REPLICATE and progress.next_index > state.log.last_index
     return has_all and progress.in_flight_bytes < SMALL_BACKLOG_BYTES
@@ -97,7 +97,11 @@ def sets_the_pace(state: State, progress: Progress) -> bool:
 
 def credit_bytes(state: State) -> float | None:
     """How many bytes of commands the caller may propose now; None if there is no limit."""
-    credits = [each.credit_bytes for each in state.progress.values() if each.catching_up and sets_the_pace(state, each)]
+    credits = [
+        each.credit_bytes
+        for each in state.progress.values()
+        if each.catching_up and sets_the_pace(state, each) and not _keeps_up(state, each)
+    ]
     return min(credits) if credits else None
 
 

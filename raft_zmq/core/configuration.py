@@ -206,7 +206,7 @@ def _pace_lagging_learners(state: State) -> None:
         progress = state.progress.get(member.node_id)
         if progress is None or progress.state is not ProgressState.REPLICATE or progress.catching_up:
             continue
-        if member.auto_promote and not (caught_up(state, member.node_id) or backpressure.keeps_up(state, progress)):
+        if member.auto_promote and not caught_up(state, member.node_id):
             backpressure.begin_catch_up(state, progress)
 
 

@@ -92,7 +92,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
             progress.waiting = False
     elif progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):
         progress.become_replicate()
-    if progress.catching_up and (configuration.caught_up(state, sender) or backpressure.keeps_up(state, progress)):
+    if progress.catching_up and configuration.caught_up(state, sender):
         progress.catching_up = False
     if moved:
         follower_advanced(state, sender)
