@@ -136,13 +136,13 @@ test-code: $(DEV) ## run the unit, simulation and integration tests
 
 test-lab: $(DEV) tools ## test the chart, the playbooks and other machines
 	helm lint --strict chart
-	pytest -n 2 --dist worksteal -m "not kind and not slow" tests/machines tests/chart tests/ansible tests/infra
+	pytest -n 3 --dist worksteal -m "not kind and not slow" tests/machines tests/chart tests/ansible tests/infra
 
 test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	@if docker version >/dev/null 2>&1; then \
 	  LAB_PLATFORM=kind ansible-playbook site.yml && \
-	  pytest -m kind -n 3 --dist worksteal tests/infra/test_pods.py tests/infra/test_images.py && \
-	  pytest -m kind tests/infra/test_experiments.py && passed=yes || passed=; \
+	  pytest -m "kind and not slow" -n 3 --dist worksteal tests/infra/test_pods.py tests/infra/test_images.py && \
+	  pytest -m "kind and not slow" tests/infra/test_experiments.py && passed=yes || passed=; \
 	  $(NAME_LAB); [ "$$passed" ]; \
 	else \
 	  echo 'test-kind: skipped, because Docker is not running (`docker version` fails)'; \

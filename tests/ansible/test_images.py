@@ -56,6 +56,7 @@ def test_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> 
     assert len(set(found)) == 6
 
 
+@pytest.mark.slow
 def test_unrelated_change_keeps_the_image_tag(tags: Callable[..., list[str]]) -> None:
     byte_code = "mkdir client/__pycache__ && cd client/__pycache__ && touch cli.pyc scenario.pyc.140139"
     found = tags("mkdir tests && touch tests/test_x.py", byte_code)

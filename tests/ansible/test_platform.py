@@ -12,6 +12,7 @@ import pytest
 import yaml
 
 from tests.ansible.conftest import PLAYBOOKS_AND_SITE, ROOT, Play, write_playbook
+from tests.sampling import sample
 
 Run = Callable[..., Play]
 PREFLIGHT = "playbooks/preflight.yml"
@@ -26,7 +27,9 @@ def test_every_playbook_parses(play: Run) -> None:
     assert play("--syntax-check", *PLAYBOOKS_AND_SITE).returncode == 0
 
 
-@pytest.mark.parametrize("playbook", ["site.yml", PREFLIGHT, "playbooks/collect_logs.yml", "playbooks/destroy.yml"])
+@pytest.mark.parametrize(
+    "playbook", sample(["site.yml", PREFLIGHT, "playbooks/collect_logs.yml", "playbooks/destroy.yml"])
+)
 def test_unknown_platform_is_rejected_first(play: Run, playbook: str) -> None:
     done = play(playbook, lab_platform="moon")
     assert done.returncode == 2

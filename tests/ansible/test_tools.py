@@ -101,6 +101,7 @@ def test_tools_that_fit_are_taken_as_they_are(machine: Machine) -> None:
     assert not machine.tools.exists()
 
 
+@pytest.mark.slow
 def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     machine.has("helm", "echo v5.0.1")
     done = machine.preflight()
@@ -110,6 +111,7 @@ def test_unsuitable_tool_ends_the_run(machine: Machine) -> None:
     assert re.search(r"found 5.0.1; the download failed \(.+\), and Go is not available to build it. Put helm", line)
 
 
+@pytest.mark.slow
 def test_go_builds_missing_and_unsuitable_tools_without_downloads(machine: Machine) -> None:
     machine.has("kind", "exit 127")
     machine.has("helm", "echo v3.9.4")

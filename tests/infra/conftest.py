@@ -15,6 +15,7 @@ import testinfra
 from testinfra.host import Host
 
 from tests.conftest import LAB_CONTEXT, LAB_NAMESPACE
+from tests.sampling import sample
 
 NODES = ("raft-0", "raft-1", "raft-2")
 # With this quota, Kubernetes rejects a container that does not state what it requests.
@@ -58,7 +59,7 @@ def lab() -> Lab:
     return lab
 
 
-@pytest.fixture(scope="module", params=NODES)
+@pytest.fixture(scope="module", params=sample(NODES, first=2))
 def node_name(request: pytest.FixtureRequest) -> str:
     """Each node in turn."""
     return str(request.param)

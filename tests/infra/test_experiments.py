@@ -21,12 +21,13 @@ from raftlab.experiments.kubernetes import POD, Kubernetes
 from raftlab.experiments.run import run
 from raftlab.remote.pods import NODES as NODE_PODS
 from tests.infra.conftest import NODES, QUOTA, Lab
+from tests.sampling import sample
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.kind
 
 # Those that depend most on Kubernetes: pods and volumes that come and go, and faults that pods apply.
-CHOSEN = ("grow-to-five", "leader-killed", "leader-lost-disk")
+CHOSEN = ("grow-to-five", "leader-lost-disk", "leader-killed")
 WAIT_S = 240.0
 PARTITION = """name: long
 lesson: The runner ends before the step does.
@@ -48,7 +49,7 @@ def raftctl(lab: Lab, *arguments: str) -> str:
     return str(lab.container(NODES[0], "raft").run(shlex.join(["raftctl", *arguments])).stdout)
 
 
-@pytest.mark.parametrize("name", CHOSEN)
+@pytest.mark.parametrize("name", sample(CHOSEN, first=2))
 def test_experiment_passes_in_the_cluster(lab: Lab, tmp_path: Path, name: str) -> None:
     experiment = read.read(read.find(name))
     with Kubernetes(context=lab.context, namespace=lab.namespace) as platform:
@@ -58,7 +59,7 @@ def test_experiment_passes_in_the_cluster(lab: Lab, tmp_path: Path, name: str) -
 
 @pytest.mark.parametrize(
     ("interrupt", "restarts"),
-    [(signal.SIGKILL, True), (signal.SIGINT, False)],
+    [(signal.SIGKILL, True), pytest.param(signal.SIGINT, False, marks=pytest.mark.slow)],
     ids=["SIGKILL and a restart", "Ctrl-C"],
 )
 def test_interrupted_runner_leaves_no_fault(

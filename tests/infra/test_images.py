@@ -103,6 +103,7 @@ def test_image_has_the_versions_of_the_wheel(container):
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 def test_client_image_of_private_checkout_is_readable(tmp_path):
     """Under umask 027 a checkout has files that only their owner may read; the container's user is another one."""
     root = version.ROOT

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.infra.named_tests import ROOT
+from tests.sampling import slow
 
 GUIDE, SPANISH_GUIDE = ROOT / "docs" / "lab-guide.md", ROOT / "docs" / "es" / "lab-guide.md"
 PREPARATION = ("make ", "source ", "export ")  # the tests run in a prepared environment
@@ -41,7 +42,11 @@ def test_spanish_guide_has_the_same_commands():
     assert blocks(SPANISH_GUIDE) == blocks(GUIDE)
 
 
-@pytest.mark.parametrize("lines", to_run(needs_kubernetes=False), ids=lambda lines: lines[0])
+@pytest.mark.parametrize(
+    "lines",
+    [slow(lines) if "experiment run" in lines[0] else lines for lines in to_run(needs_kubernetes=False)],
+    ids=lambda lines: lines[0],
+)
 def test_exercise_commands(lines, tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     for line in lines:

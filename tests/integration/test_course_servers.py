@@ -30,6 +30,7 @@ def run(*arguments):
 
 
 @pytest.mark.go
+@pytest.mark.slow
 def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
     repository = mit.write(Path("my labs"), mit.before_2025())
     run("server", "new", "--like", "mit", repository, "lab/server.yaml")

@@ -101,6 +101,7 @@ def test_postgres_client_writes_to_its_own_table_and_drops_it(postgres):
     assert ask("postgres", operations(server)[1]) == [{"ok": True, "value": None}]
 
 
+@pytest.mark.slow
 def test_postgres_client_works_with_the_rights_that_operators_grant(postgres):
     """Crunchy's users may create schemas, but no tables in `public`. Before version 15, the opposite was usual."""
     server, _ = postgres

@@ -45,7 +45,7 @@ expect: {}
 """
 
 
-@pytest.mark.parametrize("name", sample(CHOSEN, first=3))
+@pytest.mark.parametrize("name", sample(CHOSEN))
 def test_experiment_passes_on_real_processes(tmp_path, name):
     with Local() as platform:
         results = run(read.read(read.find(name)), platform, 1, tmp_path, print)

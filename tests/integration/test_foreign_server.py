@@ -44,6 +44,7 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
     assert "✓ the values survived killing and restarting all nodes" in output
 
 
+@pytest.mark.slow
 def test_server_that_keeps_nothing_on_disk_can_say_so(tmp_path):
     write_server(tmp_path, "forgets")
     code, output = raftlab(tmp_path, "server", "check")
@@ -160,6 +161,7 @@ def test_good_server_passes(tmp_path):
     assert re.search(r"power_failure ended: n\d", output)  # first those that lost unsynced data
 
 
+@pytest.mark.slow
 def test_lab_that_stands_still_is_named_first(tmp_path):
     """Its three processes stop for longer than the fault lasts."""
     write_server(tmp_path)

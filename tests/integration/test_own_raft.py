@@ -18,6 +18,7 @@ def test_own_raft_passes_all_checks(start_cluster):
     _kill_leader_under_load(cluster)
 
 
+@pytest.mark.slow
 def test_own_node_among_built_in_nodes(start_cluster):
     cluster = start_cluster(5, settings_of={"n1": {"implementation": EXAMPLE}})
     _kill_leader_under_load(cluster, "n1")

@@ -63,6 +63,7 @@ def test_released_backup_is_restored(tmp_path):
 
 
 @pytest.mark.parametrize("folder", ["ec09934-large-values"], indirect=True)
+@pytest.mark.slow
 def test_new_disk_gets_large_values(folder):
     """First in messages with one entry each, and then in a snapshot."""
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:

@@ -84,6 +84,7 @@ def test_nodes_are_replaced_one_by_one(folder, old):
     assert [check for check in verdict.checks if check.status == "fail"] == []
 
 
+@pytest.mark.slow
 def test_first_release_upgraded_in_two_steps(tmp_path, old):
     """Version 0.1.0 hides its large values. There, nodes of both versions never work in one cluster."""
     folder = unpack("ec09934-large-values", tmp_path)

@@ -183,6 +183,7 @@ def test_experiment_catches_its_bug(experiment, name):
 
 
 @pytest.mark.parametrize("name", [name for name, (_, found) in BUGS.items() if "three-writes" not in found])
+@pytest.mark.slow
 def test_bug_needs_its_experiment(name):
     """The same clients without faults miss it, or a single client if the experiment has no faults."""
     experiment = read.read(read.find(BUGS[name][1][0]))

@@ -234,6 +234,7 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
     assert results["write_gap_above: 3500ms"].status == "passed"
 
 
+@pytest.mark.slow
 def test_failed_run_keeps_the_smallest_set_of_faults(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     ran = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice"])

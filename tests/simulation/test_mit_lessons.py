@@ -132,6 +132,7 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     assert not next(each.failure for each in run_all(examiner.examine, [LESSONS[5]]) if each.failure).attempted
 
 
+@pytest.mark.slow
 def test_scenarios_with_unreadable_rpcs_stay_in_the_maximum(tmp_path, monkeypatch):
     """Only those scenarios would find the bug of this solution."""
     monkeypatch.chdir(tmp_path)
