@@ -92,18 +92,22 @@ def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
 
 @pytest.fixture
 def throttled(returning):
-    """A cluster that accepts 512 KiB/s, and whose clients have 8 MiB in flight."""
-    cluster, follower = returning()
-    follower.disk.bytes_per_s = 2 * MIB
-    cluster.start(follower.name)
-    cluster.run_for(1.1)
-    writes = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
-    cluster.run_for(0.5)
-    return cluster, writes
+    """A cluster that accepts 512 KiB/s, and clients that each have 256 KiB in flight."""
+
+    def new(clients):
+        cluster, follower = returning()
+        follower.disk.bytes_per_s = 2 * MIB
+        cluster.start(follower.name)
+        cluster.run_for(1.1)
+        writes = cluster.start_workload(Writes(clients=clients, value_bytes=256 * KIB, keys=clients))
+        cluster.run_for(0.5)
+        return cluster, writes
+
+    return new
 
 
 def test_throttling_does_not_delay_lock_renewals(throttled):
-    cluster, writes = throttled
+    cluster, writes = throttled(clients=32)
     with cluster.client() as client:
         store, lock = Store(client.engine), Lock(b"job", 1.0, client.host)
         run(store.engine, locking.acquire(lock, store, 0.0, 1.0))
@@ -115,25 +119,22 @@ def test_throttling_does_not_delay_lock_renewals(throttled):
 
 def test_throttled_writes_keep_succeeding(throttled):
     """With a long queue, the leader would spend all credit on writes whose clients have timed out."""
-    cluster, writes = throttled
+    cluster, writes = throttled(clients=32)
     cluster.run_for(5.0)
     cluster.wait_for_steps(writes, 4, within_s=3.0)
     assert not cluster.are_voters(), "the follower is still catching up"
 
 
-def test_throttled_write_may_be_larger_than_the_queue(returning):
-    cluster, follower = returning()
-    follower.disk.bytes_per_s = 2 * MIB
-    cluster.start(follower.name)
-    cluster.run_for(1.1)
-    cluster.wait_for_steps(cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4)), 4)
+def test_throttled_write_may_be_larger_than_the_queue(throttled):
+    cluster, writes = throttled(clients=4)
+    cluster.wait_for_steps(writes, 4)
     cluster.put(b"large", bytes(3 * MIB))
     assert not cluster.are_voters()
 
 
 def test_throttled_writes_take_little_memory(throttled):
     """They are applied all at once when the throttling ends, without another check of the memory."""
-    cluster, writes = throttled
+    cluster, writes = throttled(clients=32)
     leader = cluster[cluster.leader()]
     leader.memory_limit_bytes = 256 * MIB  # only then is the usage measured
     cluster.run_for(1.2)
