@@ -248,19 +248,6 @@ class RunningCluster:
 
         wait_until(formed, "a vote for each node")
 
-    def wait_for_leader_among(self, names: list[str]) -> str:
-        """Wait until all these nodes name the same leader in the same term, and return it."""
-        named: set[tuple[str, int]] = set()
-
-        def agreed() -> bool:
-            statuses = [self.status(name) for name in names]
-            named.clear()
-            named.update((status.get("leader_id", ""), status.get("term", 0)) for status in statuses)
-            return len(named) == 1 and next(iter(named))[0] in names
-
-        wait_until(agreed, f"the same leader on {', '.join(names)}")
-        return next(iter(named))[0]
-
     def wait_for_voters(self, *names: str) -> None:
         """Wait until exactly these nodes are voters, according to each of them, and have a vote with their disks."""
 
