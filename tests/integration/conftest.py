@@ -2,16 +2,15 @@
 
 import contextlib
 import json
+import os
 import shutil
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
 from collections import Counter
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from random import Random
 from typing import Any
 
 import pytest
@@ -19,7 +18,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import OutcomeUnknownError, RaftLabError
+from raft_zmq.errors import OutcomeUnknownError, RejectedError
 from raft_zmq.local import cluster as local
 from raft_zmq.local.folder import LocalNode, load
 from raft_zmq.local.ports import HOST
@@ -33,8 +32,6 @@ from tests.waiting import TIMEOUT_S, wait_until
 
 StartCluster = Callable[..., "RunningCluster"]
 Setting = str | int | float | bool
-
-NOTICED_S = 0.3  # time in which a leader notices that a node has lost its disk
 
 
 class RunningCluster:
@@ -175,66 +172,6 @@ class RunningCluster:
         local.resume(self.directory, name)
         self._paused.remove(name)
 
-    def start_outside(self, *names: str) -> list[str]:
-        """Start nodes that are not members yet. Return the arguments for `raftctl members add`."""
-        servers = []
-        for name in names:
-            node = local.add(self.directory, name)
-            self.names.append(name)
-            servers.append(f"{name}={HOST}:{node.peer_port}:{node.client_port}")
-        return servers
-
-    def change_members(self, *arguments: str) -> None:
-        """Run `raftctl members`, and retry while another change is in progress, or after the leader has changed."""
-        may_be_done = False
-
-        def done() -> bool:
-            nonlocal may_be_done
-            result = self.raftctl("members", *arguments)
-            is_repeated = "expected new nodes" in result.stderr or "names of existing members" in result.stderr
-            if result.returncode == 0 or (may_be_done and is_repeated):
-                return True
-            may_be_done |= "take effect" in result.stderr
-            assert any(text in result.stderr for text in ("in progress", "not ready", "take effect")), result
-            return False
-
-        wait_until(done, f"raftctl members {' '.join(arguments)}")
-
-    def transfer(self, target: str = "") -> str:
-        """Transfer leadership, with retries, and return the new leader."""
-        before = self.leader()
-
-        def moved() -> bool:
-            with contextlib.suppress(RaftLabError):  # the status shows whether the leader changed
-                client.transfer(target)
-            return self.leader() == target if target else self.leader() != before
-
-        with self.client(timeout_s=10.0) as client:
-            wait_until(moved, f"a leadership transfer to {target or 'another node'}")
-        return self.leader()
-
-    def elect_on_slow_disks(self, sync_s: tuple[float, float], random: Random) -> tuple[float, int]:
-        """Pause the leader until another node leads. Return the seconds and the terms that this took.
-
-        Meanwhile, the duration of a sync changes at random between the two limits.
-        """
-        old, term = self.leader_and_term()
-        others = [name for name in self.names if name != old]
-
-        def elected() -> bool:
-            for name in others:
-                client.fault(self.address(name), "slow_disk", seconds=random.uniform(*sync_s))
-            return any(status["role"] == "leader" and status["term"] > term for status in self.statuses().values())
-
-        with self.client() as client:
-            self.pause(old)
-            start_s = time.monotonic()
-            wait_until(elected, "another leader")
-            seconds = time.monotonic() - start_s
-        terms = max(status["term"] for status in self.statuses().values()) - term
-        self.resume(old)
-        return seconds, terms
-
     # Checks
 
     def wait_until_formed(self) -> None:
@@ -261,14 +198,8 @@ class RunningCluster:
             vote = {peer["node_id"] for status in statuses.values() for peer in status["peers"] if peer["can_lead"]}
             return agreed and len(vote.intersection(names)) == len(names) - 1  # the leader has no peer status of itself
 
-        def still_settled() -> bool:
-            """A node that has just lost its disk may get the log before the leader notices the loss."""
-            if not settled():
-                return False
-            time.sleep(NOTICED_S)
-            return settled()
-
-        wait_until(still_settled, f"the voters {', '.join(names)}")
+        # The first round may read the leader's status before it has heard from a node that lost its disk.
+        wait_until(lambda: settled() and settled(), f"the voters {', '.join(names)}")
 
     def wait_until_equal(self, *names: str) -> None:
         """Wait until these nodes (default: all) have applied the same entries. No client may write meanwhile."""
@@ -321,14 +252,21 @@ def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningClu
         local.down(cluster.directory)
 
 
-def put_with_known_outcome(client: RaftClient, key: bytes, value: bytes) -> None:
-    """Write again if the client resent the request to a slow node, and only the second copy got its rejection."""
-    while True:
-        try:
-            return client.put(key, value)
-        except OutcomeUnknownError as error:
-            if not str(error).startswith("The last attempt was rejected"):
-                raise
+def run_node(*flags: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")} | variables
+    command = [sys.executable, "-m", "raft_zmq.cli.node", *flags]
+    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, env=environment, check=False)
+
+
+def rejection_of_put(client: RaftClient, key: bytes, value: bytes) -> str:
+    """The node's reason, or "" if it accepts the write. After a resend, a rejection leaves the outcome unknown."""
+    try:
+        client.put(key, value)
+    except (RejectedError, OutcomeUnknownError) as error:
+        if isinstance(error, OutcomeUnknownError) and not str(error).startswith("The last attempt was rejected"):
+            raise
+        return str(error)
+    return ""
 
 
 def _names(nodes: int) -> list[str]:

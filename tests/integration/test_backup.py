@@ -65,21 +65,3 @@ def test_backups_make_room_for_the_next_one(small_disk, start_cluster, tmp_path)
     failed = cluster.raftctl("backup", "--keep=7", str(backups))
     assert (failed.returncode, "no space left on device. Free up some space" in failed.stderr) == (2, True), failed
     assert len(list(backups.iterdir())) == 3, "no backup is deleted in vain"
-
-
-def test_only_old_backups_of_the_same_cluster_are_deleted(shared_node, start_cluster, tmp_path):
-    """Two clusters use one folder, at the same time. The backups of the year 2000 are copies."""
-    other = start_cluster(1, auth="none")
-    (tmp_path / "my.backup").write_text("mine")
-    for cluster, day in ((shared_node, 1), (shared_node, 2), (other, 3)):
-        saved = cluster.raftctl("backup", str(tmp_path / f"200001{day:02}T000000Z.backup"))
-        assert saved.returncode == 0, saved
-    command = (sys.executable, "-m", "raft_zmq.cli.ctl", "--timeout-s=30")
-    running = [
-        subprocess.Popen((*command, f"--config={cluster.config_file}", "backup", "--keep=2", str(tmp_path)))
-        for cluster in (shared_node, other)
-    ]
-    assert [process.wait(60) for process in running] == [0, 0]
-    old, new = [sorted(path.name for path in tmp_path.glob(f"{century}*")) for century in (2000, 20)]
-    assert old == ["20000102T000000Z.backup", "20000103T000000Z.backup"]
-    assert len(new) == len(old) + 2

@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq.local import cluster as local
 from raft_zmq.storage.record import HEADER, MAGIC
-from tests.integration.test_bad_input import run_node
+from tests.integration.conftest import run_node
 
 
 @pytest.mark.mount

@@ -1,11 +1,9 @@
 """Experiments on real processes. `raftlab experiment run all --on local` runs the others."""
 
-import math
 import signal
 import subprocess
 import sys
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
@@ -14,7 +12,6 @@ from raftlab.checker.gather import gather
 from raftlab.experiments import read
 from raftlab.experiments.local import Local
 from raftlab.experiments.run import run
-from raftlab.experiments.targets import Fault
 from tests.sampling import sample
 from tests.verdicts import assert_passed
 from tests.waiting import wait_until
@@ -51,17 +48,6 @@ def test_experiment_passes_on_real_processes(tmp_path, name):
         results = run(read.read(read.find(name)), platform, 1, tmp_path, print)
     assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in tmp_path.iterdir()}
     assert_passed(results)
-
-
-def test_kill_that_begins_late_also_ends_late(monkeypatch):
-    """Otherwise, a busy machine could start the nodes again before anybody has missed them."""
-    platform, waits = Local(), []
-    platform.control = SimpleNamespace(statuses=dict)
-    fault = Fault(read.read(read.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
-    platform.active = [fault]
-    monkeypatch.setattr(platform, "wait_until", waits.append)
-    platform.end(fault)
-    assert waits == [5.0]
 
 
 @pytest.mark.slow

@@ -32,6 +32,12 @@ def test_client_continues_after_the_leader_gets_sigterm(start_cluster):
     assert asyncio.run(count_across_a_failover()) == (1, 2)
 
 
+def test_a_log_line_is_one_json_object(start_cluster):
+    lines = start_cluster(1).log_lines("n1")
+    assert json.loads(lines[0])["event"] == "node_started"
+    assert all({"ts", "level", "event", "node", "term"} <= json.loads(line).keys() for line in lines)
+
+
 def test_second_cluster_in_a_folder_is_rejected(start_cluster):
     cluster = start_cluster(1)
     command = [sys.executable, "-m", "raft_zmq.cli.ctl", "local", "up", "--nodes", "1", "--dir", str(cluster.directory)]

@@ -3,7 +3,6 @@
 import threading
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from types import SimpleNamespace
 
 import pytest
 
@@ -65,16 +64,3 @@ def test_clients_use_the_service_and_delete_their_keys(tmp_path, store):
     assert data
     calls.close()
     assert not data
-
-
-def test_first_answer_may_come_during_a_question():
-    """Another thread adds it while the lab reads which nodes have answered."""
-
-    class Nodes(dict):
-        def __contains__(self, name):
-            lab._history.answered_s["n2"] = 2.0
-            return True
-
-    lab = clients.Clients(clients.Setup(Nodes(), ["cat"]))
-    lab._history = SimpleNamespace(answered_s={"n1": 1.0})
-    assert lab.answered() == {"n1": 1.0}

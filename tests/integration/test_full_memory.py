@@ -6,6 +6,7 @@ import subprocess
 import sys
 import urllib.request
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -16,8 +17,7 @@ from raft_zmq.cli.backup_files import save
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
-from raft_zmq.errors import RejectedError
-from tests.integration.conftest import put_with_known_outcome
+from tests.integration.conftest import rejection_of_put
 from tests.integration.control_groups import MemoryLimit, memory_limits  # noqa: F401  (a fixture)
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
@@ -77,16 +77,13 @@ def put_until_rejected(client: RaftClient, is_full: Callable[[], bool] = lambda:
 
     A snapshot frees the memory of the log, so memory may be full for only a second.
     """
-    rejections = []
+    rejected = []
     for number in range(10_000):  # 500 MB
-        try:
-            put_with_known_outcome(client, b"%d" % number, number.to_bytes(4, "big") * (VALUE_BYTES // 4))
-        except RejectedError as error:
-            rejections.append((number, error.kind))
+        if not is_accepted(client, b"%d" % number, number.to_bytes(4, "big") * (VALUE_BYTES // 4)):
+            rejected.append(number)
             if is_full():
-                assert {kind for _, kind in rejections} == {"memory_full"}
-                return rejections[0][0]
-    pytest.fail(f"The memory was never full. Rejections: {len(rejections)}")
+                return rejected[0]
+    pytest.fail(f"The memory was never full. Rejections: {len(rejected)}")
 
 
 def test_full_memory_rejects_writes_until_raised(node, memory_limits):  # noqa: F811
@@ -113,7 +110,8 @@ def test_backup_is_restored_within_the_same_limit(node, tmp_path):
     """60 MB of data: the limit is too small for two copies of it."""
     with RaftClient(node.config, timeout_s=TIMEOUT_S) as client:
         for number in range(60):
-            wait_until(lambda key=b"%d" % number: is_accepted(client, key), "a snapshot to free the log")
+            key = b"%d" % number
+            wait_until(partial(is_accepted, client, key, key.ljust(1_000_000)), "a snapshot to free the log")
         save(client, tmp_path / "full.backup")
     node.kill()
     shutil.rmtree(node.settings["data_dir"])
@@ -124,11 +122,7 @@ def test_backup_is_restored_within_the_same_limit(node, tmp_path):
     assert node.status()["keys"] == 60
 
 
-def is_accepted(client: RaftClient, key: bytes) -> bool:
-    try:
-        put_with_known_outcome(client, key, key.ljust(1_000_000))
-    except RejectedError as error:
-        if error.kind != "memory_full":
-            raise
-        return False
-    return True
+def is_accepted(client: RaftClient, key: bytes, value: bytes) -> bool:
+    reason = rejection_of_put(client, key, value)
+    assert not reason or "raise the memory limit" in reason
+    return not reason

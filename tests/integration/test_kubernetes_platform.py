@@ -45,7 +45,7 @@ match sys.argv[2:]:  # the first argument is the namespace
 def pod(tmp_path, monkeypatch):
     """A cluster that looks like a release; the folder of the pod with the clients."""
     cluster = tmp_path / "cluster"
-    local.up(cluster, NODES, {"fault_injection": True, "election_timeout_s_min": 0.5, "election_timeout_s_max": 1.0})
+    local.up(cluster, NODES, {"fault_injection": True})
     pod = tmp_path / "pod"
     pod.mkdir()
     values = {"cluster": str(cluster), "pod": str(pod), "clients": CLIENTS}

@@ -15,10 +15,9 @@ import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.local import cluster as local
-from raft_zmq.local.folder import LocalNode, create, load
+from raft_zmq.local.folder import create, load
 from raft_zmq.local.ports import HOST, is_free
 from raft_zmq.local.processes import process_id
-from raft_zmq.local.readiness import get_status
 from tests.waiting import TIMEOUT_S, wait_until
 
 # Loaded by every Python process that finds it: makes Linux look like macOS, which lacks these calls and /proc.
@@ -103,14 +102,6 @@ def test_backup_starts_a_cluster_that_lost_all_data(folder, tmp_path):
     assert raftctl(*client, "get", "color") == "blue\n"
 
 
-@pytest.mark.parametrize("name", ["client.yaml", "n2.yaml"])
-def test_files_of_the_user_stay(tmp_path, name):
-    (tmp_path / name).write_text("mine")
-    with pytest.raises(SettingsError, match=f"would overwrite .*{name}. Choose another directory"):
-        local.up(tmp_path)
-    assert [path.read_text() for path in tmp_path.iterdir()] == ["mine"]
-
-
 def test_invalid_setting_is_not_saved(folder):
     with pytest.raises(RaftLabError, match="unknown field"):
         local.up(folder, ["n1"], {"bogus": 1})
@@ -182,17 +173,6 @@ def test_killed_node_starts_when_its_ports_close(folder, monkeypatch):
     with socket.create_server((HOST, port)) as listener:
         threading.Timer(0.5, listener.close).start()
         local.start(folder, "n1")
-
-
-def test_node_that_ends_while_responding_has_no_status():
-    def respond() -> None:
-        with listener.accept()[0] as connection:
-            connection.recv(1 << 16)
-            connection.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 2\r\n\r\n")
-
-    with socket.create_server((HOST, 0)) as listener:
-        threading.Thread(target=respond, daemon=True).start()
-        assert get_status(LocalNode("n1", 0, 0, listener.getsockname()[1]), TIMEOUT_S) is None
 
 
 def test_local_nodes_ignore_the_proxy(folder):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.integration.test_bad_input import run_node
+from tests.integration.conftest import run_node
 
 
 @pytest.mark.parametrize("program", ["raftctl", "raft-node"])

@@ -1,5 +1,6 @@
 """Replace the nodes of version 0.1.0 (commit ea85944) one by one, while its own client works."""
 
+import contextlib
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -7,13 +8,13 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import OperationError, RejectedError
+from raft_zmq.errors import OperationError
 from raft_zmq.local import cluster as local
 from raft_zmq.local.folder import create_keys, load
 from raft_zmq.local.ports import free_ports
 from raft_zmq.node.status import VERSION
 from raftlab.checker.command import check_folder
-from tests.integration.conftest import put_with_known_outcome
+from tests.integration.conftest import rejection_of_put
 from tests.released import OldVersion, becomes_leader, different_keys, unpack
 from tests.waiting import TIMEOUT_S, wait_until
 
@@ -62,8 +63,8 @@ def test_nodes_are_replaced_one_by_one(folder, old):
                 assert {node.status.version for node in client.survey(timeout_s=TIMEOUT_S)} >= {"0.1.0"}
                 with pytest.raises(OperationError, match="expected"):  # on each node, whatever its version
                     client.append(b"log", bytes(MIB))
-                with pytest.raises((RejectedError, OperationError)):
-                    put_with_known_outcome(client, b"large", bytes(3 * MIB))
+                with contextlib.suppress(OperationError):  # an old leader commits the write, and each node rejects it
+                    assert rejection_of_put(client, b"large", bytes(3 * MIB))
                 replace(folder, client, node_id)
             wait_until(lambda: _accepts(client, bytes(10 * MIB)), "large values are accepted")
             assert client.append(b"log", bytes(MIB)) == 2 * MIB
@@ -106,10 +107,6 @@ def test_first_release_upgraded_in_two_steps(tmp_path, old):
 
 
 def _accepts(client: RaftClient, value: bytes) -> bool:
-    try:
-        put_with_known_outcome(client, b"large", value)
-    except RejectedError as error:
-        if error.kind != "not_ready":
-            raise
-        return False
-    return True
+    reason = rejection_of_put(client, b"large", value)
+    assert not reason or "Try again later" in reason
+    return not reason

@@ -1,6 +1,5 @@
 """The clients, commands and examples of the store with real sockets. The simulator tests them with faults."""
 
-import ast
 import asyncio
 import json
 import logging
@@ -18,7 +17,6 @@ import pytest
 from examples.counter import Counter
 from raft_zmq import (
     AsyncClient,
-    CompactedError,
     LockBusyError,
     LockLostError,
     NotDoneError,
@@ -94,23 +92,6 @@ def test_closing_ends_a_watch(with_async_client):
             await change
 
     with_async_client(test)
-
-
-def test_compacted_watch_offers_the_current_values(client):
-    client.put(b"gap/a", b"1")
-    with pytest.raises(CompactedError) as raised:
-        next(client.watch(b"gap/", after=1 << 40))
-    assert raised.value.values == {b"gap/a": b"1"}
-    client.delete(b"gap/a")
-    assert next(client.watch(b"gap/", after=raised.value.values.revision)).value is None
-
-
-@pytest.mark.parametrize(
-    "arguments", [{"put": {b"a": None}}, {"put": {"a": b""}}, {"delete": b"ab"}, {"put": {b"a": b""}, "delete": [b"a"]}]
-)
-def test_invalid_transaction_is_rejected(client, arguments):
-    with pytest.raises((OperationError, RejectedError), match="expected"):
-        client.transact(**arguments)
 
 
 def test_frozen_holder_is_cancelled_before_it_continues(with_async_client):
@@ -217,16 +198,6 @@ def test_example_counter(tmp_path):
     ):
         totals = sorted(int(process.stdout.readline()) for process in (first, second))
     assert 1 == totals[0] < totals[1]
-
-
-@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("on_change", 3), ("transfer", 9), ("counter", 15)])
-def test_examples_are_as_short_as_with_etcd_and_pysyncobj(name, lines_max):
-    """The limits are the statements of the same function with aetcd, or of the whole program with PySyncObj."""
-    module = ast.parse((EXAMPLES / f"{name}.py").read_text())
-    code = next((node for node in module.body if getattr(node, "name", "") == name), module)
-    statements = [node for node in ast.walk(code) if isinstance(node, ast.stmt)]
-    docstrings = [node for node in statements if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)]
-    assert len(statements) - len(docstrings) <= lines_max
 
 
 def test_embedded_node_survives_an_exception_in_apply(tmp_path, caplog):

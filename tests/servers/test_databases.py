@@ -29,7 +29,7 @@ USER 10001:10001
 OF_THE_IMAGE = re.compile(r"lib(c|m|dl|rt|pthread|resolv|ssl|crypto)\.so")  # its own programs need their versions
 START_S = 500.0  # on a busy machine
 LOST = re.compile(r"([\d,]+) of [\d,]+ acknowledged writes lost")
-OF_RAFT = re.compile(r"\b(term|votes?|majority)\b|§")
+OF_RAFT = re.compile(r"\b(term|votes?|majority)\b|§|without a quorum")
 
 
 def copy_programs(root: Path) -> None:

@@ -1,6 +1,7 @@
 """What a fault did, and what an experiment may conclude from it."""
 
 import json
+import math
 import time
 from types import SimpleNamespace
 
@@ -9,11 +10,13 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Histories
 from raftlab.checker.linearizability import Operation
+from raftlab.experiments import read
 from raftlab.experiments.expectations import Evidence, Observed, check, verdict
 from raftlab.experiments.experiment import Expectations, Experiment, Step
 from raftlab.experiments.injectors import NetworkFaults
 from raftlab.experiments.json_output import json_output
 from raftlab.experiments.leaders import find_leader
+from raftlab.experiments.local import Local
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.summary import NOT_RUN, Row, exit_code, show_table
@@ -248,3 +251,14 @@ def test_failure_without_a_cause_is_printed_as_json(capsys):
     with json_output([Row("mine", "failed", Text("{0} leads term {1}.", "n1", 3))]):
         pass
     assert json.loads(capsys.readouterr().out)["experiments"][0]["why"] == "n1 leads term 3."
+
+
+def test_kill_that_begins_late_also_ends_late(monkeypatch):
+    """Otherwise, a busy machine could start the nodes again before anybody has missed them."""
+    platform, waits = Local(), []
+    platform.control = SimpleNamespace(statuses=dict)
+    fault = Fault(read.read(read.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
+    platform.active = [fault]
+    monkeypatch.setattr(platform, "wait_until", waits.append)
+    platform.end(fault)
+    assert waits == [5.0]

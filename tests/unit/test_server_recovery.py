@@ -189,3 +189,16 @@ def recovery(platform, action, answering):
     platform._ended_s, platform._asked_s, platform.now_s = 7.0, 7.0, lambda: 17.0
     platform.faults = [Fault(Step(action=action, target="follower"), ("n3",), end_s=5.0)]
     return platform._deployment.check_recovery(platform._responses())[:2]
+
+
+def test_first_response_may_arrive_during_the_query():
+    """Another thread adds it while the lab reads which nodes have responded."""
+
+    class Nodes(dict):
+        def __contains__(self, name):
+            lab._history.answered_s["n2"] = 2.0
+            return True
+
+    lab = Clients(Setup(Nodes(), ["cat"]))
+    lab._history = SimpleNamespace(answered_s={"n1": 1.0})
+    assert lab.answered() == {"n1": 1.0}

@@ -218,3 +218,15 @@ def test_no_data_is_lost_while_the_nodes_run(simulate, file):
     cluster.start(*cluster.nodes)
     cluster.succeed("restore", file)
     assert cluster.get(b"29") == bytes(10_000)
+
+
+def test_only_old_backups_of_the_same_cluster_are_deleted(simulate, tmp_path):
+    first, other, folder = simulate(), simulate(1), tmp_path / "backups"
+    folder.mkdir()
+    (folder / "my.backup").write_text("mine")
+    for cluster, day in ((first, 1), (first, 2), (other, 3)):
+        cluster.succeed("backup", str(folder / f"200001{day:02}T000000Z.backup"))
+    for cluster in (first, other):
+        cluster.succeed("backup", "--keep=2", str(folder))
+    *old, _, _, mine = sorted(path.name for path in folder.iterdir())
+    assert (old, mine) == (["20000102T000000Z.backup", "20000103T000000Z.backup"], "my.backup")

@@ -1,33 +1,38 @@
-"""A node with invalid settings or folders ends with one line and exit code 2, and changes nothing."""
+"""A node with invalid settings or folders exits with one line and exit code 2."""
 
-import json
+import gc
 import os
+import signal
 import socket
-import subprocess
-import sys
 
 import pytest
 
+from raft_zmq.cli.node import run as raft_node
+from raft_zmq.node import Node
+from raft_zmq.settings import Settings
 from raft_zmq.storage.storage import Storage
 from tests.lone_node import lone_node
-from tests.waiting import TIMEOUT_S
 
 
-def run_node(*flags: str, **variables: str) -> subprocess.CompletedProcess[str]:
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")} | variables
-    command = [sys.executable, "-m", "raft_zmq.cli.node", *flags]
-    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, env=environment, check=False)
+@pytest.fixture(autouse=True)
+def own_process(monkeypatch):
+    """Hide the user's settings from the command, and keep it from changing the process that runs the tests."""
+    for name in [name for name in os.environ if name.startswith("RAFT_")]:
+        monkeypatch.delenv(name)
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    monkeypatch.setattr(gc, "set_threshold", lambda *_: None)
+    monkeypatch.setattr(Node, "run", lambda _: pytest.fail("the node accepted the settings"))
 
 
 @pytest.fixture
-def reject(tmp_path):
-    """Run a node with these flags, which replace valid ones. It must end with exit code 2 and one line, `expected`."""
+def reject(tmp_path, run_command):
+    """Run the command with these flags, which replace valid ones. Its only line must contain `expected`."""
 
-    def reject(expected: str, flags: dict[str, str], **variables: str) -> None:
+    def reject(expected: str, flags: dict[str, str]) -> None:
         valid = {f"--{name.replace('_', '-')}": str(value) for name, value in lone_node(tmp_path / "data").items()}
-        result = run_node(*(part for item in (valid | flags).items() for part in item), **variables)
-        assert (result.returncode, result.stdout) == (2, ""), result
-        (line,) = result.stderr.strip().splitlines()
+        code, output, error = run_command(raft_node, *(part for item in (valid | flags).items() for part in item))
+        assert (code, output) == (2, ""), error
+        (line,) = error.strip().splitlines()
         assert expected in line
 
     return reject
@@ -49,8 +54,9 @@ def test_invalid_flag_is_rejected(reject, flag, value, expected):
     reject(expected, {flag: value})
 
 
-def test_unknown_variable_is_rejected(reject):
-    reject("election_timeout", {}, RAFT_ELECTION_TIMEOUT="1")
+def test_unknown_variable_is_rejected(reject, monkeypatch):
+    monkeypatch.setenv("RAFT_ELECTION_TIMEOUT", "1")
+    reject("election_timeout", {})
 
 
 @pytest.mark.parametrize("setting", ["hartbeat_interval_s: 0.1", "lease_reads: [1]"])
@@ -75,15 +81,6 @@ def test_data_directory_of_another_node_is_rejected(reject, tmp_path):
     reject("n2", {})
 
 
-def test_help_names_every_setting():
-    from raft_zmq.settings import Settings
-
-    text = run_node("--help").stdout
-    missing = [name for name in Settings.__struct_fields__ if "--" + name.replace("_", "-") not in text]
-    assert missing == []
-
-
-def test_a_log_line_is_one_json_object(start_cluster):
-    lines = start_cluster(1).log_lines("n1")
-    assert json.loads(lines[0])["event"] == "node_started"
-    assert all({"ts", "level", "event", "node", "term"} <= json.loads(line).keys() for line in lines)
+def test_help_names_every_setting(run_command):
+    _, text, _ = run_command(raft_node, "--help")
+    assert [name for name in Settings.__struct_fields__ if "--" + name.replace("_", "-") not in text] == []
