@@ -37,7 +37,7 @@ CODE := raft_zmq raftlab client tools tests examples
 CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
 OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
-# The tests on kind mostly wait, so these run at the same time.
+# The tests on kind often wait, so this target runs at the same time.
 BESIDE_KIND := test-lab
 TIMED = TIMEFORMAT='make $(1): %0lR'; time $(MAKE) --no-print-directory $(1)
 VENV := .venv/installed
@@ -93,23 +93,20 @@ quick: $(DEV) ## lint and run the fastest tests, within a minute
 	lint-imports
 	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
+# The cluster on kind is created last, because it uses a quarter of a core even while it is idle.
 test: $(DEV) ## run the checks and tests that this machine can run
 	@$(call TIMED,check)
 	@$(call TIMED,test-code)
 	@$(WAIT_FOR_DOCKER)
-	@$(call TIMED,test-deployment) BESIDE_KIND="test-lab test-site"
+	@$(call TIMED,test-lab)
+	@$(call TIMED,test-deployment) BESIDE_KIND=test-site
 
 test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
-	@logs=$$(mktemp -d); pids=(); failed=; \
-	for target in $(BESIDE_KIND); do \
-	  nice $(MAKE) --no-print-directory $$target >"$$logs/$$target" 2>&1 & pids+=($$!); \
-	done; \
-	trap "kill $${pids[*]} 2>/dev/null || true; rm -r '$$logs'" EXIT; \
+	@log=$$(mktemp); failed=; \
+	nice $(MAKE) --no-print-directory $(BESIDE_KIND) >"$$log" 2>&1 & beside=$$!; \
+	trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
 	$(call TIMED,test-kind) || failed=" test-kind"; \
-	set -- "$${pids[@]}"; \
-	for target in $(BESIDE_KIND); do \
-	  echo "$$target:"; wait $$1 || failed="$$failed $$target"; shift; cat "$$logs/$$target"; \
-	done; \
+	echo "$(BESIDE_KIND):"; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
 	$(NAME_LAB); [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 
 check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
