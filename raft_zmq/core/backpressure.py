@@ -9,9 +9,13 @@ Full disks and full memory follow the same two rules:
 
 A follower that needs a snapshot, or a learner that awaits promotion, catches up only if it receives data faster than
 clients write. Each byte that it acknowledges therefore earns the clients a fraction of a byte of credit, and the caller
-proposes writes only while there is credit. A follower that stops making progress no longer slows the clients.
+proposes writes only while there is credit.
+
+A follower acknowledges nothing while it installs the snapshot, and sends nothing at all during a long sync or while it
+restores a custom state machine. The clients then get credit at a fixed rate, until the leader gives up on the follower.
 """
 
+import math
 from collections.abc import Iterable
 
 from raft_zmq.core import quorum, rules
@@ -22,9 +26,11 @@ from raft_zmq.core.state import State
 SNAPSHOT_SHARE = 0.25  # credit per snapshot byte; the leader keeps that much log in memory meanwhile
 ENTRIES_SHARE = 0.5  # credit per entry byte; below 1, so that the follower's backlog shrinks
 INITIAL_SHARE = 0.25  # initial credit, as a fraction of `snapshot_log_bytes`; a light load is never slowed
-INSTALLING_BYTES_PER_S = 1 << 20  # credit while the follower restores its state and acknowledges nothing
+WAITING_BYTES_PER_S = 1 << 20  # credit while the follower is installing a snapshot or silent
+SILENCE_S_MAX = 30.0  # as long as the chart's liveness probe waits for a blocked node
+WINDOW_BYTES = 2 << 20  # a follower syncs all it has received at once, and the clients wait for its acknowledgement
 SMALL_BACKLOG_BYTES = 256 << 10  # a follower with less is late because of its latency, which throttling cannot help
-GAP_DECAY = 0.9  # decay of the longest gap between acknowledgements, applied at each one
+GAP_DECAY = 0.5  # seconds by which the longest gap between acknowledgements shrinks in each second
 GAP_S_MAX = 15.0
 
 
@@ -64,6 +70,7 @@ def _are_needed(state: State, node_ids: Iterable[str]) -> bool:
 
 def begin_catch_up(state: State, progress: Progress) -> None:
     progress.catching_up = True
+    progress.goal_index = state.log.last_index
     progress.credit_bytes = INITIAL_SHARE * state.config.snapshot_log_bytes
     progress.advanced_s = state.now_s
 
@@ -71,37 +78,48 @@ def begin_catch_up(state: State, progress: Progress) -> None:
 def advanced(state: State, progress: Progress, earned_bytes: float) -> None:
     """Record that a follower has come closer to catching up."""
     gap_s = state.now_s - progress.advanced_s
-    progress.gap_s = min(max(gap_s, GAP_DECAY * progress.gap_s), GAP_S_MAX)
+    if gap_s < SILENCE_S_MAX:
+        progress.gap_s = min(max(gap_s, progress.gap_s - GAP_DECAY * gap_s), GAP_S_MAX)
     progress.advanced_s = state.now_s
     progress.credit_bytes += earned_bytes
 
 
-def still_installing(state: State, progress: Progress) -> None:
-    advanced(state, progress, INSTALLING_BYTES_PER_S * min(state.now_s - progress.advanced_s, GAP_S_MAX))
+def stop_waiting(progress: Progress) -> None:
+    """Lift the limit until the follower makes progress again."""
+    progress.advanced_s = -math.inf
 
 
-def _keeps_up(state: State, progress: Progress) -> bool:
-    """Whether the follower lacks only a few entries, all of which are in flight."""
-    has_all = progress.state is ProgressState.REPLICATE and progress.next_index > state.log.last_index
-    return has_all and progress.in_flight_bytes < SMALL_BACKLOG_BYTES
+def tick(state: State) -> None:
+    """At each heartbeat, give credit if the clients would otherwise wait for a follower that cannot earn any."""
+    for progress in state.progress.values():
+        is_blocking = progress.credit_bytes <= 0 and sets_the_pace(state, progress)
+        if is_blocking and (progress.installing or is_silent(state, progress)):
+            progress.credit_bytes += WAITING_BYTES_PER_S * state.config.heartbeat_interval_s
+
+
+def is_silent(state: State, progress: Progress) -> bool:
+    """Whether its progress is overdue. On a slow link, its replies may be seconds apart."""
+    return state.now_s - progress.advanced_s >= 2 * (state.config.election_timeout_s_max + progress.gap_s)
+
+
+def has_reached_goal(state: State, progress: Progress) -> bool:
+    """Whether the follower has the log as of the start of its catch-up, and the few newer entries are in flight."""
+    has_goal = progress.catching_up and progress.match_index >= progress.goal_index
+    return has_goal and progress.next_index > state.log.last_index and progress.in_flight_bytes < SMALL_BACKLOG_BYTES
 
 
 def sets_the_pace(state: State, progress: Progress) -> bool:
-    """Whether the follower is catching up and making progress. On a slow link, its replies may be seconds apart."""
+    """Whether the follower is catching up, and has made progress recently."""
     is_streaming = progress.state is ProgressState.REPLICATE  # then the log no longer needs the entries in flight
     next_index = progress.next_index if is_streaming else progress.first_index_needed()
     if not progress.catching_up or progress.out_of_space or next_index < state.log.first_index:
         return False
-    return state.now_s - progress.advanced_s < 2 * (state.config.election_timeout_s_max + progress.gap_s)
+    return state.now_s - progress.advanced_s < SILENCE_S_MAX
 
 
 def credit_bytes(state: State) -> float | None:
     """How many bytes of commands the caller may propose now; None if there is no limit."""
-    credits = [
-        each.credit_bytes
-        for each in state.progress.values()
-        if each.catching_up and sets_the_pace(state, each) and not _keeps_up(state, each)
-    ]
+    credits = [each.credit_bytes for each in state.progress.values() if each.catching_up and sets_the_pace(state, each)]
     return min(credits) if credits else None
 
 

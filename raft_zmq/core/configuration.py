@@ -120,13 +120,14 @@ def caught_up(state: State, node_id: str) -> bool:
     """Whether a learner has nearly all committed entries, so that it would not delay commits as a voter.
 
     Under load, a learner is always one message behind the commit index. It is therefore compared with the commit index
-    of one or two heartbeats ago (thesis 4.2.1).
+    of one or two heartbeats ago (thesis 4.2.1). One with a slow disk or link never gets that close while clients write,
+    so it only needs a small backlog.
     """
     progress = state.progress.get(node_id)
     return (
         progress is not None
         and progress.state is ProgressState.REPLICATE
-        and progress.match_index >= state.caught_up_index
+        and (progress.match_index >= state.caught_up_index or backpressure.has_reached_goal(state, progress))
         and progress.incarnation != ""
     )
 
@@ -196,8 +197,16 @@ def tick(state: State) -> None:
     """At each heartbeat, check removed servers, and make the changes that had to wait."""
     continue_requested_change(state)
     _stop_tracking_removed(state)
-    _pace_lagging_learners(state)
     _apply_automatic_changes(state)
+    _pace_lagging_learners(state)
+    _end_catch_ups(state)  # only after a promotion, because the clients may then outrun the learner again
+    backpressure.tick(state)
+
+
+def _end_catch_ups(state: State) -> None:
+    for node_id, progress in state.progress.items():
+        if progress.catching_up and caught_up(state, node_id):
+            progress.catching_up = False
 
 
 def _pace_lagging_learners(state: State) -> None:

@@ -65,13 +65,18 @@ def _reply_up_to(state: State, sender: str, request: AppendEntries, match_index:
 
 
 def _reply(
-    state: State, sender: str, request: AppendEntries, ok: bool, match_index: int = 0, hint: tuple[int, int] = (0, 0)
+    state: State,
+    sender: str,
+    request: AppendEntries | InstallSnapshot,
+    ok: bool,
+    match_index: int = 0,
+    hint: tuple[int, int] = (0, 0),
 ) -> None:
     reply = AppendReply(
         term=state.current_term,
         ok=ok,
         match_index=match_index,
-        prev_log_index=request.prev_log_index,
+        prev_log_index=request.prev_log_index if type(request) is AppendEntries else 0,
         hint_index=hint[0],
         hint_term=hint[1],
         read_token=request.read_token,
@@ -102,7 +107,9 @@ def handle_install_snapshot(state: State, sender: str, chunk: InstallSnapshot) -
         incoming.next_offset += len(chunk.data)
         incoming.complete = chunk.done
         state.outbox.snapshot_chunks.append(chunk)
-    if not incoming.complete:
+    if incoming.complete:  # tell the leader now, because the installation may keep this server from replying
+        _reply(state, sender, chunk, ok=True)
+    else:
         _snapshot_reply(state, sender, last, next_offset=incoming.next_offset, read_token=chunk.read_token)
 
 

@@ -92,8 +92,6 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
             progress.waiting = False
     elif progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):
         progress.become_replicate()
-    if progress.catching_up and configuration.caught_up(state, sender):
-        progress.catching_up = False
     if moved:
         follower_advanced(state, sender)
 
@@ -104,7 +102,7 @@ def _record_match(state: State, progress: Progress, match_index: int) -> bool:
     moved = progress.matched(match_index)
     if progress.installing:
         progress.takes_chunks = True
-        backpressure.still_installing(state, progress)
+        backpressure.advanced(state, progress, 0)
     elif moved and progress.catching_up:
         acknowledged_bytes = in_flight_bytes - progress.in_flight_bytes
         backpressure.advanced(state, progress, backpressure.ENTRIES_SHARE * acknowledged_bytes)
@@ -198,6 +196,7 @@ def lost_connection(state: State, node_id: str) -> None:
     progress = state.progress.get(node_id)
     if progress is None:
         return
+    backpressure.stop_waiting(progress)  # it has probably crashed
     if progress.state is ProgressState.REPLICATE:
         progress.become_probe(progress.match_index + 1)
     else:

@@ -158,7 +158,7 @@ class InstallSnapshot(Message, frozen=True, kw_only=True):
     """From the leader to a follower that needs compacted entries: one chunk of the snapshot (Figure 13).
 
     The node adds `data`, `done` and `total_bytes`, the size of the file. `membership` is the encoded configuration at
-    `last_index`. Reply: SnapshotReply.
+    `last_index`. Reply: SnapshotReply. To the last chunk, the follower first replies as to a heartbeat.
     """
 
     last_index: Index

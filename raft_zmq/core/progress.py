@@ -40,6 +40,7 @@ class Progress:
         self.snapshot_offset = 0
         self.takes_chunks = False  # it has acknowledged a chunk since this transfer began
         self.catching_up = False  # True from a snapshot transfer, or while a learner lags, until it has caught up
+        self.goal_index = 0  # the last index when that began
         self.credit_bytes = 0.0  # meanwhile, clients may write this much before it acknowledges more (backpressure.py)
         self.advanced_s = now_s  # when it last made progress in catching up
         self.gap_s = 0.0  # the longest recent time without such progress

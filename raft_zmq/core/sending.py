@@ -44,7 +44,10 @@ def can_send(state: State) -> bool:
 
 
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
-    has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
+    bytes_max = state.config.inflight_bytes_max
+    if progress.catching_up:
+        bytes_max = min(bytes_max, backpressure.WINDOW_BYTES)
+    has_window = progress.can_send(state.config.inflight_messages_max, bytes_max)
     return has_window and backpressure.may_send_to(state, node_id, progress)
 
 
@@ -166,16 +169,20 @@ def _send_chunk(state: State, node_id: str, progress: Progress) -> None:
 def first_index_for_snapshot_receivers(state: State, log_bytes: int, snapshot_bytes: int = 0) -> int:
     """The first entry to keep for followers receiving a snapshot or catching up after one; last_index + 1 if none.
 
-    A follower that is making progress throttles the clients, so the log grows by at most a fraction of the snapshot's
-    size. A stalled follower may still return, so it gets a smaller allowance unless memory is full. A leader with a
-    full disk keeps no entries for followers, because it cannot accept writes until it has compacted its log.
+    A follower that sets the pace throttles the clients, so the log grows only by a fraction of the snapshot's size and
+    by the writes during the installation. Any other follower may still return, so it gets a smaller allowance. If
+    memory is full, only a follower that is making progress gets one. A leader with a full disk keeps no entries for
+    followers, because it cannot accept writes until it has compacted its log.
     """
     usual_bytes = KEPT_LOGS * state.config.snapshot_log_bytes
+    waiting_bytes = backpressure.WAITING_BYTES_PER_S * backpressure.SILENCE_S_MAX
+    paced_bytes = max(usual_bytes, KEPT_LOGS * snapshot_bytes, KEPT_LOGS * waiting_bytes)
 
     def is_awaited(progress: Progress) -> bool:
+        has_memory = state.memory is MemoryLevel.GOOD
         if backpressure.sets_the_pace(state, progress):
-            return log_bytes <= max(usual_bytes, KEPT_LOGS * snapshot_bytes)
-        return log_bytes <= usual_bytes and state.memory is MemoryLevel.GOOD
+            return log_bytes <= paced_bytes and (has_memory or not backpressure.is_silent(state, progress))
+        return log_bytes <= usual_bytes and has_memory
 
     wanted = [each.first_index_needed() for each in state.progress.values() if is_awaited(each) and not state.disk_full]
     return min((index for index in wanted if index >= state.log.first_index), default=state.log.last_index + 1)

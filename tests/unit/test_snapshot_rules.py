@@ -52,7 +52,8 @@ def test_a_snapshot_drops_a_log_that_differs():
     assert server.log_terms() == []
     state = server.raft.state
     assert (state.commit_index, state.last_applied, state.log.last_index, state.log.last_term) == (5, 5, 5, 2)
-    assert server.take_sent() == [("n2", wants(0, installed=True))]
+    (_, installing), installed = server.take_sent()
+    assert (installing.installing, installing.match_index, installed) == (True, 0, ("n2", wants(0, installed=True)))
     server.receive("n2", append(3, prev=(5, 2), entries=log(1, 1, 2, 2, 2, 3)[5:]))
     assert server.log_terms() == [3]
 
@@ -125,7 +126,7 @@ def test_no_appends_during_a_snapshot_installation():
     server.raft.step(0.0, inputs.Received("n2", incarnation("n2"), chunk(0, b"all", done=True)))
     server.raft.step(0.0, inputs.Received("n2", incarnation("n2"), append(3, entries=log(1, 1))))
     ready = server.raft.ready()
-    assert (ready.entries, ready.messages_after_sync) == ([], [])
+    assert (ready.entries, [reply.match_index for _, reply in ready.messages_after_sync]) == ([], [0])
 
 
 def test_installing_server_replies_to_heartbeats_and_does_nothing_else():
@@ -137,7 +138,8 @@ def test_installing_server_replies_to_heartbeats_and_does_nothing_else():
     raft.step(60.0, inputs.Tick())
     ready = raft.ready()
     raft.advance()
-    assert [(reply.match_index, reply.installing) for _, reply in ready.messages_after_sync] == [(2, False), (0, True)]
+    replies = [(reply.match_index, reply.installing) for _, reply in ready.messages_after_sync]
+    assert replies == [(2, False), (0, True), (0, True)]
     assert (ready.committed, ready.messages, server.role, raft.has_ready()) == ([], [], Role.FOLLOWER, False)
     server.step(inputs.SnapshotFailed(5))
     assert [entry.index for entry in server.applied] == [1, 2]
@@ -229,7 +231,7 @@ def test_deleted_snapshot_is_replaced_by_the_newer_one():
 
 
 def receiving(**options: object) -> Server:
-    """A leader that has sent n3 a part of the snapshot up to entry 8, and has 3,000 bytes to keep for it."""
+    """A leader that has sent n3 a part of the snapshot up to entry 8."""
     server = leader(entries=20, snapshot_log_bytes=1_000, **options)
     behind(server)
     server.receive("n3", wants(300, last=(8, 1), term=2))
@@ -259,13 +261,17 @@ def test_failed_snapshot_is_replaced_by_a_newer_one():
         assert server.raft.state.log.last_index - server.raft.state.log.first_index < 20
 
 
-def test_what_is_kept_for_a_receiver_is_bounded():
+@pytest.mark.parametrize(("is_reachable", "kept_bytes"), [(True, 90 << 20), (False, 3_000)])
+def test_what_is_kept_for_a_receiver_is_bounded(is_reachable, kept_bytes):
     """§7: beyond that its snapshot leads nowhere, and the newest is begun; one it has nothing of yet keeps nothing"""
     server = receiving()
-    write_and_compact(server, log_bytes=3_000)
+    if not is_reachable:
+        server.step(inputs.ReportUnreachable("n3"))
+        server.take_sent()
+    write_and_compact(server, log_bytes=kept_bytes)
     assert server.raft.state.log.first_index == 9
     assert server.sent_to("n3", InstallSnapshot) == []
-    index = write_and_compact(server, log_bytes=3_001)
+    index = write_and_compact(server, log_bytes=kept_bytes + 1)
     assert server.raft.state.log.first_index == index + 1
     assert [(sent.last_index, sent.offset) for sent in server.sent_to("n3", InstallSnapshot)] == [(index, 0)]
     index = write_and_compact(server, log_bytes=100)
@@ -306,6 +312,7 @@ def test_log_is_kept_for_a_follower_catching_up():
     write_and_compact(server, log_bytes=100)
     assert server.raft.state.log.first_index == 11
     server.acknowledge("n3")
+    server.wait(HEARTBEAT_INTERVAL_S)
     index = write_and_compact(server, log_bytes=100)
     assert server.raft.state.log.first_index == index + 1
 

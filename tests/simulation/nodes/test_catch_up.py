@@ -14,21 +14,21 @@ KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
 
 
-def fill(cluster, count: int, value_bytes: int = 256 * KIB) -> None:
+def fill(cluster, count: int, keys: int = 32) -> None:
     with cluster.client() as client:
         for number in range(count):
-            client.put(b"%d" % number, bytes(value_bytes))
+            client.put(b"%d" % (number % keys), bytes(256 * KIB))
 
 
 @pytest.fixture
 def returning(simulate):
-    """A cluster with 8 MiB of data, and a follower with an empty disk that is about to start."""
+    """A cluster with 256 KiB per key, and a follower with an empty disk that is about to start."""
 
-    def new(**options):
+    def new(keys=32, **options):
         cluster = simulate(**SMALL_LOG, **options)
         follower = cluster[cluster.followers()[0]]
         follower.wipe()
-        fill(cluster, 32)
+        fill(cluster, 32, keys)
         cluster.run_for(1.0)
         return cluster, follower
 
@@ -57,7 +57,22 @@ def test_learner_catches_up_although_it_is_only_as_fast_as_the_clients(simulate,
     cluster.wait_for_voters()
 
 
-def test_learner_that_is_late_but_keeps_up_does_not_stall_writes(simulate):
+@pytest.mark.parametrize("value_bytes", [128 * KIB, 512 * KIB])
+def test_learner_with_a_slow_disk_catches_up(simulate, value_bytes):
+    """It syncs everything that it has received at once, so its acknowledgements come in bursts."""
+    cluster = simulate()
+    learner = cluster[cluster.followers()[0]]
+    learner.wipe()
+    learner.disk.bytes_per_s = 2 * MIB
+    fill(cluster, 8)
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=value_bytes, keys=1, pause_s=value_bytes / (3 * MIB)))
+    cluster.start(learner.name)
+    cluster.wait_for_voters(within_s=45)
+    cluster.wait_for_steps(writes, 2, within_s=1.0)
+    assert not cluster.client_errors
+
+
+def test_learner_with_slow_syncs_catches_up_without_stalling_writes(simulate):
     """Lock commands are not throttled, so the log never pauses long enough for this learner to reach its end."""
 
     class Locker(Workload):
@@ -73,9 +88,8 @@ def test_learner_that_is_late_but_keeps_up_does_not_stall_writes(simulate):
     cluster.start_workload(Locker())
     writes = cluster.start_workload(Writes(clients=1, value_bytes=16 * KIB, keys=1, pause_s=0.1))
     cluster.start(learner.name)
-    cluster.run_for(10.0)
-    cluster.wait_for_steps(writes, 10, within_s=2.0)
-    assert not cluster.are_voters()
+    cluster.wait_for_steps(writes, 20, within_s=3.0)
+    cluster.wait_for_voters()
 
 
 def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
@@ -142,29 +156,97 @@ def test_throttled_writes_take_little_memory(throttled):
     assert 8 * MIB < leader.status.memory_bytes < stored_bytes + 4 * MIB
 
 
-def test_node_responds_and_clients_write_while_a_snapshot_is_installed(returning):
-    class SlowStore(KeyValueStore):
-        def restore(self, chunks):
-            if self is follower.state_machine:
-                restoring.append(True)
-                follower.host.sleep(8.0)
-            super().restore(chunks)
+class SlowStore(KeyValueStore):
+    """Its owner can make `restore` wait."""
 
-    restoring = []
-    cluster, follower = returning(machine=SlowStore)
-    term = cluster[cluster.leader()].status.term
-    cluster.start(follower.name)
-    cluster.run_until(lambda: restoring)
-    writes = cluster.start_workload(Writes(clients=2, value_bytes=256 * KIB, keys=2))
+    def before_restore(self):
+        pass
+
+    def restore(self, chunks):
+        self.before_restore()
+        super().restore(chunks)
+
+
+class CustomStore(SlowStore):
+    """A node restores a state machine with its own `apply` in the loop, and sends nothing meanwhile."""
+
+    def apply(self, operation):
+        return super().apply(operation)
+
+
+@pytest.fixture
+def installing(returning):
+    """A follower that has begun a slow restore, and clients that could write more than the leader keeps meanwhile."""
+
+    def new(machine, keys=32, restore_s=8.0):
+        def wait():
+            restoring.append(True)
+            follower.host.sleep(restore_s)
+
+        restoring = []
+        cluster, follower = returning(keys, machine=machine)
+        cluster.start(follower.name)
+        cluster.run_until(lambda: follower.is_up)
+        follower.state_machine.before_restore = wait
+        cluster.run_until(lambda: restoring)
+        return cluster, follower, cluster.start_workload(Writes(clients=2, value_bytes=256 * KIB, keys=2, pause_s=0.1))
+
+    return new
+
+
+@pytest.mark.parametrize("machine", [SlowStore, CustomStore])
+@pytest.mark.parametrize("keys", [2, 32], ids=["one chunk", "several chunks"])
+def test_clients_write_during_a_slow_restore_and_one_snapshot_is_enough(installing, machine, keys):
+    cluster, follower, writes = installing(machine, keys)
     cluster.run_for(3.0)
     cluster.wait_for_steps(writes, 4, within_s=2.0)
-    with cluster.client(timeout_s=1.0) as client:
-        assert not client.status(follower.address).ready
-    assert all(peer.active for peer in cluster[cluster.leader()].status.peers)
-    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
+    cluster.wait_for_voters()
     cluster.check()
     assert len(follower.logged(events.SnapshotInstalled)) == 1
+
+
+def test_node_responds_while_it_restores_the_store(installing):
+    cluster, follower, _ = installing(SlowStore)
+    leader = cluster[cluster.leader()]
+    term = leader.status.term
+    cluster.run_for(3.0)
+    with cluster.client(timeout_s=1.0) as client:
+        assert not client.status(follower.address).ready
+    assert all(peer.active for peer in leader.status.peers)
+    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
     assert follower.status.term == term
+
+
+def test_follower_that_is_killed_during_a_restore_no_longer_slows_the_clients(installing):
+    cluster, follower, writes = installing(CustomStore)
+    cluster.run_for(1.0)
+    follower.kill()
+    cluster.wait_for_steps(writes, 30, within_s=3.0)
+
+
+def test_paused_follower_slows_the_clients_for_a_limited_time(returning):
+    cluster, follower = returning()
+    cluster.start(follower.name)
+    cluster.run_until(lambda: cluster[cluster.leader()].core.state.progress[follower.name].snapshot_offset)
+    follower.pause()
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=256 * KIB, keys=1, pause_s=0.05))
+    cluster.run_for(3.0)
+    steps = writes.steps
+    cluster.run_for(3.0)
+    assert writes.steps - steps in (11, 12, 13), "1 MiB/s"
+    cluster.stop_workloads()
+    cluster.run_for(24.0)
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=256 * KIB, keys=1, pause_s=0.05))
+    cluster.wait_for_steps(writes, 12, within_s=1.5)
+
+
+def test_long_first_sync_needs_no_second_snapshot(installing):
+    """The follower is silent for longer than the leader has ever seen."""
+    cluster, follower, _ = installing(SlowStore, keys=2, restore_s=3.0)
+    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
+    follower.disk.bytes_per_s = 512 * KIB
+    cluster.wait_for_voters(within_s=60)
+    assert len(follower.logged(events.SnapshotInstalled)) == 1
 
 
 def test_write_amplification_does_not_grow_with_the_data(simulate):
