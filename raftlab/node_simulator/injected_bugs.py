@@ -4,6 +4,7 @@ A bug replaces one function while seeds run. To keep the tests short, it also se
 for those seeds. `python -m raftlab.node_simulator.injected_bugs` updates the table in docs/known-bugs.md.
 """
 
+import math
 import pkgutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -154,6 +155,13 @@ def snapshot_leaves_the_old_data(original: Any, installation: Any, *arguments: A
 def memory_is_never_full(*_: Any) -> bool:
     """The leader keeps accepting writes after reaching its memory limit."""
     return False
+
+
+@_bug("requests.writes.Writes.may_propose", "snapshot", load="heavy")
+def writes_are_not_throttled(original: Any, writes: Any) -> Any:
+    """The leader accepts writes faster than a follower can catch up."""
+    writes.credit_bytes = math.inf
+    return original.fget(writes)
 
 
 # -- the client --------------------------------------------------------------------------------------------------------

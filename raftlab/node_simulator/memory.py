@@ -1,8 +1,10 @@
 """A simulated node's memory usage: the data that its objects hold, excluding the interpreter."""
 
 import gc
+import inspect
+import traceback
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache, partial
 from types import GeneratorType
 
@@ -62,6 +64,13 @@ class SimulatedMemory(MemoryGauge):
 
     def return_freed(self) -> None:
         self._measure_at_s = 0.0
+
+
+def local_variables() -> Iterator[object]:
+    """The local variables of the engine's functions on the current stack."""
+    for frame, _ in traceback.walk_stack(inspect.currentframe()):
+        if frame.f_globals["__name__"].startswith("raft_zmq."):
+            yield from frame.f_locals.values()
 
 
 def held_bytes(roots: Iterable[object]) -> int:

@@ -19,7 +19,7 @@ from raft_zmq.storage.errors import RestartError
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.node_simulator.disk import Mount, SimulatedDisk
 from raftlab.node_simulator.host import SimulatedHost
-from raftlab.node_simulator.memory import SimulatedMemory
+from raftlab.node_simulator.memory import SimulatedMemory, local_variables
 from raftlab.node_simulator.network import Machine, Network
 
 CLIENT_PORT, PEER_PORT = 6000, 6001
@@ -151,10 +151,10 @@ class SimulatedNode:
         disk = Mount(self.disk, host.process, host.memory.used_bytes)
         try:
             settings = load(self.settings, {})
+            self.state_machine = self._new_machine()
             if recovers:
                 recover(Path(settings.data_dir), disk, host)
             use_backup(settings, disk, host)
-            self.state_machine = self._new_machine()
             self.node = Node(settings, self.state_machine, disk, self._new_core, host)
             self.node.run()
         except RestartError as error:
@@ -181,6 +181,8 @@ class SimulatedNode:
         """Everything that occupies memory in the process."""
         yield from (self.node, self.core, self.state_machine, *host.process.threads.values())
         yield from (socket.inbox for socket in host.sockets.sockets)
+        if self.node is None:  # it is still loading, recovering or restoring its data
+            yield from local_variables()
 
     def _log(self, event: events.Event) -> None:
         self._events.append(event)

@@ -24,6 +24,7 @@ CATCH_UP_S = 2 * WAIT_S  # after the faults; a node backs off up to 10 s when a 
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
+SLOW_DISK_BYTES_PER_S = 3 * MIB
 MEMORY_LIMIT_BYTES = 16 * MIB
 
 
@@ -113,8 +114,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     faults.end()
     _check_catch_up(cluster)
     if plan.load == "heavy" and plan.nodes > 1:
-        faults.begin("lose_disk", cluster[cluster.followers()[0]])
-        _check_catch_up(cluster)
+        _check_catch_up_from_empty_disk(cluster, faults)
     if plan.load != "filling":  # a node that is out of memory may reject all writes
         cluster.stop_workloads(after_steps=5)
     cluster.check()
@@ -144,3 +144,17 @@ def _check_catch_up(cluster: SimulatedCluster) -> None:
         return cluster.are_voters() and all(node.status.last_applied >= committed for node in cluster)
 
     cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)
+
+
+def _check_catch_up_from_empty_disk(cluster: SimulatedCluster, faults: Faults) -> None:
+    """A follower must catch up even if its new disk is slower than the clients, and their writes must continue."""
+    follower = cluster[cluster.followers()[0]]
+    usual_bytes_per_s = follower.disk.bytes_per_s
+    follower.disk.bytes_per_s = faults.rng.choice((usual_bytes_per_s, SLOW_DISK_BYTES_PER_S))
+    writes = next(workload for workload in cluster.workloads if isinstance(workload, Writes))
+    steps = writes.steps
+    faults.begin("lose_disk", follower)
+    _check_catch_up(cluster)
+    if writes.steps == steps:
+        raise TooSlowError(f"no write succeeded while {follower.name} caught up")
+    follower.disk.bytes_per_s = usual_bytes_per_s

@@ -3,7 +3,7 @@
 import pytest
 
 from raft_zmq import events
-from raft_zmq.errors import RejectedError
+from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
 
 KIB, MIB = 1 << 10, 1 << 20
@@ -141,3 +141,30 @@ def test_start_fits_although_the_snapshot_holds_deleted_data(simulate, recovers)
     node.start(recovers=recovers)
     cluster.wait_for_voters()
     assert node.status.keys == 1
+
+
+def test_recovery_of_a_full_store_fits_the_same_limit_but_not_half_of_it(simulate):
+    """The second part shows that the simulator measures the state that `recover` builds."""
+    cluster = simulate(1, memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    node, count = cluster["n1"], fill(cluster)
+    node.kill()
+    node.start(recovers=True)
+    cluster.wait_for_voters()
+    assert node.status.keys == count
+    node.kill()
+    node.memory_limit_bytes = LIMIT_BYTES // 2
+    node.start(recovers=True)
+    with pytest.raises(InvariantError, match="n1 is out of memory") as raised:
+        cluster.wait_for_voters()
+    assert "recover" in [entry.name for entry in raised.traceback]
+
+
+def test_backup_of_a_full_store_is_restored_within_the_same_limit(simulate, tmp_path):
+    cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    count = fill(cluster)
+    cluster.succeed("backup", str(tmp_path / "full.backup"))
+    cluster.wipe(*cluster.nodes)
+    cluster.start(*cluster.nodes)
+    cluster.succeed("restore", str(tmp_path / "full.backup"))
+    cluster.wait_for_voters()
+    assert {node.status.keys for node in cluster} == {count}

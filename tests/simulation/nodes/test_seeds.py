@@ -17,6 +17,7 @@ from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
+from tests.sampling import slow
 
 REPLAY = """
 from raftlab.node_simulator.run import draw, run_plan
@@ -40,7 +41,7 @@ def failure_without_bug(encoded_plan):
     return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
 
 
-@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", [slow(bug) if bug.load == "heavy" else bug for bug in BUGS], ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find()
     print(f"seed {seed}: {failure}")
