@@ -158,7 +158,7 @@ test-drills: $(DEV) ## solve each drill as its documentation says (2 minutes)
 	pytest -m "not kind" -n 2 --dist worksteal tests/drills
 
 test-root: $(DEV) ## run the tests that need root, with sudo
-	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
+	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
 
 test-site: $(DEV) ## build the web page and test it in a browser
 	pytest -m "not slow" tests/site

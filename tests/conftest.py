@@ -178,6 +178,15 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
     return report
 
 
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """A CI job for tests that need root, for example, must not pass without root."""
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    is_empty = reporter is not None and "skipped" in reporter.stats and "passed" not in reporter.stats
+    if is_empty and session.exitstatus == pytest.ExitCode.OK and os.environ.get("CI") == "true":
+        reporter.write_line("\nCI=true, and every test was skipped.")
+        session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def fail_in_ci(report: pytest.TestReport | pytest.CollectReport) -> None:
     """Turn a skip into a failure when CI=true."""
     if os.environ.get("CI") == "true":

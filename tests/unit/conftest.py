@@ -74,13 +74,13 @@ def client_yaml(node: FakeNode, tmp_path: Path) -> str:
 
 
 @pytest.fixture
-def run_command(capsys: pytest.CaptureFixture[str]) -> Callable[..., tuple[int, str, str]]:
+def run_command(capfd: pytest.CaptureFixture[str]) -> Callable[..., tuple[int, str, str]]:
     """Run a command and return its exit code, standard output, and standard error."""
 
     def run(command: click.Command, *arguments: str) -> tuple[int, str, str]:
         with pytest.raises(SystemExit) as ended:
             command_line.run(command, command.name, arguments)
-        printed = capsys.readouterr()
+        printed = capfd.readouterr()
         return ended.value.code, printed.out, printed.err
 
     return run

@@ -10,11 +10,11 @@ import pytest
 CONFTEST = Path(__file__).parents[1] / "conftest.py"
 
 
-def run(folder: Path, test: str, **environment: str) -> subprocess.CompletedProcess[str]:
+def run(folder: Path, test: str, *options: str, **environment: str) -> subprocess.CompletedProcess[str]:
     (folder / "conftest.py").write_text(CONFTEST.read_text())
     (folder / "test_it.py").write_text(f"import pytest\n{test}\ndef test_that_runs():\n    pass\n")
     return subprocess.run(
-        [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "markers=kind", "."],
+        [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-o", "markers=kind", *options, "."],
         cwd=folder,
         env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "CI": "true", **environment},
         capture_output=True,
@@ -34,6 +34,12 @@ def test_missing_engine_excuses_a_skip(tmp_path: Path) -> None:
     done = run(tmp_path, kind_test, DOCKER_HOST=f"unix://{tmp_path}/none.sock")
     assert done.returncode == 0, done.stdout
     assert "1 passed, 1 skipped" in done.stdout
+
+
+def test_run_that_skips_every_test_fails_in_ci(tmp_path: Path) -> None:
+    kind_test = "@pytest.mark.kind\ndef test_it():\n    pass"
+    done = run(tmp_path, kind_test, "-m", "kind", DOCKER_HOST=f"unix://{tmp_path}/none.sock")
+    assert (done.returncode, "every test was skipped" in done.stdout) == (1, True), done.stdout
 
 
 @pytest.mark.parametrize(("version", "outcome"), [("go1.24.9", "1 passed, 1 skipped"), ("go1.25rc1", "2 passed")])
