@@ -84,16 +84,23 @@ def advanced(state: State, progress: Progress, earned_bytes: float) -> None:
     progress.credit_bytes += earned_bytes
 
 
+def record_installing(state: State, progress: Progress, installing: bool) -> None:
+    """Record what a reply says about the installation, whose duration says nothing about later acknowledgements."""
+    if installing or progress.installing:
+        progress.advanced_s = state.now_s
+    progress.installing = installing
+
+
 def stop_waiting(progress: Progress) -> None:
     """Lift the limit until the follower makes progress again."""
     progress.advanced_s = -math.inf
 
 
 def tick(state: State) -> None:
-    """At each heartbeat, give credit if the clients would otherwise wait for a follower that cannot earn any."""
+    """At each heartbeat, give credit for the followers that cannot earn any."""
     for progress in state.progress.values():
-        is_blocking = progress.credit_bytes <= 0 and sets_the_pace(state, progress)
-        if is_blocking and (progress.installing or is_silent(state, progress)):
+        is_low = progress.credit_bytes < WAITING_BYTES_PER_S  # more would only prolong the catch-up
+        if is_low and sets_the_pace(state, progress) and (progress.installing or is_silent(state, progress)):
             progress.credit_bytes += WAITING_BYTES_PER_S * state.config.heartbeat_interval_s
 
 

@@ -4,8 +4,8 @@ import msgspec
 
 from raft_zmq.core.membership import Member
 
-# The log retained for followers that are receiving a snapshot is limited to this multiple of `snapshot_log_bytes`. If
-# the follower is making progress, the limit is this multiple of the snapshot size, if that is larger.
+# The log retained for a follower that is catching up is limited to this multiple of `snapshot_log_bytes`, or of a
+# larger size if the follower throttles the clients (`sending.first_index_for_snapshot_receivers`).
 KEPT_LOGS = 3
 
 

@@ -117,7 +117,7 @@ def _not_responding(state: State, voters: tuple[Member, ...], read_token: int = 
 
 
 def caught_up(state: State, node_id: str) -> bool:
-    """Whether a learner has nearly all committed entries, so that it would not delay commits as a voter.
+    """Whether a learner has nearly all committed entries, so that commits would not wait for its catch-up.
 
     Under load, a learner is always one message behind the commit index. It is therefore compared with the commit index
     of one or two heartbeats ago (thesis 4.2.1). One with a slow disk or link never gets that close while clients write,

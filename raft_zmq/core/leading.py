@@ -78,8 +78,10 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
     if progress is None:
         return
     progress.disk_full, progress.sync_s = reply.disk_full, reply.sync_ms / 1000
-    progress.memory, progress.installing = reply.memory, reply.installing
-    progress.window_bytes = reply.window_bytes
+    progress.memory, progress.window_bytes = reply.memory, reply.window_bytes
+    if progress.installing and not reply.installing and not progress.snapshot_offset:
+        progress.takes_chunks = False  # it has rejected a snapshot of one chunk, so a newer one may replace that
+    backpressure.record_installing(state, progress, reply.installing)
     if not reply.ok:
         _step_back(state, sender, progress, reply)
         return
@@ -102,7 +104,6 @@ def _record_match(state: State, progress: Progress, match_index: int) -> bool:
     moved = progress.matched(match_index)
     if progress.installing:
         progress.takes_chunks = True
-        backpressure.advanced(state, progress, 0)
     elif moved and progress.catching_up:
         acknowledged_bytes = in_flight_bytes - progress.in_flight_bytes
         backpressure.advanced(state, progress, backpressure.ENTRIES_SHARE * acknowledged_bytes)
@@ -141,7 +142,7 @@ def handle_snapshot_reply(state: State, sender: str, incarnation: str, reply: Sn
     progress = _record_reply(state, sender, incarnation, reply.read_token)
     if progress is None:
         return
-    progress.installing = False
+    backpressure.record_installing(state, progress, False)
     if reply.installed:
         moved = _record_match(state, progress, reply.last_index)
         if progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):

@@ -4,6 +4,7 @@
 
 - PROBE: one message with entries, until the follower's reply shows where the logs match.
 - REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes, or the follower's window if smaller.
+  The window is also smaller while the follower is catching up.
 - SNAPSHOT: one chunk.
 
 Heartbeats do not count. They show when a follower is responsive again, and only then does the leader retransmit a lost

@@ -240,6 +240,36 @@ def test_paused_follower_slows_the_clients_for_a_limited_time(returning):
     cluster.wait_for_steps(writes, 12, within_s=1.5)
 
 
+def test_long_restore_does_not_stall_writes_during_a_later_pause(installing):
+    cluster, follower, writes = installing(CustomStore, keys=2, restore_s=5.0)
+    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
+    follower.disk.bytes_per_s = 2 * MIB
+    cluster.run_for(0.2)
+    follower.pause()
+    cluster.run_for(2.0)
+    cluster.wait_for_steps(writes, 6, within_s=2.0)
+
+
+def test_light_load_is_not_slowed_during_a_restore(installing):
+    cluster, _, _ = installing(SlowStore, keys=2, restore_s=20.0)
+    cluster.stop_workloads()
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=8 * KIB, keys=1, pause_s=0.007))
+    cluster.run_for(1.0)
+    cluster.wait_for_steps(writes, 180, within_s=2.0)  # it writes 0.8 MiB/s
+
+
+def test_corrupt_snapshot_of_one_chunk_is_replaced_by_a_newer_one(returning):
+    cluster, follower = returning(keys=1)
+    for path, file in cluster[cluster.leader()].disk.files.items():
+        if "snapshot" in path.name:
+            file.cached[len(file.cached) // 2] ^= 1
+    cluster.start(follower.name)
+    cluster.run_for(1.0)
+    assert not follower.logged(events.SnapshotInstalled)
+    cluster.start_workload(Writes(clients=1, value_bytes=64 * KIB, keys=1, pause_s=0.05))
+    cluster.wait_for_voters()
+
+
 def test_long_first_sync_needs_no_second_snapshot(installing):
     """The follower is silent for longer than the leader has ever seen."""
     cluster, follower, _ = installing(SlowStore, keys=2, restore_s=3.0)
