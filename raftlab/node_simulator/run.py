@@ -25,6 +25,7 @@ CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what lea
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 SLOW_DISK_BYTES_PER_S = 3 * MIB
+SLOW_CATCH_UP_S = 90.0  # such a disk needs about 12 s, and each election under heavy load restarts the transfer
 MEMORY_LIMIT_BYTES = 16 * MIB
 
 
@@ -136,25 +137,26 @@ def _workloads(plan: Plan) -> list[Workload]:
     return workloads
 
 
-def _check_catch_up(cluster: SimulatedCluster) -> None:
+def _check_catch_up(cluster: SimulatedCluster, within_s: float = CATCH_UP_S) -> None:
     """While writes continue, every node must become a voter and apply everything committed so far."""
     committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
 
     def have_caught_up() -> bool:
         return cluster.are_voters() and all(node.status.last_applied >= committed for node in cluster)
 
-    cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)
+    cluster.run_until(have_caught_up, "all nodes to catch up while clients write", within_s)
 
 
 def _check_catch_up_from_empty_disk(cluster: SimulatedCluster, faults: Faults) -> None:
     """A follower must catch up even if its new disk is slower than the clients, and their writes must continue."""
     follower = cluster[cluster.followers()[0]]
     usual_bytes_per_s = follower.disk.bytes_per_s
-    follower.disk.bytes_per_s = faults.rng.choice((usual_bytes_per_s, SLOW_DISK_BYTES_PER_S))
+    cases = (usual_bytes_per_s, CATCH_UP_S), (SLOW_DISK_BYTES_PER_S, SLOW_CATCH_UP_S)
+    follower.disk.bytes_per_s, within_s = faults.rng.choice(cases)
     writes = next(workload for workload in cluster.workloads if isinstance(workload, Writes))
     steps = writes.steps
     faults.begin("lose_disk", follower)
-    _check_catch_up(cluster)
+    _check_catch_up(cluster, within_s)
     if writes.steps == steps:
         raise TooSlowError(f"no write succeeded while {follower.name} caught up")
     follower.disk.bytes_per_s = usual_bytes_per_s
