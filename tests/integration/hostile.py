@@ -86,7 +86,8 @@ class UnauthenticatedClient:
         dealer.set(zmq.LINGER, 0)
         sockets.use_curve(dealer, own, server_public)
         dealer.connect(f"tcp://{address}")
-        dealer.send_multipart(message, zmq.DONTWAIT)
+        with contextlib.suppress(zmq.Again):  # the node has already rejected the handshake
+            dealer.send_multipart(message, zmq.DONTWAIT)
         self._keep(dealer)
 
     def _keep(self, connection: "zmq.Socket[bytes] | socket.socket") -> None:
