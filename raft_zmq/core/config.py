@@ -28,5 +28,6 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
     inflight_bytes_max: int = 16 << 20
     uncommitted_bytes_max: int = 64 << 20  # the leader rejects further proposals as busy
     snapshot_log_bytes: int = 64 << 20  # minimum size of the log between two snapshots
+    paced_log_bytes: int = 90 << 20  # log that is always allowed for a follower that throttles the clients
     trailing_entries: int = 5_000  # maximum number of entries kept before a snapshot, for slow followers …
     trailing_bytes: int = 8 << 20  # … and their maximum size

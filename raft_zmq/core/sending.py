@@ -176,8 +176,7 @@ def first_index_for_snapshot_receivers(state: State, log_bytes: int, snapshot_by
     followers, because it cannot accept writes until it has compacted its log.
     """
     usual_bytes = KEPT_LOGS * state.config.snapshot_log_bytes
-    waiting_bytes = backpressure.WAITING_BYTES_PER_S * backpressure.SILENCE_S_MAX
-    paced_bytes = max(usual_bytes, KEPT_LOGS * snapshot_bytes, KEPT_LOGS * waiting_bytes)
+    paced_bytes = max(usual_bytes, KEPT_LOGS * snapshot_bytes, state.config.paced_log_bytes)
 
     def is_awaited(progress: Progress) -> bool:
         has_memory = state.memory is MemoryLevel.GOOD
