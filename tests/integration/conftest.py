@@ -252,8 +252,8 @@ def shared_node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningClu
         local.down(cluster.directory)
 
 
-def run_node(*flags: str, **variables: str) -> subprocess.CompletedProcess[str]:
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")} | variables
+def run_node(*flags: str) -> subprocess.CompletedProcess[str]:
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("RAFT_")}
     command = [sys.executable, "-m", "raft_zmq.cli.node", *flags]
     return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S, env=environment, check=False)
 
