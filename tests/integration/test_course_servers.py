@@ -4,22 +4,10 @@ import shutil
 from pathlib import Path
 
 import pytest
-from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.cli import raftlab
 from tests.simulation import mit
-
-NODE = Path(__file__).parents[1] / "servers" / "lin_kv_node.py"
-
-
-@pytest.fixture(autouse=True)
-def in_folder(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-
-
-def run(*arguments):
-    return CliRunner().invoke(raftlab, [*map(str, arguments)], catch_exceptions=False, standalone_mode=False).output
+from tests.unit.test_course_server_files import NODE, in_folder, run  # noqa: F401  (a fixture)
 
 
 @pytest.mark.go
