@@ -173,6 +173,12 @@ class SimulatedCluster:
         """Heal all partitions."""
         self.network.blocked.clear()
 
+    def set_bandwidth(self, name: str, bytes_per_s: float | None) -> None:
+        """Change both directions of the links between this node and all other nodes. None restores the default."""
+        for other in self.nodes:
+            self.network.set_bandwidth(name, other, bytes_per_s)
+            self.network.set_bandwidth(other, name, bytes_per_s)
+
     # -- clients -------------------------------------------------------------------------------------------------------
 
     def client_host(self) -> SimulatedHost:

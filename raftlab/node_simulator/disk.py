@@ -20,6 +20,7 @@ from raftlab.node_simulator.processes import Process
 
 # Shorter reads and directory syncs take no time, because storage/snapshots.py holds a real lock during them.
 TIMED_READ_BYTES = 16 << 10
+HUNG_POLL_S = 0.05
 _FIRST_DESCRIPTOR = 1 << 20  # higher than any real file descriptor
 
 
@@ -78,7 +79,7 @@ class SimulatedDisk:
     """One machine's disk, which holds a single directory.
 
     The hooks in `before_call` receive the name and path of each call that modifies the disk. They may raise OSError or
-    kill the process.
+    kill the process. While `is_hung`, no sync and no large read returns.
     """
 
     def __init__(self, rng: Random, capacity_bytes: float = math.inf, bytes_per_s: float = 200 << 20) -> None:
@@ -89,6 +90,7 @@ class SimulatedDisk:
         self.extra_sync_s = 0.0
         self.before_call: list[Callable[[str, Path], None]] = []
         self.is_filled = False
+        self.is_hung = False
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
@@ -251,6 +253,8 @@ class Mount(Disk):
 
     def _transfer(self, size_bytes: int, latency_s: float) -> None:
         """Wait for the disk, whose bandwidth all threads share."""
+        while self._disk.is_hung:
+            self._process.sleep(HUNG_POLL_S)
         disk, now_s = self._disk, self._process.scheduler.now_s
         disk.busy_until_s = max(now_s, disk.busy_until_s) + size_bytes / disk.bytes_per_s
         self._process.sleep(disk.busy_until_s - now_s + latency_s)

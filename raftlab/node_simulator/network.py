@@ -1,6 +1,7 @@
 """Machines and TCP connections, with latency, limited bandwidth and partitions."""
 
-from collections import Counter, deque
+import math
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable
 from random import Random
 
@@ -11,6 +12,7 @@ from raftlab.node_simulator.processes import Scheduler
 RETRANSMIT_S = 0.2  # retransmission interval during a partition
 GIVE_UP_S = 5.0  # after this long the connection is closed, like TCP_MAXRT in raft_zmq/transport/sockets.py
 KERNEL_BUFFER_BYTES = 256 << 10
+BRIEF_S = 0.0001  # a message that takes less time does not compete for its link, which saves a timer
 
 Message = list[bytes]  # frames
 
@@ -25,7 +27,7 @@ class Machine:
 
 
 class Network:
-    """Each ordered pair of machines has a link with bandwidth `bytes_per_s`. `routes` maps IP addresses to machines."""
+    """Each ordered pair of machines has a link, by default with `bytes_per_s`. `routes` maps IPs to machines."""
 
     def __init__(self, scheduler: Scheduler, rng: Random, bytes_per_s: float) -> None:
         self.scheduler = scheduler
@@ -35,8 +37,21 @@ class Network:
         self.routes: dict[str, Machine] = {}
         self.blocked: set[tuple[str, str]] = set()  # names of sender and receiver
         self.sent_bytes: Counter[tuple[str, str]] = Counter()
-        self.busy_until_s: dict[tuple[str, str], float] = {}
+        self.links: defaultdict[tuple[str, str], _Link] = defaultdict(lambda: _Link(scheduler))
         self.streams: dict[Stream, None] = {}  # the open ones, in order
+        self._limits: dict[tuple[str, str], float | None] = {}
+
+    def bandwidth(self, sender: str, receiver: str) -> float:
+        return self._limits.get((sender, receiver)) or self.bytes_per_s
+
+    def set_bandwidth(self, sender: str, receiver: str, bytes_per_s: float | None) -> None:
+        """Change one direction of a link, even for queued messages. None restores the default."""
+        self._limits[sender, receiver] = bytes_per_s
+        self.links[sender, receiver].set_bandwidth(self.bandwidth(sender, receiver))
+
+    def queued_bytes(self, sender: str, receiver: str) -> int:
+        """The bytes that were sent on this link and have not arrived yet."""
+        return sum(stream.queued_bytes for stream in self.streams if stream.link == (sender, receiver))
 
     def passes(self, sender: Machine, receiver: Machine) -> bool:
         return sender.powered and receiver.powered and (sender.name, receiver.name) not in self.blocked
@@ -61,15 +76,61 @@ class Network:
             stream.reset()
 
 
+class _Link:
+    """One direction between two machines. Its connections share the bandwidth equally, as with TCP."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+        self._bytes_per_s = math.inf
+        self._left_bytes: dict[Stream, float] = {}  # of the message that each connection is transmitting
+        self._updated_s = 0.0
+        self._timer = 0  # only the newest timer counts
+
+    def transmit(self, stream: "Stream", size_bytes: int) -> None:
+        """Call `stream.transmitted` when the last byte has left the sender."""
+        self._advance()
+        self._left_bytes[stream] = size_bytes
+        self._set_timer()
+
+    def cancel(self, stream: "Stream") -> None:
+        self._advance()
+        self._left_bytes.pop(stream, None)
+        self._set_timer()
+
+    def set_bandwidth(self, bytes_per_s: float) -> None:
+        if bytes_per_s != self._bytes_per_s:
+            self._advance()
+            self._bytes_per_s = bytes_per_s
+            self._set_timer()
+
+    def _advance(self) -> None:
+        elapsed_s, self._updated_s = self._scheduler.now_s - self._updated_s, self._scheduler.now_s
+        for stream in self._left_bytes:
+            self._left_bytes[stream] -= elapsed_s * self._bytes_per_s / len(self._left_bytes)
+
+    def _set_timer(self) -> None:
+        self._timer += 1
+        if left := self._left_bytes:
+            first = min(left, key=left.__getitem__)
+            self._scheduler.at(max(0.0, left[first]) * len(left) / self._bytes_per_s, self._finish, first, self._timer)
+
+    def _finish(self, stream: "Stream", timer: int) -> None:
+        if timer == self._timer:
+            self.cancel(stream)
+            stream.transmitted()
+
+
 class _Packet(msgspec.Struct, gc=False):
-    sent_s: float  # when its last byte has left the sender
-    arrives_s: float
     size_bytes: int
     message: Message | None  # None closes the connection
+    arrives_s: float = math.inf
 
 
 class Stream:
-    """One direction of a connection. The sender sets `on_close`, and `on_receive` for messages from `reverse`."""
+    """One direction of a connection. Each message waits for those before it, however small it is.
+
+    The sender sets `on_close`, and `on_receive` for messages from `reverse`.
+    """
 
     reverse: "Stream"
     on_receive: Callable[[Message], None]
@@ -81,38 +142,44 @@ class Stream:
         self.queued_bytes = 0
         self._network = network
         self._ends = sender, receiver
-        self._queue: deque[_Packet] = deque()
+        self._unsent: deque[_Packet] = deque()
+        self._in_flight: deque[_Packet] = deque()
         self._is_scheduled = False
 
     def is_full(self, messages_max: int) -> bool:
-        return 0 < messages_max <= len(self._queue) and self.queued_bytes > KERNEL_BUFFER_BYTES
+        """Whether the socket has reached its high-water mark."""
+        return 0 < messages_max <= len(self._unsent) + len(self._in_flight) and self.queued_bytes > KERNEL_BUFFER_BYTES
 
     def send(self, message: Message | None) -> None:
-        network, now_s = self._network, self._network.scheduler.now_s
-        size_bytes = sum(map(len, message or ()))
-        sent_s = max(now_s, network.busy_until_s.get(self.link, 0.0)) + size_bytes / network.bytes_per_s
-        network.busy_until_s[self.link] = sent_s
-        network.sent_bytes[self.link] += size_bytes
-        self.queued_bytes += size_bytes
-        self._queue.append(_Packet(sent_s, sent_s + network.rng.uniform(*network.latency_s), size_bytes, message))
-        if not self._is_scheduled:
-            self._is_scheduled = True
-            network.scheduler.at(self._queue[0].arrives_s - now_s, self._deliver)
+        network, packet = self._network, _Packet(sum(map(len, message or ())), message)
+        network.sent_bytes[self.link] += packet.size_bytes
+        self.queued_bytes += packet.size_bytes
+        bytes_per_s = network.bandwidth(*self.link)
+        if self._unsent:
+            self._unsent.append(packet)
+        elif packet.size_bytes < BRIEF_S * bytes_per_s:
+            self._depart(packet, packet.size_bytes / bytes_per_s)
+        else:
+            self._unsent.append(packet)
+            network.links[self.link].set_bandwidth(bytes_per_s)
+            network.links[self.link].transmit(self, packet.size_bytes)
+
+    def transmitted(self) -> None:
+        self._depart(self._unsent.popleft(), 0.0)
+        if self._unsent:
+            self._network.links[self.link].transmit(self, self._unsent[0].size_bytes)
 
     def close(self) -> None:
         """Close the sender's end. Data that has not left the machine is lost; after a power failure, all data is."""
-        if not self.is_open:
-            return
-        self._end()
-        network, now_s = self._network, self._network.scheduler.now_s
-        while self._queue and (self._queue[-1].sent_s > now_s or not self._ends[0].powered):
-            unsent = self._queue.pop()
-            network.busy_until_s[self.link] -= unsent.size_bytes / network.bytes_per_s
-        self.send(None)
+        if self.is_open:
+            self._end()
+            if not self._ends[0].powered:
+                self._in_flight.clear()
+            self.send(None)
 
     def reset(self) -> None:
         for stream in (self, self.reverse):
-            stream._queue.clear()
+            stream._in_flight.clear()
             if stream.is_open:
                 stream._end()
                 stream.on_close()
@@ -120,9 +187,21 @@ class Stream:
     def _end(self) -> None:
         self.is_open = False
         del self._network.streams[self]
+        if self._unsent:
+            self._unsent.clear()
+            self._network.links[self.link].cancel(self)
+
+    def _depart(self, packet: _Packet, after_s: float) -> None:
+        network = self._network
+        delay_s = after_s + network.rng.uniform(*network.latency_s)
+        packet.arrives_s = network.scheduler.now_s + delay_s
+        self._in_flight.append(packet)
+        if not self._is_scheduled:
+            self._is_scheduled = True
+            network.scheduler.at(delay_s, self._deliver)
 
     def _deliver(self) -> None:
-        scheduler, queue = self._network.scheduler, self._queue
+        scheduler, queue = self._network.scheduler, self._in_flight
         while queue:
             wait_s = queue[0].arrives_s - scheduler.now_s
             if wait_s > 1e-9:

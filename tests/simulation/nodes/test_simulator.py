@@ -13,6 +13,7 @@ from raft_zmq.storage.disk import Disk, read_file
 from raftlab.node_simulator.disk import Mount, SimulatedDisk
 from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.memory import SimulatedMemory
+from raftlab.node_simulator.network import Machine, Network, Stream
 from raftlab.node_simulator.processes import Process, Scheduler
 from raftlab.node_simulator.workloads import Writes
 
@@ -57,6 +58,49 @@ def test_bandwidth_limits_the_writes(simulate, limit):
     writes = cluster.start_workload(Writes(value_bytes=MIB // 16))
     cluster.run_for(1.0)
     assert 16 <= writes.steps <= 64  # the log writes zeros ahead of its records, so each byte twice
+
+
+def slow_link(connections: int) -> tuple[Network, list[Stream], list[tuple[float, int]]]:
+    """Connections from a to b at 1 MiB/s, and the time and size of each message that arrives."""
+    network, arrivals = Network(Scheduler(), Random(1), 100 * MIB), []
+    network.set_bandwidth("a", "b", MIB)
+
+    def accept(stream):
+        stream.on_receive = lambda message: arrivals.append((round(network.scheduler.now_s, 2), len(message[0])))
+        return True
+
+    network.routes["ip"] = Machine("b")
+    network.routes["ip"].listeners[1] = accept
+    return network, [network.connect(Machine("a"), "ip:1") for _ in range(connections)], arrivals
+
+
+def test_small_message_waits_only_for_its_own_connection():
+    network, (first, second), arrivals = slow_link(2)
+    first.send([bytes(2 * MIB)])
+    first.send([b"x"])
+    second.send([bytes(MIB // 2)])
+    network.scheduler.run_for(10)
+    assert arrivals == [(1.0, MIB // 2), (2.5, 2 * MIB), (2.5, 1)]
+
+
+def test_new_bandwidth_applies_to_queued_messages():
+    network, (stream,), arrivals = slow_link(1)
+    stream.send([bytes(2 * MIB)])
+    network.scheduler.run_for(1)
+    assert network.queued_bytes("a", "b") == 2 * MIB
+    network.set_bandwidth("a", "b", None)
+    network.scheduler.run_for(10)
+    assert arrivals == [(1.01, 2 * MIB)]
+
+
+def test_hung_disk_completes_no_sync(simulate):
+    cluster = simulate(1)
+    writes = cluster.start_workload(Writes(clients=1, pause_s=0.1))
+    cluster["n1"].disk.is_hung = True
+    cluster.run_for(3.0)
+    assert writes.steps == 0
+    cluster["n1"].disk.is_hung = False
+    cluster.wait_for_steps(writes, 1)
 
 
 def test_node_above_its_memory_limit_fails_the_run(simulate):
