@@ -10,7 +10,7 @@ from tests.outputs.transcript import COLUMNS, FILES, commands
 EXAMPLE = re.compile(r"```console\n((?:(?!```).)*?)\$ ([^\n#]+?)\s*(?:#[^\n]*)?\n```\n+```text\n(.*?)```", re.DOTALL)
 
 
-@pytest.mark.parametrize("path", [path for path in FILES if path.stem != "public_names"], ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", FILES, ids=lambda path: path.stem)
 def test_output_fits_a_terminal(path):
     lines = [line for _, output in commands(path.read_text(encoding="utf-8")) for line in output.splitlines()]
     assert [line for line in lines if len(line) > COLUMNS] == []

@@ -1,7 +1,6 @@
 """Programs written for earlier releases work, and are warned once about each old name."""
 
 import re
-import subprocess
 import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
@@ -79,16 +78,6 @@ def test_moved_module_has_its_old_name(old, new):
         assert import_module(old) is module
     assert import_module(old) is module
     assert module.__spec__ is spec
-
-
-def test_modules_of_release_are_importable():
-    """A line has a module of version 0.2.0. Those of the engine also have their functions and classes."""
-    lines = (Path(__file__).parents[1] / "released" / "names-0.2.0.txt").read_text().splitlines()
-    imports = [
-        f"from {module} import {', '.join(names)}" if names else f"import {module}"
-        for module, *names in map(str.split, lines)
-    ]
-    subprocess.run([sys.executable, "-W", "ignore::FutureWarning", "-c", "\n".join(imports)], check=True)
 
 
 def test_session_can_be_opened_with_a_nonce():

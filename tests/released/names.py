@@ -1,0 +1,275 @@
+"""What a release offers: Python names with their parameters, commands, settings and chart values.
+
+    python tests/released/names.py COMMIT    records them in COMMIT-names.txt.xz; read it with xzless
+
+A record has one name in each line. "*" marks a name that users were offered; all others are internal.
+"""
+
+import ast
+import inspect
+import json
+import lzma
+import os
+import pkgutil
+import re
+import subprocess
+import sys
+import tempfile
+from collections import Counter
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from enum import Enum
+from importlib import import_module
+from inspect import Parameter
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import click
+import yaml
+
+HERE = Path(__file__).parent
+RELEASES = ("a38d18e7",)
+PACKAGES = ("raft_zmq", "raftlab", "client")
+PROGRAMS = {
+    "raftctl": "raft_zmq.cli.ctl:raftctl",
+    "raft-node": "raft_zmq.cli.node:run",
+    "raftlab": "raftlab.cli:raftlab",
+    "client": "client.cli:client",
+}
+STABLE_MODULES = (  # those that CONTRIBUTING.md lists
+    "raft_zmq",
+    "raft_zmq.client.config",
+    "raft_zmq.errors",
+    "raft_zmq.state_machine.interface",
+    "raft_zmq.core.interface",
+    "raftlab.learning",
+    "raftlab.service_lesson",
+)
+USER_FILES = (
+    "README.md",
+    "docs/**/*.md",
+    "examples/**/*",
+    "experiments/*",
+    "chart/**/*",
+    "raftlab/**/*template.*",
+    "raftlab/**/templates/**/*",
+)
+ABOUT_INTERNALS = re.compile(r"docs/(decisions/.*|architecture|raft|known-bugs|testing)\.md")
+PYTHON_PATH = r"\b(?:raft_zmq|raftlab)(?:\.\w+)*"
+
+
+class Name(NamedTuple):
+    """A line of a record. `path` is "module" or "module:name.member" for Python, and has spaces for all other names."""
+
+    path: str
+    parameters: tuple[str, ...] | None = None
+    is_offered: bool = False
+
+    def line(self) -> str:
+        parameters = "" if self.parameters is None else f"({', '.join(self.parameters)})"
+        return "*" * self.is_offered + self.path + parameters
+
+
+def recorded(commit: str) -> list[Name]:
+    text = lzma.decompress((HERE / f"{commit}-names.txt.xz").read_bytes()).decode()
+    return [
+        Name(path, tuple(filter(None, parameters[1:-1].split(", "))) if parameters else None, bool(star))
+        for star, path, parameters in re.findall(r"(?m)^(\*?)([^(\n]+)(.*)$", text)
+    ]
+
+
+def resolve(path: str) -> Any:
+    """Raises ImportError or AttributeError if the name does not exist."""
+    module, _, names = path.partition(":")
+    value = import_module(module)
+    for name in filter(None, names.split(".")):
+        is_field = inspect.isclass(value) and not hasattr(value, name) and name in _fields(value)
+        value = None if is_field else getattr(value, name)
+    return value
+
+
+def parameters_of(value: Any) -> tuple[str, ...] | None:
+    """Such as ("key", "*", "limit=100", "host=…"); None if the value is not called, or has no signature."""
+    if not (inspect.isclass(value) or (inspect.isroutine(value) and callable(value))) or isinstance(value, type(Enum)):
+        return None
+    try:
+        parameters = inspect.signature(value).parameters.values()
+    except ValueError:
+        return None
+    bare = [_without_type(parameter) for parameter in parameters if not re.match("self$|_", parameter.name)]
+    return tuple(filter(None, str(inspect.Signature(bare))[1:-1].replace("Ellipsis", "…").split(", ")))
+
+
+def _without_type(parameter: Parameter) -> Parameter:
+    default = parameter.default
+    is_simple = default is Parameter.empty or re.fullmatch(r"[\w.'-]+", repr(default))
+    return parameter.replace(annotation=Parameter.empty, default=default if is_simple else ...)
+
+
+def _fields(kind: type) -> list[str]:
+    return [name for base in kind.__mro__ for name in inspect.get_annotations(base)]
+
+
+def python_names(root: Path) -> Iterator[Name]:
+    for file in sorted(file for package in PACKAGES for file in (root / package).rglob("*.py")):
+        module = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
+        if file.stem == "__main__" or not file.with_name("__init__.py").exists():  # programs, which run on import
+            continue
+        yield Name(module)
+        for name in dict.fromkeys(_defined(ast.parse(file.read_bytes()).body, file.stem == "__init__")):
+            if not name.startswith("_"):
+                yield from _with_members(f"{module}:{name}")
+    old_names = import_module("raft_zmq.old_names")
+    yield from (Name(module) for module in old_names.MOVED_MODULES)
+    yield from (Name(":".join(name.rsplit(".", 1))) for name in old_names.MOVED)
+
+
+def _defined(statements: list[ast.stmt], is_package: bool) -> Iterator[str]:
+    """The names that a module defines. A package also exports what it imports from this project."""
+    for statement in statements:
+        match statement:
+            case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.ClassDef(name):
+                yield name
+            case ast.Assign([target, *_]) | ast.AnnAssign(target, value=ast.expr()):
+                names = (node for node in ast.walk(target) if isinstance(node, ast.Name))
+                yield from (name.id for name in names if isinstance(name.ctx, ast.Store))
+            case ast.ImportFrom(str(module), aliases) if is_package and module.startswith(PACKAGES):
+                yield from (alias.asname or alias.name for alias in aliases)
+            case ast.If(ast.Name("TYPE_CHECKING"), body) if is_package:  # imported on first use
+                yield from _defined(body, is_package)
+
+
+def _with_members(path: str) -> Iterator[Name]:
+    value = resolve(path)
+    parameters = parameters_of(value)
+    yield Name(path, parameters)
+    if inspect.isclass(value):
+        own = [base for base in value.__mro__ if base.__module__.startswith(PACKAGES)]
+        members = {name for base in own for name in [*vars(base), *inspect.get_annotations(base)]}
+        for name in sorted(members - {parameter.partition("=")[0] for parameter in parameters or ()}):
+            if not name.startswith("_"):
+                yield Name(f"{path}.{name}", parameters_of(resolve(f"{path}.{name}")))
+
+
+def commands() -> Iterator[tuple[str, click.Command]]:
+    """Each command with the words that run it, including the deprecated ones."""
+    pending = [(program, pkgutil.resolve_name(path)) for program, path in PROGRAMS.items()]
+    deprecated = import_module("raft_zmq.cli.old_commands")
+    for words, command in pending:
+        yield words, command
+        if isinstance(command, click.Group):
+            context, prefix = click.Context(command), f"{command.name}_"
+            old = [name.removeprefix(prefix) for name in dir(deprecated) if name.startswith(prefix)]
+            found = {name: command.get_command(context, name) for name in [*command.list_commands(context), *old]}
+            pending += [(f"{words} {name}", below) for name, below in found.items() if isinstance(below, click.Command)]
+
+
+def other_names(root: Path) -> Iterator[str]:
+    """The commands with their options, the node's settings, and the chart's values."""
+    for words, command in commands():
+        yield f"command {words}"
+        arguments = [parameter for parameter in command.params if isinstance(parameter, click.Argument)]
+        for parameter in command.params:
+            is_argument = parameter in arguments
+            flags = [f"argument {arguments.index(parameter) + 1}"] if is_argument else parameter.opts
+            choices = [f"{flags[-1]} {choice}" for choice in getattr(parameter.type, "choices", ())]
+            variables = [f"${parameter.envvar}"] if parameter.envvar else []
+            yield from (f"command {words} {name}" for name in [*flags, *parameter.secondary_opts, *choices, *variables])
+    settings = resolve("raft_zmq.settings:Settings").__struct_fields__
+    settings += tuple(sorted(resolve("raft_zmq.old_names:RETIRED_SETTINGS")))  # they are still accepted
+    yield from (f"setting {name}" for name in settings)
+    values = yaml.safe_load((root / "chart" / "values.yaml").read_bytes())
+    yield from (f"chart value {path}" for path in _keys(values))
+    schema = json.loads((root / "chart" / "values.schema.json").read_bytes())
+    yield from (f"chart schema {path}" for path in _properties(schema, schema.get("definitions", {})))
+
+
+def _keys(values: Any, above: str = "") -> Iterator[str]:
+    for key, value in values.items() if isinstance(values, dict) else ():
+        yield above + key
+        yield from _keys(value, f"{above}{key}.")
+
+
+def _properties(schema: Any, definitions: dict[str, Any], path: str = "") -> Iterator[str]:
+    if not isinstance(schema, dict):
+        return
+    schema = definitions.get(schema.get("$ref", "").rpartition("/")[2], schema)
+    yield from (f"{path}={choice}" for choice in schema.get("enum", ()))
+    for key, below in schema.get("properties", {}).items():
+        yield (name := f"{path}.{key}".lstrip("."))
+        yield from _properties(below, definitions, name)
+    for pattern in schema.get("patternProperties", ()):
+        yield from (f"{path}.{key}" for key in re.findall(r"[(|]([\w-]+)(?=[|)])", pattern))
+    for below in (schema.get("items"), schema.get("additionalProperties")):
+        yield from _properties(below, definitions, f"{path}[]")
+    for below in (*schema.get("allOf", ()), *schema.get("anyOf", ()), *schema.get("oneOf", ())):
+        yield from _properties(below, definitions, path)
+
+
+def user_texts(root: Path) -> list[str]:
+    """The docs, examples, templates and help texts."""
+    files = (file for pattern in USER_FILES for file in root.glob(pattern) if file.is_file() and file.suffix != ".pyc")
+    pages = [file for file in files if not ABOUT_INTERNALS.fullmatch(file.relative_to(root).as_posix())]
+    helps = [command.get_help(click.Context(command)) for _, command in commands()]
+    return [*(page.read_text(encoding="utf-8", errors="replace") for page in pages), *helps]
+
+
+def offered(paths: Iterable[str], texts: list[str]) -> set[str]:
+    """The Python names that are promised or that the texts mention, with their members."""
+    paths = list(paths)
+    mentioned = {path for text in texts for path in _mentioned(text)}
+    # A plain word such as "tick", or a name that several modules define, counts only together with its module.
+    words = {word for text in texts for word in re.findall(r"\w*(?:[^\W_]_[^\W_]|[a-z][A-Z])\w*", text)}
+    definitions = Counter(_last(path) for path in paths if ":" in path)
+    found = {
+        path
+        for path in paths
+        if path.replace(":", ".") in mentioned
+        or path.partition(":")[0] in STABLE_MODULES
+        or (":" in path and _last(path) in words and definitions[_last(path)] == 1)
+    }
+    found |= {_origin(path) for path in found}
+    classes = {path for path in found if ":" in path}
+    return {path for path in paths if path in found or path.rpartition(".")[0] in classes}
+
+
+def _last(path: str) -> str:
+    return re.split(r"[:.]", path)[-1]
+
+
+def _mentioned(text: str) -> Iterator[str]:
+    """Dotted names in the text, and each of its code words as a name in each module that it mentions."""
+    imports = re.findall(r"import (\([^)]*\)|.*)", text)
+    words = set(re.findall(r"\w+", " ".join([*imports, *re.findall(r"`([^`\n]+)`", text)])))
+    for path in set(re.findall(PYTHON_PATH, text.replace(":", "."))):
+        yield path
+        yield from (f"{path}.{word}" for word in words)
+
+
+def _origin(path: str) -> str:
+    """Where an exported function or class is defined."""
+    with suppress(ImportError, AttributeError):
+        value = resolve(path)
+        return f"{value.__module__}:{value.__qualname__}"
+    return path
+
+
+def _print_names(root: Path) -> None:
+    names = list(python_names(root))
+    marked = offered((name.path for name in names), user_texts(root))
+    print(*(name._replace(is_offered=name.path in marked).line() for name in names), sep="\n")
+    print(*(Name(path, is_offered=True).line() for path in dict.fromkeys(other_names(root))), sep="\n")
+
+
+def _record(commit: str) -> None:
+    """Run this file with that commit's packages instead of the installed ones."""
+    archive = subprocess.run(["git", "archive", commit], cwd=HERE.parents[1], capture_output=True, check=True).stdout
+    with tempfile.TemporaryDirectory() as tree:
+        subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
+        command = [sys.executable, "-W", "ignore::FutureWarning", str(Path(__file__).resolve())]
+        lines = subprocess.check_output(command, cwd=tree, env={**os.environ, "PYTHONPATH": tree, "PYTHONUTF8": "1"})
+    (HERE / f"{commit}-names.txt.xz").write_bytes(lzma.compress(lines))
+
+
+if __name__ == "__main__":
+    _record(sys.argv[1]) if sys.argv[1:] else _print_names(Path.cwd())
