@@ -165,7 +165,10 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
-    if report.skipped and not hasattr(report, "wasxfail") and not any(lacking(item)):
+    if hasattr(report, "wasxfail"):
+        del report.wasxfail
+        report.outcome, report.longrepr = "failed", "A test passes or fails: xfail is not allowed."
+    elif report.skipped and not any(lacking(item)):
         fail_in_ci(report)
     return report
 

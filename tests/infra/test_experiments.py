@@ -15,13 +15,11 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.waiting import wait
-from raftlab.experiments import read
-from raftlab.experiments.expectations import verdict
 from raftlab.experiments.kubernetes import POD, Kubernetes
-from raftlab.experiments.run import run
 from raftlab.remote.pods import NODES as NODE_PODS
 from tests.infra.conftest import NODES, QUOTA, Lab
 from tests.sampling import sample
+from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.kind
@@ -51,10 +49,7 @@ def raftctl(lab: Lab, *arguments: str) -> str:
 
 @pytest.mark.parametrize("name", sample(CHOSEN, first=2))
 def test_experiment_passes_in_the_cluster(lab: Lab, tmp_path: Path, name: str) -> None:
-    experiment = read.read(read.find(name))
-    with Kubernetes(context=lab.context, namespace=lab.namespace) as platform:
-        results = run(experiment, platform, 1, tmp_path, print)
-    assert verdict(results) == "passed", results
+    assert_passes(name, lambda: Kubernetes(context=lab.context, namespace=lab.namespace), tmp_path)
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from raftlab.experiments import read
 from raftlab.experiments.local import Local
 from raftlab.experiments.run import run
 from tests.sampling import sample
-from tests.verdicts import assert_passed
+from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
 # A third of them, with each kind of action at least once.
@@ -44,10 +44,8 @@ expect: {}
 
 @pytest.mark.parametrize("name", sample(CHOSEN))
 def test_experiment_passes_on_real_processes(tmp_path, name):
-    with Local() as platform:
-        results = run(read.read(read.find(name)), platform, 1, tmp_path, print)
-    assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in tmp_path.iterdir()}
-    assert_passed(results)
+    folder = assert_passes(name, Local, tmp_path)
+    assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in folder.iterdir()}
 
 
 @pytest.mark.slow

@@ -13,6 +13,7 @@ import pytest
 import yaml
 
 from tests.servers.foreign import MISTAKES, raftlab, run_experiment, write_server
+from tests.verdicts import stall_in_output
 from tests.waiting import wait_until
 
 SHORT = """
@@ -24,10 +25,7 @@ expect: {lost_writes: 0}
 
 
 def assert_passes(folder, experiment):
-    """After a stall, the test is reported as xfailed, as in tests/verdicts.py."""
     code, output = run_experiment(folder, experiment)
-    if code == 1 and "inconclusive lab too slow" in output and "INCONCLUSIVE" in output:
-        pytest.xfail("inconclusive: the lab stalled")
     assert code == 0, output
     return output
 
@@ -180,6 +178,7 @@ def test_lab_that_stands_still_is_named_first(tmp_path):
     first = re.search(r"(?:passed|failed|inconclusive) .*?\)", output)[0]
     late_s = {part: float(time_s) for part, time_s in re.findall(r"(\w+) ([\d.]+) s", first)}
     assert first.startswith("inconclusive lab too slow"), output
+    assert stall_in_output(output), "the other tests would repeat this run"
     assert [part for part, time_s in late_s.items() if time_s > 2] == ["proxy", "clients", "control"]
     assert "INCONCLUSIVE short" in output
 

@@ -6,10 +6,9 @@ import sys
 import pytest
 
 from raft_zmq.local import cluster as local
-from raftlab.experiments import kubernetes, read
+from raftlab.experiments import kubernetes
 from raftlab.experiments.kubernetes import Kubernetes
-from raftlab.experiments.run import run
-from tests.verdicts import assert_passed
+from tests.verdicts import assert_passes
 
 NODES = ["raft-0", "raft-1", "raft-2"]
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1", "securityContext": {}, "resources": {}}]}
@@ -59,15 +58,10 @@ def pod(tmp_path, monkeypatch):
 
 
 def test_experiment_runs_through_kubectl(pod, tmp_path):
-    experiment = read.read(read.find("leader-isolated"))
-    folder = tmp_path / "run"
-    folder.mkdir()
     removed = tmp_path / "removed-pods" / "1"
     removed.mkdir(parents=True)
     first_line = (tmp_path / "cluster" / "raft-0.log").read_text().splitlines()[0]
     (removed / "raft-3.log").write_text(first_line.replace("raft-0", "raft-3") + "\n")
-    with Kubernetes() as platform:
-        results = run(experiment, platform, 1, folder, print)
+    folder = assert_passes("leader-isolated", Kubernetes, tmp_path)
     assert {f"{name}.log" for name in [*NODES, "raft-3"]} <= {path.name for path in folder.iterdir()}
     assert (pod / "calls").read_text().splitlines()[-1] == "delete pod", "no pod stays"
-    assert_passed(results)

@@ -5,6 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.verdicts import stall_in_output, without_stall
+
 SERVERS = Path(__file__).parent
 HTTP = """
 client:
@@ -40,7 +42,11 @@ def write_server(folder, mistake="none"):
 
 
 def raftlab(folder, *arguments):
-    """Return the exit code and the output, without line breaks."""
+    """Return the exit code and the output, without line breaks. An experiment is repeated after a stall."""
+    return without_stall(lambda _: _run_once(folder, arguments), lambda outcome: stall_in_output(outcome[1]))
+
+
+def _run_once(folder, arguments):
     command = [sys.executable, "-m", "raftlab.cli", *arguments]
     done = subprocess.run(command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     return done.returncode, " ".join(done.stdout.split())

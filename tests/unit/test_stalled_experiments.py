@@ -1,0 +1,39 @@
+"""How the tests of experiments treat a stall of the machine."""
+
+import subprocess
+from contextlib import nullcontext
+
+import pytest
+
+from raftlab.experiments.expectations import LAB, Result
+from tests import verdicts
+from tests.servers.foreign import run_experiment
+
+STALL = Result(LAB, "inconclusive", "too slow to check everything (longest stall: proxy 2.50 s)")
+PASSED, FAILED = Result("lost_writes", "passed", ""), Result("lost_writes", "failed", "")
+NO_EFFECT = Result("faults", "inconclusive", "")
+
+
+@pytest.mark.parametrize(
+    ("runs", "error", "message"),
+    [
+        ([[STALL, PASSED], [STALL, PASSED], [PASSED]], None, None),
+        ([[STALL, PASSED]] * 3, pytest.fail.Exception, r"(?s)stalled in all 3 runs.*run 3: .*proxy 2.50 s"),
+        ([[STALL, FAILED]], AssertionError, "failed"),
+        ([[NO_EFFECT, PASSED]], AssertionError, "faults"),
+    ],
+)
+def test_only_a_stall_is_repeated(monkeypatch, tmp_path, runs, error, message):
+    remaining = list(runs)
+    monkeypatch.setattr(verdicts, "run", lambda *_: remaining.pop(0))
+    with pytest.raises(error, match=message) if error else nullcontext():
+        assert verdicts.assert_passes("leader-killed", nullcontext, tmp_path).name == "run-3"
+    assert remaining == []
+
+
+@pytest.mark.parametrize("outputs", [["{}\nINCONCLUSIVE", "PASSED"], ["{}\nFAILED"], ["INCONCLUSIVE"]])
+def test_command_is_repeated_only_after_a_stall(monkeypatch, tmp_path, outputs):
+    remaining = [output.format(f"inconclusive  lab  {STALL.detail}") for output in outputs]
+    monkeypatch.setattr(subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 0, remaining.pop(0)))
+    assert run_experiment(tmp_path, "leader-killed")[1].split()[-1] == outputs[-1].split()[-1]
+    assert remaining == []
