@@ -4,7 +4,28 @@ Injectors carry them out: on simulated nodes (experiments/simulated_faults.py), 
 (experiments/raft_nodes.py), or on any server's nodes (experiments/injectors.py).
 """
 
-from typing import NamedTuple
+from typing import Literal, NamedTuple
+
+# mypy reports every injector that does not handle a new name.
+ActionName = Literal[
+    "kill",
+    "pause",
+    "restart",
+    "partition",
+    "delay",
+    "drop",
+    "duplicate",
+    "slow_disk",
+    "full_disk",
+    "failing_disk",
+    "lose_disk",
+    "power_failure",
+    "clock_skew",
+    "transfer_leadership",
+    "add_member",
+    "remove_member",
+    "snapshot",
+]
 
 
 class Action(NamedTuple):
@@ -18,7 +39,7 @@ class Action(NamedTuple):
     options: tuple[str, ...] = ("target",)
 
 
-ACTIONS = {
+ACTIONS: dict[ActionName, Action] = {
     "kill": Action("Kill the process (SIGKILL), and restart it at the end of the step.", "killed"),
     "pause": Action("Suspend the process.", "paused"),
     "restart": Action("Shut down the process gracefully, and restart it at the end of the step.", "restarted"),

@@ -17,6 +17,7 @@ A request for the leader goes through these steps:
 import math
 from collections import defaultdict
 from collections.abc import Callable, Sequence
+from typing import assert_never
 
 import msgspec
 import zmq
@@ -321,7 +322,7 @@ class Engine:
             else:
                 self._handle_failure(call, response, link)
 
-    def _handle_failure(self, call: Call, response: wire.Response, link: ClientConnection) -> None:
+    def _handle_failure(self, call: Call, response: wire.Failure, link: ClientConnection) -> None:
         if not isinstance(response, wire.Unknown):
             call.open_attempts -= 1  # this attempt had no effect
         if call.state is not State.SENT or link.address != call.sent_to:
@@ -340,6 +341,8 @@ class Engine:
                 self._pause(call, now, PAUSE_S)
             else:
                 self._end(call, OutcomeUnknownError(f"The request may or may not take effect: {response.message}."))
+        else:
+            assert_never(response)
 
     def _redirected(self, call: Call, response: wire.Redirect, now: float) -> None:
         if call.address:

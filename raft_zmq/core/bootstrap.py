@@ -167,7 +167,8 @@ def is_premature(state: State, message: PeerMessage) -> bool:
     match message.entries:
         case (Entry(index=1, kind=EntryKind.CONFIGURATION, data=data), *_):
             return not memberships.decode(data).is_voter(state.config.node_id, state.config.incarnation)
-    return False
+        case _:
+            return False
 
 
 def drop_unfinished(state: State, bootstrap_id: str, message: PeerMessage) -> None:

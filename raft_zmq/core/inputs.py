@@ -126,3 +126,24 @@ class ReportUnreachable(Input, frozen=True):
     """The transport lost the connection to this server, so messages may be lost."""
 
     node_id: str
+
+
+# Unlike their base class, a union lets mypy check that a dispatch handles every input.
+CoreInput = (
+    Tick
+    | Received
+    | Propose
+    | Read
+    | Bootstrap
+    | RaiseProtocolVersion
+    | ChangeMembership
+    | TransferLeadership
+    | SnapshotWritten
+    | SnapshotStored
+    | SnapshotInstalled
+    | SnapshotFailed
+    | SnapshotGone
+    | DiskChanged
+    | MemoryChanged
+    | ReportUnreachable
+)

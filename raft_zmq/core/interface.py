@@ -10,7 +10,7 @@ from typing import Protocol
 import msgspec
 
 from raft_zmq.core.config import Config
-from raft_zmq.core.inputs import Input
+from raft_zmq.core.inputs import CoreInput
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry
 from raft_zmq.core.ready import Ready
@@ -93,7 +93,7 @@ class RaftCore(Protocol):
     def log(self) -> LogView:
         """The log in memory."""
 
-    def step(self, now_s: float, item: Input) -> None:
+    def step(self, now_s: float, item: CoreInput) -> None:
         """Process one message, command or tick."""
 
     def has_ready(self) -> bool:

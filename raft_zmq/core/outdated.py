@@ -25,7 +25,7 @@ class OutdatedRaft(Raft):
         self._successor = successor
         super().__init__(config, stored, uniform, now_s)
 
-    def step(self, now_s: float, item: inputs.Input) -> None:
+    def step(self, now_s: float, item: inputs.CoreInput) -> None:
         """Process only inputs from the local disk."""
         if isinstance(item, inputs.SnapshotWritten | inputs.DiskChanged):
             super().step(now_s, item)

@@ -1,6 +1,7 @@
 """The Raft state machine of one server. See the package docstring for usage."""
 
 from collections.abc import Callable
+from typing import assert_never
 
 import msgspec
 
@@ -53,7 +54,7 @@ class Raft:
         if self.state.membership.node_ids():
             rules.report_membership(self.state)
 
-    def step(self, now_s: float, item: inputs.Input) -> None:
+    def step(self, now_s: float, item: inputs.CoreInput) -> None:
         """Process one input. Time never moves backward."""
         state = self.state
         before_s = state.now_s
@@ -95,6 +96,8 @@ class Raft:
                 state.memory, state.window_bytes = level, window_bytes
             case inputs.ReportUnreachable(node_id):
                 leading.lost_connection(state, node_id)
+            case _:
+                assert_never(item)
 
     def has_ready(self) -> bool:
         if self._applying_up_to is not None:
@@ -266,6 +269,12 @@ class Raft:
                 following.check_match(state, message)
             case TimeoutNow() if state.role is not Role.LEADER and state.may_vote() and not state.is_installing:
                 elections.become_candidate(state, transfer=True)
+            case AppendReply() | AppendEntries() | InstallSnapshot() | SnapshotReply() | TimeoutNow():
+                pass  # not meant for this role
+            case Hello() | JoinRequest():
+                pass  # `_receive` handles them, whatever their term
+            case _:
+                assert_never(message)
 
     def _snapshot_written(self, written: inputs.SnapshotWritten) -> None:
         """Compact the log, but keep some entries before the snapshot for followers that still need them (§7)."""

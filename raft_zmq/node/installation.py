@@ -87,7 +87,7 @@ class Installation(msgspec.Struct, eq=False):
         self.log.message("warning", str(error))
         self._step(inputs.SnapshotFailed(chunk.last_index))
 
-    def _step(self, item: inputs.Input) -> None:
+    def _step(self, item: inputs.CoreInput) -> None:
         self.raft.step(self.host.now_s(), item)
 
 

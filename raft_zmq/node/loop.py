@@ -12,6 +12,7 @@ import contextlib
 import math
 from collections.abc import Sequence
 from functools import partial
+from typing import assert_never
 
 import msgspec
 
@@ -566,6 +567,12 @@ class Node:
                 self._backups.recover(pending)
             case wire.InjectFault() as fault:
                 self._inject_fault(pending, fault)
+            case wire.Write() | wire.Read() | wire.Watch() | wire.AwaitLock() | wire.Forward():
+                pass  # Requests and Forwarding take these
+            case wire.BootstrapCluster() | wire.ChangeMembers() | wire.Transfer():
+                pass  # these go through the core
+            case _:
+                assert_never(pending.request)
         return 0
 
     def _inject_fault(self, pending: Pending, fault: wire.InjectFault) -> None:
@@ -602,7 +609,7 @@ class Node:
     def _member_reports(self) -> list[MemberReport]:
         return self._reports.refresh(self._now_s(), self._raft.status().membership.node_ids())
 
-    def _step(self, item: inputs.Input) -> None:
+    def _step(self, item: inputs.CoreInput) -> None:
         self._raft.step(self._now_s(), item)
 
 

@@ -12,10 +12,10 @@ import sys
 import threading
 import time
 from collections.abc import Callable
-from typing import NoReturn
+from typing import NoReturn, assert_never, cast
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.wire.client_messages import InjectFault
+from raft_zmq.wire.client_messages import InjectFault, ProcessFault
 
 RESPONSE_S = 0.1  # time to respond to the client that injected the fault
 START_AT = "NODE_START_AT_S"  # environment variable: when the new program starts, on the monotonic clock
@@ -46,7 +46,7 @@ def _carry_out(
     fault: InjectFault, end_s: float, discard_data: Callable[[], None], lose_unsynced: Callable[[], int]
 ) -> None:
     """A kill without a duration makes the process exit, which also stops its container."""
-    match fault.kind:
+    match kind := cast(ProcessFault, fault.kind):  # Faults.inject has checked it
         case "pause":
             # PyDLL holds the GIL, so all threads block. A signal such as SIGTERM ends the pause.
             ctypes.PyDLL(None).poll(None, 0, round(fault.duration_s * 1000))
@@ -55,13 +55,15 @@ def _carry_out(
             stop = signal.signal(signal.SIGTERM, lambda *_: atexit.unregister(start_again))
             assert callable(stop)
             stop(signal.SIGTERM, None)
-        case _:
+        case "kill" | "lose_disk" | "power_failure":
             if fault.kind == "lose_disk":
                 discard_data()
             lost = {LOST_BYTES: str(lose_unsynced())} if fault.kind == "power_failure" else {}
             if fault.duration_s:
                 start_again(end_s, **lost)
             os._exit(128 + signal.SIGKILL)  # as a shell reports it
+        case _:
+            assert_never(kind)
 
 
 def start_again(at_s: float = 0.0, /, **environment: str) -> NoReturn:

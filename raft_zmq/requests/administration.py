@@ -2,8 +2,9 @@
 
 import os
 from collections.abc import Callable
+from typing import assert_never
 
-from raft_zmq.core.inputs import Bootstrap, ChangeMembership, Input, TransferLeadership
+from raft_zmq.core.inputs import Bootstrap, ChangeMembership, CoreInput, TransferLeadership
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire import client_messages as wire
@@ -13,8 +14,8 @@ BOOTSTRAP_ID_BYTES = 8
 
 
 def core_input(
-    ticket: int, request: wire.Request, membership: Membership, random_bytes: Callable[[int], bytes] = os.urandom
-) -> Input:
+    ticket: int, request: wire.AdminRequest, membership: Membership, random_bytes: Callable[[int], bytes] = os.urandom
+) -> CoreInput:
     """Return the core input for a request. Raises SettingsError if it refers to unknown members."""
     match request:
         case wire.BootstrapCluster():
@@ -34,7 +35,8 @@ def core_input(
                     "running node. The other nodes then pick up the new address"
                 )
             return ChangeMembership(ticket, *_wanted(membership, change))
-    raise AssertionError(f"not an admin request: {request}")
+        case _:
+            assert_never(request)
 
 
 def _wanted(membership: Membership, change: wire.ChangeMembers) -> tuple[tuple[Member, ...], tuple[Member, ...]]:

@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 
 from raft_zmq.core import membership as memberships
-from raft_zmq.core.inputs import Input, Propose, Read
+from raft_zmq.core.inputs import CoreInput, Propose, Read
 from raft_zmq.core.interface import RaftCore, Role, Status
 from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.ready import Ready, Rejected, TransferDone
@@ -87,7 +87,7 @@ class Requests:
                     self._reads.add(pending, request.query)
                 elif isinstance(request, (wire.Watch, wire.AwaitLock)):
                     self._add_long_poll(pending)
-                elif isinstance(request, wire.BootstrapCluster | wire.ChangeMembers | wire.Transfer):
+                elif isinstance(request, wire.AdminRequest):
                     self._administration.append(pending)
                 else:
                     others.append(pending)
@@ -133,9 +133,9 @@ class Requests:
         self._watches.expire(now_s)
         self._lock_waits.expire(now_s)
 
-    def begin_turn(self) -> list[Input]:
+    def begin_turn(self) -> list[CoreInput]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
-        asked: list[Input] = []
+        asked: list[CoreInput] = []
         if self._writes.may_propose:
             ticket = next(self._tickets)
             writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX)
@@ -146,6 +146,7 @@ class Requests:
             asked.append(Read(ticket))
         for pending in self._take_administration() if self._administration else ():
             ticket = next(self._tickets)
+            assert isinstance(pending.request, wire.AdminRequest)
             try:
                 asked.append(core_input(ticket, pending.request, self._raft.status().membership, self._random_bytes))
             except SettingsError as error:

@@ -1,9 +1,9 @@
 """The key-value store, with the operations of wire/commands.py."""
 
 import heapq
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
-from typing import Any, Final
+from typing import Final, assert_never
 
 import msgspec
 from sortedcontainers import SortedList
@@ -48,18 +48,6 @@ class KeyValueStore:
     def __init__(self) -> None:
         self._values = CopyOnWriteDict()
         self._keys = SortedList()  # used by scans
-        self._handlers: dict[type, Callable[[Any], bytes]] = {
-            commands.Put: self._put,
-            commands.Delete: self._delete,
-            commands.CompareAndSwap: self._compare_and_swap,
-            commands.Append: self._append,
-            commands.Increment: self._increment,
-            commands.Transact: self._transact,
-            commands.Get: self._get,
-            commands.Scan: self._scan,
-            commands.GetMany: self._get_many,
-            commands.GetPrefix: self._get_prefix,
-        }
 
     def __len__(self) -> int:
         return len(self._values)
@@ -80,15 +68,35 @@ class KeyValueStore:
         kind, replica = type(operation), CALLING_REPLICA.get()
         if replica is not None and commands.SINCE_VERSION[kind] > replica.protocol_version:
             return failed(not_upgraded(kind.__name__))
-        return self._handlers[kind](operation)
+        if type(operation) is commands.Put:  # `match` is slower
+            return self._put(operation)
+        if type(operation) is commands.CompareAndSwap:
+            return self._compare_and_swap(operation)
+        if type(operation) is commands.Increment:
+            return self._increment(operation)
+        if type(operation) is commands.Append:
+            return self._append(operation)
+        if type(operation) is commands.Delete:
+            return self._delete(operation)
+        if type(operation) is commands.Transact:
+            return self._transact(operation)
+        assert_never(operation)
 
     def query(self, query: bytes) -> bytes:
         """Execute an encoded `Query`, and return an encoded `Outcome`."""
         try:
-            decoded = _decode_query(query)
+            decoded: commands.Query = _decode_query(query)
         except commands.UNREADABLE as error:
             return failed(f"expected an encoded query, found: {error}")
-        return self._handlers[type(decoded)](decoded)
+        if type(decoded) is commands.Get:
+            return self._get(decoded)
+        if type(decoded) is commands.GetMany:
+            return self._get_many(decoded)
+        if type(decoded) is commands.GetPrefix:
+            return self._get_prefix(decoded)
+        if type(decoded) is commands.Scan:
+            return self._scan(decoded)
+        assert_never(decoded)
 
     def snapshot(self) -> Iterator[bytes]:
         """Return the current state as chunks. Each chunk is a MessagePack array [key, value, key, value, …]."""

@@ -5,7 +5,7 @@ their digests at an index are equal (Figure 3, State Machine Safety).
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, assert_never
 
 import msgspec
 import xxhash
@@ -217,7 +217,7 @@ class Replica:
 
     def _command(self, entry: Entry) -> bytes:
         try:
-            command = _decode_command(entry.data)
+            command: commands.Command = _decode_command(entry.data)
         except UNREADABLE as error:
             return self._not_understood("command", error)
         if type(command) is SessionCommand:
@@ -241,6 +241,8 @@ class Replica:
             case commands.AdvanceClock(cluster_time_ms, session_ttl_ms):
                 self._sessions.advance_clock(cluster_time_ms, session_ttl_ms)
                 self.locks.advance_clock(self.cluster_time_ms)
+            case _:
+                assert_never(command)
         return _DONE
 
     def _session_command(self, command: SessionCommand) -> bytes:

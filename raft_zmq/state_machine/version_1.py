@@ -5,12 +5,26 @@ newer nodes follow the same rule until all members are upgraded, and whenever th
 first release, whose clusters have no bootstrap ID, had no such rule.
 """
 
+from typing import assert_never
+
 import msgspec
 
 from raft_zmq.core.membership import Membership
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.wire.commands import UNREADABLE, Append, CompareAndSwap, Get, Operation, Outcome, Put, decode_operation
+from raft_zmq.wire.commands import (
+    UNREADABLE,
+    Append,
+    CompareAndSwap,
+    Delete,
+    Get,
+    Increment,
+    Operation,
+    Outcome,
+    Put,
+    Transact,
+    decode_operation,
+)
 
 VALUE_BYTES_MAX = 3 << 19
 
@@ -57,4 +71,7 @@ def _value_bytes(machine: KeyValueStore, operation: Operation) -> int:
         case Append(key, value):
             before = _decode_outcome(machine.query(_encode(Get(key)))).output
             return len(value) + (len(before) if isinstance(before, bytes) else 0)
-    return 0
+        case Delete() | Increment() | Transact():
+            return 0
+        case _:
+            assert_never(operation)

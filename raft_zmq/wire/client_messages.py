@@ -5,7 +5,7 @@ The client chooses `request_id`, and the response echoes it. Responses may arriv
 """
 
 from collections.abc import Collection
-from typing import Annotated, Literal
+from typing import Annotated, Literal, final, get_args
 
 import msgspec
 
@@ -140,7 +140,8 @@ class RecoverCluster(_Request, frozen=True, gc=False):
 
 NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition")
 DISK_FAULTS = ("slow_disk", "full_disk")
-PROCESS_FAULTS = ("kill", "pause", "restart", "lose_disk", "power_failure")
+ProcessFault = Literal["kill", "pause", "restart", "lose_disk", "power_failure"]
+PROCESS_FAULTS: tuple[ProcessFault, ...] = get_args(ProcessFault)
 
 
 class InjectFault(_Request, frozen=True):
@@ -190,6 +191,7 @@ class Forward(_Request, frozen=True):
 
 
 Request = DirectRequest | Forward
+AdminRequest = BootstrapCluster | ChangeMembers | Transfer  # those that go through the core
 Batch = tuple[bytes, str, list[Request]]  # a connection, the name of its client, and the requests from it
 
 
@@ -199,6 +201,7 @@ class _Response(msgspec.Struct, frozen=True, array_like=True, tag=True, gc=False
     request_id: RequestId
 
 
+@final
 class Done(_Response, frozen=True, gc=False):
     """The request succeeded. `body` is the encoded result; see the request."""
 
@@ -243,7 +246,8 @@ class Unknown(_Response, frozen=True, gc=False):
     message: str
 
 
-Response = Done | Redirect | Busy | Rejected | Unknown
+Failure = Redirect | Busy | Rejected | Unknown
+Response = Done | Failure
 
 
 class Changes(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -7,7 +7,7 @@ Unlike messages, operations and commands must not have unknown fields. If only s
 would diverge.
 """
 
-from typing import Annotated
+from typing import Annotated, final
 
 import msgspec
 
@@ -29,6 +29,7 @@ class _Operation(msgspec.Struct, frozen=True, array_like=True, tag=True, gc=Fals
     """Base of all operations and queries. The class name is the tag."""
 
 
+@final
 class Put(_Operation, frozen=True, gc=False):
     """Set the key. Output: nil."""
 
@@ -36,12 +37,14 @@ class Put(_Operation, frozen=True, gc=False):
     value: Value
 
 
+@final
 class Delete(_Operation, frozen=True, gc=False):
     """Remove the key. Output: true if it existed, false if not."""
 
     key: Key
 
 
+@final
 class CompareAndSwap(_Operation, frozen=True, gc=False):
     """Set the key to `value` if its value is `expected` (None: if it does not exist). Output: true if it was set."""
 
@@ -50,6 +53,7 @@ class CompareAndSwap(_Operation, frozen=True, gc=False):
     value: Value
 
 
+@final
 class Append(_Operation, frozen=True, gc=False):
     """Append to the key's value, which is empty if the key does not exist. Output: the new length in bytes."""
 
@@ -57,6 +61,7 @@ class Append(_Operation, frozen=True, gc=False):
     value: Value
 
 
+@final
 class Increment(_Operation, frozen=True, gc=False):
     """Add `amount` to the key's decimal integer (0 if the key does not exist). Output: the new number.
 
@@ -67,6 +72,7 @@ class Increment(_Operation, frozen=True, gc=False):
     amount: Annotated[int, msgspec.Meta(ge=-(2**63), le=2**63 - 1)]
 
 
+@final
 class Transact(_Operation, frozen=True, gc=False):
     """Apply all `writes` if all `locks` (name, token) are held and all keys have the `expected` values.
 
@@ -79,12 +85,14 @@ class Transact(_Operation, frozen=True, gc=False):
     writes: Annotated[tuple[tuple[Key, Value | None], ...], _Few]
 
 
+@final
 class Get(_Operation, frozen=True, gc=False):
     """Read the key. Output: its value as bytes, or nil."""
 
     key: Key
 
 
+@final
 class Scan(_Operation, frozen=True, gc=False):
     """Read up to `limit` pairs whose key starts with `prefix`, in key order, after the key `after`.
 
@@ -96,12 +104,14 @@ class Scan(_Operation, frozen=True, gc=False):
     after: bytes = b""
 
 
+@final
 class GetMany(_Operation, frozen=True, gc=False):
     """Read several keys at one revision. Output: a Page with those that exist."""
 
     keys: Annotated[tuple[Key, ...], _Few]
 
 
+@final
 class GetPrefix(_Operation, frozen=True, gc=False):
     """Read the first pairs whose key starts with `prefix`, after the key `after`. Output: a Page."""
 
@@ -136,6 +146,7 @@ class Outcome(msgspec.Struct, frozen=True, array_like=True, gc=False):
     error: str | None = None
 
 
+@final
 class SessionCommand(msgspec.Struct, frozen=True, array_like=True, tag=1, gc=False, forbid_unknown_fields=True):
     """An operation of a client session (thesis 6.3). Each `number` is applied only once, even if it is sent again.
 

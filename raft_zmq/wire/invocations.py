@@ -1,6 +1,6 @@
 """Convert an operation from its history representation to its wire format."""
 
-from typing import Literal
+from typing import Literal, assert_never
 
 import msgspec
 
@@ -34,4 +34,6 @@ def to_wire(invocation: Invocation) -> Operation | Get:
         return Put(key, value)
     if invocation.op == "append":
         return Append(key, value)
-    return CompareAndSwap(key, None if invocation.expected is None else invocation.expected.encode(), value)
+    if invocation.op == "cas":
+        return CompareAndSwap(key, None if invocation.expected is None else invocation.expected.encode(), value)
+    assert_never(invocation.op)

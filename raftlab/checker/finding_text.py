@@ -187,7 +187,8 @@ def _moment_ns(finding: f.Finding) -> int | None:
             return finding.at_ns or None
         case f.NotLinearizable(operation) | f.WriteWithoutQuorum(first=operation):
             return operation.return_ or operation.call
-    return finding.read.call
+        case _:
+            return finding.read.call
 
 
 def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
@@ -199,7 +200,8 @@ def _evidence(finding: f.Finding, to_utc: Utc) -> tuple[str, ...]:
             fitting = f"All responses before {moment} are consistent with an ordering that ends with this value."
             reason = f"{moment} contradicts earlier responses." if value is UNSET else fitting
             return reason, *_lines(involved, to_utc)
-    return _lines(_operations(finding), to_utc)
+        case _:
+            return _lines(_operations(finding), to_utc)
 
 
 def _operations(finding: f.Finding) -> Iterable[Operation]:
@@ -212,7 +214,10 @@ def _operations(finding: f.Finding) -> Iterable[Operation]:
             return write, read
         case f.UnwrittenValue(operation) | f.CounterOutOfRange(operation) | f.WriteWithoutQuorum(first=operation):
             return (operation,)
-    return ()
+        case f.NotLinearizable() | f.SplitBrain() | f.NodeCrashed() | f.NodeUnresponsive() | f.WritesUnavailable():
+            return ()
+        case _:
+            assert_never(finding)
 
 
 def _lines(operations: Iterable[Operation], to_utc: Utc) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ from typing import Annotated, NamedTuple
 import msgspec
 from msgspec import UNSET, Meta, UnsetType
 
+from raftlab import actions
 from raftlab.actions import ACTIONS
 
 SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
@@ -25,7 +26,7 @@ Duration = Annotated[str, Meta(pattern=r"^\d+(\.\d+)?(ms|s)$", description="a du
 Count = Annotated[int, Meta(ge=0, description="a non-negative integer")]
 Share = Annotated[float, Meta(gt=0, le=1, description="a fraction greater than 0 and at most 1")]
 Flag = Annotated[bool, Meta(description="true or false")]
-ActionName = Annotated[str, Meta(pattern=f"^({'|'.join(ACTIONS)})$", description=f"one of {', '.join(ACTIONS)}")]
+ActionName = Annotated[actions.ActionName, Meta(description=f"one of {', '.join(ACTIONS)}")]
 Target = Annotated[
     str,
     Meta(

@@ -2,13 +2,13 @@
 
 import signal
 from collections.abc import Callable, Collection, Mapping, Sequence
-from typing import ClassVar
+from typing import ClassVar, Literal, assert_never, cast, get_args
 
 import msgspec
 
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.experiment import Experiment, seconds
-from raftlab.experiments.targets import Effect, Fault, power_lost
+from raftlab.experiments.targets import Effect, Fault, Link, power_lost
 from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.shortcuts import Shortcut
 from raftlab.remote.connection import Calls
@@ -22,30 +22,40 @@ _DID = {
     "failing_disk": "rejected",
 }
 
+# A platform passes an injector only the actions that it declares, so the casts to these types are safe.
+ProcessAction = Literal["kill", "pause", "restart", "lose_disk"]
+DiskAction = Literal["power_failure", "slow_disk", "failing_disk"]
+NetworkAction = Literal["partition", "delay", "drop"]
 Restart = Callable[[Sequence[str]], object]  # restarts nodes that have exited
 
 
 class ProcessFaults:
     """Terminates or suspends all of a node's processes, using remote/processes.py."""
 
-    actions: ClassVar[frozenset[str]] = frozenset(("kill", "pause", "restart", "lose_disk"))
+    actions: ClassVar[frozenset[str]] = frozenset(get_args(ProcessAction))
 
     def __init__(self, processes: Calls, restart: Restart) -> None:
         self._processes, self._restart = processes, restart
 
     def begin(self, fault: Fault) -> str:
-        action, stopped = fault.step.action, _stopped(self._processes, fault.nodes)
-        if action == "pause":
-            self._processes.signal(fault.nodes, "SIGSTOP")
-        else:
-            self._processes.end(fault.nodes, clean=action == "restart", delete_data=action == "lose_disk")
+        stopped = _stopped(self._processes, fault.nodes)
+        match action := cast(ProcessAction, fault.step.action):
+            case "pause":
+                self._processes.signal(fault.nodes, "SIGSTOP")
+            case "kill" | "restart" | "lose_disk":
+                self._processes.end(fault.nodes, clean=action == "restart", delete_data=action == "lose_disk")
+            case _:
+                assert_never(action)
         return stopped
 
     def end(self, fault: Fault) -> Effect:
-        if fault.step.action == "pause":
-            self._processes.signal(fault.nodes, "SIGCONT")
-        else:
-            self._restart(fault.nodes)
+        match action := cast(ProcessAction, fault.step.action):
+            case "pause":
+                self._processes.signal(fault.nodes, "SIGCONT")
+            case "kill" | "restart" | "lose_disk":
+                self._restart(fault.nodes)
+            case _:
+                assert_never(action)
         return Effect()
 
 
@@ -59,7 +69,7 @@ def _stopped(processes: Calls, names: Collection[str]) -> str:
 class DiskFaults:
     """Injects disk faults into nodes whose syncs the lab intercepts (remote/disk.py)."""
 
-    actions: ClassVar[frozenset[str]] = frozenset(("power_failure", "slow_disk", "failing_disk"))
+    actions: ClassVar[frozenset[str]] = frozenset(get_args(DiskAction))
 
     def __init__(self, processes: Calls, restart: Restart) -> None:
         self._processes, self._restart = processes, restart
@@ -67,11 +77,15 @@ class DiskFaults:
         self._syncs: dict[int, int] = {}  # sync count at the start of each fault
 
     def begin(self, fault: Fault) -> str:
-        if fault.step.action == "power_failure":
-            return self._lose_power(fault)
-        self._active.append(fault)
-        self._syncs[id(fault)] = self._change(fault.nodes)
-        return next(filter(None, map(self._processes.disk_problem, fault.nodes)), "")
+        match action := cast(DiskAction, fault.step.action):
+            case "power_failure":
+                return self._lose_power(fault)
+            case "slow_disk" | "failing_disk":
+                self._active.append(fault)
+                self._syncs[id(fault)] = self._change(fault.nodes)
+                return next(filter(None, map(self._processes.disk_problem, fault.nodes)), "")
+            case _:
+                assert_never(action)
 
     def _lose_power(self, fault: Fault) -> str:
         stopped = _stopped(self._processes, set(fault.nodes) - self._nodes("failing_disk"))
@@ -135,7 +149,7 @@ def _in_words(lost: Mapping[str, int]) -> str:
 class NetworkFaults:
     """Holds back, delays and drops the messages that pass through the proxy."""
 
-    actions: ClassVar[frozenset[str]] = frozenset(("partition", "delay", "drop"))
+    actions: ClassVar[frozenset[str]] = frozenset(get_args(NetworkAction))
 
     def __init__(self, proxy: Proxy, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
         self._proxy, self._find_shortcuts = proxy, find_shortcuts
@@ -164,12 +178,20 @@ class NetworkFaults:
         )
 
     def _change(self) -> None:
-        slow, lossy = ([one for one in self._active if one.step.action == action] for action in ("delay", "drop"))
-        self._proxy.change(
-            [link for fault in self._active for link in fault.links],
-            {name: seconds(fault.step.latency) for fault in slow for name in fault.nodes},
-            {name: fault.step.share for fault in lossy for name in fault.nodes},
-        )
+        links: list[Link] = []
+        delays_s: dict[str, float] = {}
+        losses: dict[str, float] = {}
+        for fault in self._active:
+            match action := cast(NetworkAction, fault.step.action):
+                case "partition":
+                    links += fault.links
+                case "delay":
+                    delays_s |= dict.fromkeys(fault.nodes, seconds(fault.step.latency))
+                case "drop":
+                    losses |= dict.fromkeys(fault.nodes, fault.step.share)
+                case _:
+                    assert_never(action)
+        self._proxy.change(links, delays_s, losses)
 
 
 def _concerns(fault: Fault, sender: str, to: str) -> bool:

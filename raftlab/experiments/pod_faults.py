@@ -1,7 +1,7 @@
 """Faults for pods that the lab does not own. Kubernetes restarts the pods, and faults clear even without the lab."""
 
 from collections.abc import Collection
-from typing import ClassVar
+from typing import ClassVar, Literal, assert_never, cast, get_args
 
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.experiment import seconds
@@ -11,6 +11,7 @@ from raftlab.foreign.guests import Object
 from raftlab.foreign.running import RunningCluster, owners_of
 from raftlab.remote.release import Release
 
+PodAction = Literal["restart", "lose_disk", "kill", "pause", "partition"]
 DELETING = frozenset(("restart", "lose_disk"))  # these need only permission to delete pods
 
 
@@ -45,21 +46,25 @@ def find_impossible(release: Release, pods: Collection[Object], no_privileges: s
 class PodFaults:
     """Deletes and partitions pods. With a privileged pod on their machines, it also kills and pauses them."""
 
-    actions: ClassVar[frozenset[str]] = DELETING | {"kill", "pause", "partition"}
+    actions: ClassVar[frozenset[str]] = frozenset(get_args(PodAction))
 
     def __init__(self, cluster: RunningCluster) -> None:
         self._cluster = cluster
 
     def begin(self, fault: Fault) -> str:
-        action, nodes, planned_s = fault.step.action, fault.nodes, seconds(fault.step.duration)
-        if action in DELETING:
-            self._cluster.delete(nodes, with_volumes=action == "lose_disk")
-            return ""
-        if action == "partition":
-            problems = {name: self._cluster.cut(name, _reachable(fault, name), planned_s) for name in nodes}
-            return "; ".join(f"{name} was not isolated: {problem}" for name, problem in problems.items() if problem)
-        act = self._cluster.kill if action == "kill" else lambda names: self._cluster.pause(names, planned_s)
-        return "; ".join(f"{name} had no running process" for name, count in act(nodes).items() if not count)
+        action, nodes, planned_s = cast(PodAction, fault.step.action), fault.nodes, seconds(fault.step.duration)
+        match action:
+            case "restart" | "lose_disk":
+                self._cluster.delete(nodes, with_volumes=action == "lose_disk")
+                return ""
+            case "partition":
+                problems = {name: self._cluster.cut(name, _reachable(fault, name), planned_s) for name in nodes}
+                return "; ".join(f"{name} was not isolated: {problem}" for name, problem in problems.items() if problem)
+            case "kill" | "pause":
+                counts = self._cluster.kill(nodes) if action == "kill" else self._cluster.pause(nodes, planned_s)
+                return "; ".join(f"{name} had no running process" for name, count in counts.items() if not count)
+            case _:
+                assert_never(action)
 
     def end(self, fault: Fault) -> Effect:
         """Wait until deleted pods are back, or clear the fault."""

@@ -8,7 +8,7 @@ from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, ClassVar, Literal, cast
+from typing import TYPE_CHECKING, Any, ClassVar, Literal, assert_never, cast
 
 from raft_zmq.events import BecameLeader, FaultCleared, NodeStarted, SnapshotInstalled
 from raft_zmq.waiting import wait
@@ -72,11 +72,26 @@ class NodeFaults:
                 troubles = [self._add_node(node_id) for node_id in fault.nodes]
             case "remove_member":
                 troubles = [control.remove_members(fault.nodes, CHANGE_S)]
-            case _:
+            case (
+                "drop"
+                | "delay"
+                | "duplicate"
+                | "slow_disk"
+                | "full_disk"
+                | "kill"
+                | "pause"
+                | "restart"
+                | "lose_disk"
+                | "power_failure"
+            ):
                 options: Any = {"share": step.share, "seconds": seconds(step.latency)}
                 options["duration_s"] = duration_s
                 with ThreadPoolExecutor(len(fault.nodes)) as pool:
                     troubles = [*pool.map(lambda node_id: control.fault(node_id, step.action, **options), fault.nodes)]
+            case "failing_disk" | "clock_skew":
+                raise AssertionError(f"a node cannot inject {step.action} itself")
+            case _:
+                assert_never(step.action)
         return "; ".join(filter(None, troubles))
 
     def end(self, fault: Fault) -> Effect:

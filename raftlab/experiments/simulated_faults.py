@@ -1,13 +1,13 @@
 """Apply an experiment's steps to a simulated cluster."""
 
 from collections.abc import Collection, Iterator
-from typing import ClassVar
+from typing import ClassVar, Literal, assert_never
 
 from msgspec.structs import replace
 
 from raft_zmq.core.inputs import DiskChanged, Tick
 from raft_zmq.core.membership import Member
-from raftlab.actions import ACTIONS, ENDS_PROCESS
+from raftlab.actions import ACTIONS
 from raftlab.checker.words import counted
 from raftlab.experiments.experiment import Step, seconds
 from raftlab.experiments.simulated_evidence import evidence_of
@@ -22,6 +22,9 @@ SNAPSHOT_S = 0.02
 RENEW_S = 0.05  # interval at which a held pause is extended
 LOST = ("lost_write", "torn_write")  # what can happen to an unsynced write in a crash
 COUNTS = {"partition": "message_cut", "drop": "message_lost", "duplicate": "message_duplicated"}  # keys of World.counts
+NodeAction = Literal[
+    "kill", "restart", "lose_disk", "pause", "slow_disk", "full_disk", "failing_disk", "clock_skew", "snapshot"
+]
 
 
 class SimulatedFaults:
@@ -77,19 +80,20 @@ class SimulatedFaults:
         self._active.append(fault)
         action, world = fault.step.action, self._world
         self._before[id(fault)] = world.counts[COUNTS.get(action, "")]
-        if action == "transfer_leadership":
-            return "" if world.transfer() else "there is no leader"
-        if action in ("add_member", "remove_member"):
-            return self._change_members(fault)
-        self.set_network()
-        if action == "power_failure":
-            fates = {node_id: world.servers[node_id].crash("without power") for node_id in fault.nodes}
-            lost = {node_id: "an unsynced write" for node_id, fate in fates.items() if fate in LOST}
-            fault.effect += power_lost(fault.nodes, lost)
-            fault.synced_s = dict.fromkeys(fault.nodes, world.now_s)  # a simulated disk sees every write
-            return ""
-        for node_id in fault.nodes:
-            self._begin_on(world.servers[node_id], fault)
+        match action:
+            case "transfer_leadership":
+                return "" if world.transfer() else "there is no leader"
+            case "add_member" | "remove_member":
+                return self._change_members(fault)
+            case "partition" | "delay" | "drop" | "duplicate":
+                self.set_network()
+            case "power_failure":
+                self.set_network()
+                self._lose_power(fault)
+            case _:
+                self.set_network()
+                for node_id in fault.nodes:
+                    self._begin_on(world.servers[node_id], action, fault)
         return ""
 
     def end(self, fault: Fault) -> Effect:
@@ -98,10 +102,11 @@ class SimulatedFaults:
         for node_id in fault.nodes:
             server = self._world.servers[node_id]
             match fault.step.action:
-                case action if action in ENDS_PROCESS:
+                case "kill" | "restart" | "lose_disk" | "power_failure":
                     self._world.restart(node_id)
-                case "pause" if fault.step.until:
-                    server.pause(0.0)
+                case "pause":
+                    if fault.step.until:
+                        server.pause(0.0)
                 case "slow_disk":
                     server.sync_s = self._world.options.sync_s
                 case "full_disk":
@@ -109,6 +114,12 @@ class SimulatedFaults:
                 case "failing_disk":
                     server.disk.failing_sync = False
                     self._world.restart(node_id)
+                case "partition" | "delay" | "drop" | "duplicate":
+                    pass  # `set_network` has cleared them
+                case "clock_skew" | "snapshot" | "transfer_leadership" | "add_member" | "remove_member":
+                    pass  # nothing to undo
+                case _:
+                    assert_never(fault.step.action)
         if fault.step.action in ("add_member", "remove_member") and not self._world.counts[_name_of(fault)]:
             return Effect("skipped", "the leader rejected the membership change")
         before = self._before.pop(id(fault))
@@ -127,9 +138,15 @@ class SimulatedFaults:
                 settings.setdefault(node_id, {}).update(_conditions(fault.step))
         network.conditions_of = {node_id: replace(network.conditions, **fields) for node_id, fields in settings.items()}
 
-    def _begin_on(self, server: Server, fault: Fault) -> None:
+    def _lose_power(self, fault: Fault) -> None:
+        fates = {node_id: self._world.servers[node_id].crash("without power") for node_id in fault.nodes}
+        lost = {node_id: "an unsynced write" for node_id, fate in fates.items() if fate in LOST}
+        fault.effect += power_lost(fault.nodes, lost)
+        fault.synced_s = dict.fromkeys(fault.nodes, self._world.now_s)  # a simulated disk sees every write
+
+    def _begin_on(self, server: Server, action: NodeAction, fault: Fault) -> None:
         world, step = self._world, fault.step
-        match step.action:
+        match action:
             case "kill":
                 server.crash("killed")
             case "restart":
@@ -155,6 +172,8 @@ class SimulatedFaults:
                 server.deliver(Tick())
             case "snapshot":
                 server.write_snapshot(SNAPSHOT_S)
+            case _:
+                assert_never(action)
 
     def _keep_paused(self, server: Server, fault: Fault) -> Iterator[float]:
         yield max(0.0, seconds(fault.step.duration) - RENEW_S)
@@ -192,4 +211,5 @@ def _conditions(step: Step) -> dict[str, float]:
             return {"loss": step.share}
         case "duplicate":
             return {"duplication": step.share}
-    return {}
+        case _:
+            return {}

@@ -5,6 +5,7 @@ import time
 from collections import deque
 from collections.abc import Sequence
 from pathlib import Path
+from typing import assert_never
 
 import msgspec
 
@@ -105,7 +106,10 @@ def _output(op: OperationName, answer: Answer) -> Output:
             return int(answer.value)
         case "incr" | "append":
             return msgspec.UNSET
-    return None
+        case "put" | "delete":
+            return None
+        case _:
+            assert_never(op)
 
 
 class Client:

@@ -1,7 +1,9 @@
 """Try cas, append and incr before the experiments, so that a wrong description is not blamed on the server."""
 
 from collections.abc import Callable, Iterator, Sequence
+from typing import assert_never
 
+from raftlab.foreign.contract import MoreOperation
 from raftlab.foreign.first_answers import SAID_MAX, WRONG_S, Problem
 from raftlab.foreign.meaning import Answer
 
@@ -15,7 +17,7 @@ FIXES = {
 }
 
 
-def try_operations(operations: Sequence[str], key: str, ask: Ask, read: Read) -> Problem | None:
+def try_operations(operations: Sequence[MoreOperation], key: str, ask: Ask, read: Read) -> Problem | None:
     """Report the first operation that does not behave as described. Each uses its own key, prefixed with `key`."""
     for op in operations:
         if wrong := next(_mistakes(op, f"{key}{op}", ask, read), ""):
@@ -23,7 +25,7 @@ def try_operations(operations: Sequence[str], key: str, ask: Ask, read: Read) ->
     return None
 
 
-def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
+def _mistakes(op: MoreOperation, key: str, ask: Ask, read: Read) -> Iterator[str]:
     # Each request consists of a value, the expected value for a cas, and the correct output.
     requests: list[tuple[str, str, bool | str | None]]
     if op == "cas":
@@ -32,8 +34,10 @@ def _mistakes(op: str, key: str, ask: Ask, read: Read) -> Iterator[str]:
             yield f"the preceding put returned `{answer.said[:SAID_MAX]}`"
     elif op == "append":
         requests, final = [("a1_", "", None), ("b1_", "", None)], "a1_b1_"
-    else:
+    elif op == "incr":
         requests, final = [("1", "", "1"), ("1", "", "2")], "2"
+    else:
+        assert_never(op)
     for value, expected, output in requests:
         answer = ask(op, key, value, expected)
         found = answer.swapped if op == "cas" else answer.value if op == "incr" else None

@@ -31,6 +31,8 @@ class Invariants:
                 self._voted(node, event.term, event.candidate_id)
             case events.Checkpoint():
                 self.applied(node, event.index, event.digest)
+            case _:
+                pass
 
     def applied(self, node: SimulatedNode, index: int, digest: str) -> None:
         first, other = self._digests.setdefault((_cluster_of(node), index), (digest, node.name))

@@ -134,6 +134,8 @@ def _workloads(plan: Plan) -> list[Workload]:
             workloads.append(Writes(clients=4, value_bytes=256 * KIB, keys=16))
         case "filling":
             workloads.append(Writes(clients=2, value_bytes=256 * KIB, keys=2 * MEMORY_LIMIT_BYTES // (256 * KIB)))
+        case other:
+            assert other == "store", f"unknown load: {other}"
     return workloads
 
 

@@ -76,6 +76,8 @@ class Situations:
                 counts[REPEATED] += _has_repeated_write(node)
             case _ if type(event) in _BY_EVENT:
                 counts[_BY_EVENT[type(event)]] += 1
+            case _:
+                pass
 
 
 def _receives_snapshot(node: SimulatedNode) -> bool:

@@ -9,7 +9,7 @@ import random
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 from functools import partial
-from typing import Any
+from typing import Any, assert_never
 
 import msgspec
 
@@ -33,7 +33,7 @@ from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.playground import own_raft
 from raftlab.playground.happened import done
 from raftlab.playground.harm import FirstViolation, Harm, HarmError
-from raftlab.playground.plan import Action, Plan, find_bug
+from raftlab.playground.plan import Action, ActionName, Plan, find_bug
 from raftlab.playground.story import Story, tell
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain, sentence
@@ -195,7 +195,7 @@ class Playground:
 
     # -- actions -------------------------------------------------------------------------------------------------------
 
-    def act(self, name: str, *servers: str) -> None:
+    def act(self, name: ActionName, *servers: str) -> None:
         """Perform an action on the cluster now, and record it in the plan."""
         if self.violation is not None:
             return
@@ -205,9 +205,40 @@ class Playground:
         self.leaders.append(leader.node_id if leader else "")
         self._note(", ".join(servers), "did", done(self._effect_of(name, servers), servers))
         self._acted = action
-        self._guard(lambda: getattr(self, name)(*servers))
+        self._guard(partial(self._method_of(name), *servers))
         self._changed()
         self._acted = None
+
+    def _method_of(self, name: ActionName) -> Callable[..., None]:
+        match name:
+            case "cut":
+                return self.cut
+            case "heal":
+                return self.heal
+            case "kill":
+                return self.kill
+            case "start":
+                return self.start
+            case "pause":
+                return self.pause
+            case "resume":
+                return self.resume
+            case "slow_disk":
+                return self.slow_disk
+            case "lose_disk":
+                return self.lose_disk
+            case "lose_messages":
+                return self.lose_messages
+            case "time_out":
+                return self.time_out
+            case "write":
+                return self.write
+            case "read":
+                return self.read
+            case "add":
+                return self.add
+            case _:
+                assert_never(name)
 
     def _effect_of(self, name: str, servers: Sequence[str]) -> str:
         """Some actions are toggles."""
@@ -447,4 +478,5 @@ def _kind(message: PeerMessage) -> tuple[str, int]:
             return "vote_request", 0
         case VoteReply(granted=granted):
             return ("vote_yes" if granted else "vote_no"), 0
-    return "other", 0
+        case _:
+            return "other", 0

@@ -1,7 +1,7 @@
 """The format of a shared run: a seed and the visitor's actions, which together determine the run."""
 
 from importlib import import_module
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec import Meta
@@ -13,16 +13,28 @@ ACTIONS_MAX = 500
 TIME_S_MAX = 600.0
 
 Name = Annotated[str, Meta(pattern=r"^n[1-9]$")]
+ActionName = Literal[
+    "cut",
+    "heal",
+    "kill",
+    "start",
+    "pause",
+    "resume",
+    "slow_disk",
+    "lose_disk",
+    "lose_messages",
+    "time_out",
+    "write",
+    "read",
+    "add",
+]
 
 
 class Action(msgspec.Struct, frozen=True, array_like=True):
-    """An action on the cluster at a given time. Each name is a method of `Playground`."""
+    """An action on the cluster at a given time."""
 
     at_s: Annotated[float, Meta(ge=0, le=TIME_S_MAX)]
-    name: Annotated[
-        str,
-        Meta(pattern="^(cut|heal|kill|start|pause|resume|slow_disk|lose_disk|lose_messages|time_out|write|read|add)$"),
-    ]
+    name: ActionName
     servers: Annotated[tuple[Name, ...], Meta(max_length=SERVERS_MAX)] = ()
 
 

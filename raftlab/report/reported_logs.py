@@ -47,6 +47,8 @@ class _Reported:
                 self._forget_after(0)
             case events.LogTruncated():
                 self._forget_after(event.first_index - 1)
+            case _:
+                pass
         match event:
             case events.NodeStarted() | events.BecamePreCandidate() | events.BecameCandidate() | events.BecameLeader():
                 self._forget_after(event.last_log_index)

@@ -80,6 +80,8 @@ def _next(state: State, node: str, line: Line[Event], at: float) -> State:
             changes = {"applied": applied}
         case NodeStopped():
             changes = {"role": "stopped", "leader": ""}
+        case _:
+            pass
     if line.term != state.term:
         changes = {"vote": "", **changes}
     return msgspec.structs.replace(state, at=at, term=line.term, **changes)

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import ParamSpec, Protocol
 
 from raft_zmq.core.config import KEPT_LOGS
-from raft_zmq.core.inputs import Input, Received, SnapshotWritten
+from raft_zmq.core.inputs import CoreInput, Received, SnapshotWritten
 from raft_zmq.core.interface import RaftCore, Status
 from raft_zmq.core.membership import Membership, decode
 from raft_zmq.core.messages import Entry, EntryKind, PeerMessage, VoteReply, VoteRequest
@@ -81,7 +81,7 @@ class InvariantChecker:
         self._term_at_start[after.node_id] = after.term
         self.memberships[after.node_id] = stored.memberships()
 
-    def stepped(self, server: CheckedServer, item: Input, before: Status) -> None:
+    def stepped(self, server: CheckedServer, item: CoreInput, before: Status) -> None:
         """Called after each input. `before` is the server's status before the input."""
         message = item.message if isinstance(item, Received) else None
         if isinstance(message, VoteRequest) and message.pre_vote:

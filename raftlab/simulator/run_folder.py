@@ -39,6 +39,8 @@ def write_run(
             case (dict() as fields,):  # only node events have named fields
                 level = EVENTS[what].level
                 logs[place].append({"ts": utc(at_s), "level": level, "event": what, "node": place, **fields})
+            case _:
+                pass
     for node_id, lines in logs.items():
         write_lines(folder / f"{node_id}.log", lines)
     begin_ns = BEGIN_S * 10**9

@@ -9,8 +9,8 @@ import msgspec
 
 from raft_zmq import events
 from raft_zmq.core.inputs import (
+    CoreInput,
     DiskChanged,
-    Input,
     Read,
     Received,
     SnapshotFailed,
@@ -99,7 +99,7 @@ class Server:
         stored = self.disk.load()
         self.crash_at = ""  # one of STAGES
         self.paused_until_s = 0.0
-        self._inbox: list[Input] = []
+        self._inbox: list[CoreInput] = []
         self._round: Iterator[str] | None = None
         self._synced_s = 0.0  # duration of the sync in this round
         self._tick_at_s = math.inf  # world time of the next tick
@@ -167,7 +167,7 @@ class Server:
 
     # -- inputs --------------------------------------------------------------------------------------------------------
 
-    def deliver(self, item: Input) -> None:
+    def deliver(self, item: CoreInput) -> None:
         """Queue an input and process it, unless the server is paused."""
         if not self.up:
             return
@@ -175,7 +175,7 @@ class Server:
         if self.world.now_s >= self.paused_until_s:
             self._process_inputs()
 
-    def _deliver_request(self, item: Input) -> None:
+    def _deliver_request(self, item: CoreInput) -> None:
         if isinstance(item, Read):
             self.world.checker.read_asked(self.node_id, item.ticket)
         self.deliver(item)
@@ -372,7 +372,7 @@ class Server:
                 return True
         return False
 
-    def _install(self, chunk: InstallSnapshot) -> Input:
+    def _install(self, chunk: InstallSnapshot) -> CoreInput:
         """Install the received snapshot unless it is corrupt. Returns the result to pass to the core."""
         data = self.disk.take_received()
         try:

@@ -8,7 +8,7 @@ import itertools
 from collections import Counter
 from collections.abc import Callable, Sequence
 
-from raft_zmq.core.inputs import ChangeMembership, Input
+from raft_zmq.core.inputs import ChangeMembership, CoreInput
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import Entry
@@ -37,7 +37,7 @@ class Service:
         core: RaftCore,
         replica: Replica,
         uncommitted_bytes_max: int,
-        deliver: Callable[[Input], None],
+        deliver: Callable[[CoreInput], None],
         counts: Counter[str],
     ) -> None:
         self._replica, self._deliver, self._counts = replica, deliver, counts

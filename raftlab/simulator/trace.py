@@ -42,4 +42,5 @@ def show(value: Any) -> str:
             return f"{first.index}..{last.index}/t{last.term}"
         case (Entry() as only,):
             return f"{only.index}/t{only.term}"
-    return str(value)
+        case _:
+            return str(value)

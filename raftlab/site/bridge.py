@@ -10,7 +10,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.playground import own_raft
 from raftlab.playground.cluster import Playground, Records
 from raftlab.playground.experiment_file import experiment_file
-from raftlab.playground.plan import Plan
+from raftlab.playground.plan import ActionName, Plan
 from raftlab.playground.situations import COURSE, Situation
 from raftlab.texts import Text, to_json
 
@@ -69,7 +69,7 @@ class Bridge:
         self._playground.advance(until_s)
         return self._update()
 
-    def act(self, at_s: float, name: str, *servers: str) -> str:
+    def act(self, at_s: float, name: ActionName, *servers: str) -> str:
         """Perform an action at this time, discarding everything that happened later."""
         playground = self._playground
         earlier = at_s < playground.now_s

@@ -4,7 +4,6 @@ from typing import get_args
 
 import pytest
 
-from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.wire import commands
 from raft_zmq.wire.invocations import OperationName
 from raftlab.checker import client_words
@@ -12,14 +11,13 @@ from raftlab.checker.linearizability import history
 from raftlab.simulator import clients as simulated
 from raftlab.workload import clients
 
-STORED, ASKED = get_args(commands.Operation), get_args(commands.Query)
+STORED = get_args(commands.Operation)
 NAMES = get_args(OperationName)
 
 
 @pytest.mark.parametrize(
     ("place", "known", "expected"),
     [
-        ("KeyValueStore._handlers", KeyValueStore()._handlers, {*STORED, *ASKED}),
         (
             "wire/commands.py: _TEXTS",
             commands._TEXTS,

@@ -149,7 +149,8 @@ def _commit(line: Line[Event]) -> Commit | None:
             return Commit(index, entry_term, line)
         case BecameLeader(commit_index=index) | LogTruncated(commit_index=index):
             return Commit(index, 0, line)
-    return None
+        case _:
+            return None
 
 
 def leader_completeness(run: Run) -> Checked:

@@ -4,6 +4,8 @@ A key's state is its value, or None if it does not exist. The model is independe
 that each can be tested against the other.
 """
 
+from typing import assert_never
+
 from msgspec import UNSET
 
 from raftlab.history import Operation, Output
@@ -33,7 +35,10 @@ def effect(state: State, operation: Operation) -> tuple[State, Output]:
                 return state, None
             total = number + int(value or 0)
             return str(total), UNSET if operation.output is UNSET else total
-    return str(value), operation.output  # a put has no output to check
+        case "put":
+            return str(value), operation.output  # it has no output to check
+        case _:
+            assert_never(operation.op)
 
 
 def integer(state: State) -> int | None:

@@ -3,12 +3,12 @@
 import os
 import sys
 import time
-from typing import Any
+from typing import Any, assert_never
 
 import psycopg
 from psycopg import errors
 
-from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
+from raftlab.foreign.databases.program import NOT_DONE, REFUSED, DatabaseOperation, Reply, done, print_error, run
 
 TABLE = "raftlab_keys"
 # Since PostgreSQL 15, only a database's owner can create tables in `public`. Crunchy's users do not own theirs.
@@ -35,7 +35,7 @@ class Postgres:
         self._warnings: list[str] = []
         self._table = ""  # known after the first connection
 
-    def ask(self, node: str, op: str, key: str, value: str) -> Reply:
+    def ask(self, node: str, op: DatabaseOperation, key: str, value: str) -> Reply:
         """Execute one statement in its own transaction."""
         if time.monotonic() < self._reconnect_s.get(node, 0.0):
             return REFUSED
@@ -47,7 +47,12 @@ class Postgres:
             return REFUSED
         self._warnings.clear()
         try:
-            answer = self._put(connection, key, value) if op == "put" else self._get(connection, key)
+            if op == "put":
+                answer = self._put(connection, key, value)
+            elif op == "get":
+                answer = self._get(connection, key)
+            else:
+                assert_never(op)
         except psycopg.OperationalError as error:  # the connection broke, or the server is shutting down
             self._connections.pop(node).close()
             return {"error": str(error)}

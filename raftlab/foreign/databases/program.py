@@ -10,12 +10,13 @@ import json
 import sys
 import time
 from collections.abc import Sequence
-from typing import Protocol
+from typing import Literal, Protocol
 
 CLEANUP_S = 25.0  # a database that has just lost its primary needs time before it can delete anything
 RETRY_S = 0.5
 
 Reply = dict[str, object]
+DatabaseOperation = Literal["put", "get"]
 
 # The protocol's responses. Anything else means that the outcome is unknown.
 NOT_DONE: Reply = {"ok": False}
@@ -30,7 +31,7 @@ def done(value: str | None = None) -> Reply:
 class Database(Protocol):
     """Sends requests to nodes. It never retries an operation."""
 
-    def ask(self, node: str, op: str, key: str, value: str) -> Reply:
+    def ask(self, node: str, op: DatabaseOperation, key: str, value: str) -> Reply:
         """Send an operation to the node at this address."""
 
     def delete_all(self, node: str) -> bool:

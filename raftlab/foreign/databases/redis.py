@@ -2,13 +2,14 @@
 
 import os
 import sys
+from typing import assert_never
 
 import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 from raftlab.foreign import certificates
-from raftlab.foreign.databases.program import NOT_DONE, REFUSED, Reply, done, print_error, run
+from raftlab.foreign.databases.program import NOT_DONE, REFUSED, DatabaseOperation, Reply, done, print_error, run
 
 HASH = "raftlab-keys"  # the lab's keys are fields of this hash, so they are easy to delete
 CONNECT_S = 2.0
@@ -20,7 +21,7 @@ class Redis:
     def __init__(self) -> None:
         self._connections: dict[str, redis.Redis] = {}
 
-    def ask(self, node: str, op: str, key: str, value: str) -> Reply:
+    def ask(self, node: str, op: DatabaseOperation, key: str, value: str) -> Reply:
         """Execute one command."""
         try:
             connection = self._connect(node)
@@ -31,6 +32,8 @@ class Redis:
             if op == "put":
                 connection.hset(HASH, key, value)
                 return done()
+            if op != "get":
+                assert_never(op)
             both = connection.pipeline(transaction=False)
             both.role()
             both.hget(HASH, key)

@@ -5,10 +5,10 @@ The server sees extra entries at the start of its log, and higher terms. This is
 
 import random
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, assert_never
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
-from raftlab.learning.runtime.program import Channel, Response, Send, SendSnapshot, State
+from raftlab.learning.runtime.program import Channel, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer, State
 
 ENTRIES_MAX = 40
 TERMS_MAX = 1000
@@ -52,6 +52,8 @@ class Disguise:
                 action.to, action.message = self._reveal.name(action.to), self._reveal.message(action.message)
             elif isinstance(action, SendSnapshot):
                 action.to = self._reveal.name(action.to)
+            elif not isinstance(action, SetTimer | Save | RespondToRead):  # they contain nothing that is disguised
+                assert_never(action)
         return response
 
     def _hide_log(self, log: list[Entry]) -> list[Entry]:
@@ -120,6 +122,8 @@ class _Translation:
                 return AppendEntries(term, *self.last(index, previous), new, self.index(commit), round_)
             case AppendReply():
                 return AppendReply(term, message.success, self.index(message.match_index), message.round)
+            case _:
+                assert_never(message)
 
 
 class _ToServer(_Translation):

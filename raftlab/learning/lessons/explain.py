@@ -165,6 +165,8 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             failure.hint = Text(
                 "Check the types of the values you pass to the node. If they are correct, this is a bug in raftlab."
             )
+        case _:
+            pass
     show_lines(failure, lines, str(program.path))
     return failure
 

@@ -375,7 +375,8 @@ def _is_unsafe(name: str, found: Any, expected: Any) -> bool:
             return bool(found > expected)
         case "role":
             return bool(found == "leader")
-    return name == "voted_for" and not found
+        case _:
+            return name == "voted_for" and not found
 
 
 def _entries(first_index: int, terms: Sequence[int]) -> tuple[Entry, ...]:
@@ -396,7 +397,8 @@ def show(message: Message | Configuration) -> str:
             return Text("AppendEntries({0}, {1}, {2})", before, _terms(entries) or "no entries", after)
         case Configuration(members):
             return Text("the configuration {0}", ", ".join(members))
-    return str(message).replace(", round=0)", ")")  # only lesson 5 uses it
+        case _:
+            return str(message).replace(", round=0)", ")")  # only lesson 5 uses it
 
 
 def _log(log: list[Entry]) -> str:

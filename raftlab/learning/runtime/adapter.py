@@ -3,7 +3,7 @@
 import math
 from collections import deque
 from collections.abc import Callable
-from typing import Any
+from typing import Any, assert_never
 
 import msgspec
 
@@ -17,6 +17,8 @@ from raft_zmq.core.messages import (
     HardState,
     Hello,
     InstallSnapshot,
+    JoinRequest,
+    MatchCheck,
     PeerMessage,
     SnapshotReply,
     TimeoutNow,
@@ -64,7 +66,7 @@ class Adapter:
         self._now_s = now_s
         self._timer_s = math.inf
         self._heard_leader_s = -math.inf
-        self._events: deque[inputs.Input] = deque()  # queued until the disk has synced
+        self._events: deque[inputs.CoreInput] = deque()  # queued until the disk has synced
         self._in_round = self._writing = False
         self._ready = Ready()
         self._saved = self._written = stored.hard_state
@@ -148,7 +150,7 @@ class Adapter:
 
     # -- for the caller: RaftCore --------------------------------------------------------------------------------------
 
-    def step(self, now_s: float, item: inputs.Input) -> None:
+    def step(self, now_s: float, item: inputs.CoreInput) -> None:
         """Let the class handle one event, now or after the sync."""
         self._now_s = max(self._now_s, now_s)
         if isinstance(item, inputs.SnapshotInstalled | inputs.SnapshotFailed):
@@ -219,7 +221,7 @@ class Adapter:
         while self._events and not (self._has_to_write() or self._incoming.complete):
             self._handle(self._events.popleft())
 
-    def _handle(self, item: inputs.Input) -> None:
+    def _handle(self, item: inputs.CoreInput) -> None:
         match item:
             case inputs.Received(sender, incarnation, message):
                 self._incarnations[sender] = incarnation
@@ -244,6 +246,14 @@ class Adapter:
                 self._reject(ticket, "already_formed", "this node already belongs to a cluster")
             case inputs.SnapshotGone(node_id):
                 self._outgoing.forget(node_id)
+            case inputs.SnapshotInstalled() | inputs.SnapshotFailed() | inputs.SnapshotWritten():
+                pass  # `step` handles them at once
+            case inputs.RaiseProtocolVersion() | inputs.SnapshotStored() | inputs.ReportUnreachable():
+                pass  # Figure 2 has no equivalent
+            case inputs.DiskChanged() | inputs.MemoryChanged():
+                pass  # a class has no backpressure
+            case _:
+                assert_never(item)
 
     def _lost_its_disk(self, node_id: str) -> bool:
         member = self.log.memberships[-1][1].member(node_id)
@@ -278,8 +288,12 @@ class Adapter:
                 self._transfer = False
             case Hello() if not message.has_data:
                 self._reply(sender, Hello(term=self.learner.current_term, has_data=True))
-            case _:
+            case AppendEntries() | AppendReply() | VoteRequest() | VoteReply():
                 self._pass_on(sender, message)
+            case TimeoutNow() | Hello() | JoinRequest() | MatchCheck():
+                pass  # Figure 2 has no equivalent
+            case _:
+                assert_never(message)
 
     def _pass_on(self, sender: str, message: PeerMessage) -> None:
         """Pass the message to the class if it has an equivalent in Figure 2."""

@@ -9,7 +9,7 @@ import sys
 import threading
 import traceback
 from enum import Enum
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
@@ -35,7 +35,8 @@ class Attributes(msgspec.Struct):
 
 
 NAMES = Attributes.__struct_fields__
-CALLS = {  # by event
+EventType = Literal["start", "timer", "message", "command", "read", "snapshot"]
+CALLS: dict[EventType, str] = {
     "start": "__init__(me, peers, node, current_term, voted_for, log)",
     "timer": "on_timer()",
     "message": "on_message(sender, message)",
@@ -147,7 +148,8 @@ class Guest:
         return Response(accepted=accepted, actions=self._actions, raised=problem, **state)
 
     def _handle(self, event: dict[str, Any]) -> bool:
-        match event["type"]:
+        kind: EventType = event["type"]
+        match kind:
             case "start":
                 self._check_methods()
                 self._random.seed(event["random"])
@@ -171,6 +173,8 @@ class Guest:
                 self._raft.on_read(event["read"])
             case "snapshot":
                 self._raft.on_snapshot(event["last"])
+            case _:
+                assert_never(kind)
         return True
 
     def _check_methods(self) -> None:

@@ -8,7 +8,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
-from typing import Any, ClassVar, Literal, Protocol
+from typing import Any, ClassVar, Literal, Protocol, assert_never
 
 import msgspec
 
@@ -230,7 +230,9 @@ class Program(Remote):
         self.lines.update(lines)
         self.record.lines.update(lines)
 
-    def _do(self, action: Action | Change, event: str, received: object) -> None:
+    def _do(
+        self, action: Send | SetTimer | Save | RespondToRead | SendSnapshot | Change, event: str, received: object
+    ) -> None:
         match action:
             case Change():
                 self._use(action)
@@ -248,6 +250,8 @@ class Program(Remote):
                 self._node.answer_read(action.read)
             case SendSnapshot():
                 self._node.snapshot(action.to)
+            case _:
+                assert_never(action)
 
     def _set_timer(self, seconds: float) -> None:
         self._node.set_timer(seconds)

@@ -1,6 +1,6 @@
 """Both ends of a student's service: the proxy that the lesson calls, and the guest that runs the class."""
 
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Literal, assert_never
 
 import msgspec
 
@@ -41,7 +41,8 @@ class ServiceProgram(Remote):
             self._node.answer(*answer)
 
 
-CALLS = {  # by event
+EventType = Literal["start", "apply", "read", "snapshot"]
+CALLS: dict[EventType, str] = {
     "start": "__init__(node, snapshot)",
     "apply": "apply(index, request)",
     "read": "read(read, key, read_index)",
@@ -87,7 +88,8 @@ class ServiceGuest:
 
     def _handle(self, event: dict[str, Any]) -> str:
         result: object = ""
-        match event["type"]:
+        kind: EventType = event["type"]
+        match kind:
             case "start":
                 self._service = self._new_service(self, event["snapshot"])
             case "apply":
@@ -96,6 +98,8 @@ class ServiceGuest:
                 self._service.read(event["read"], event["key"], event["read_index"])
             case "snapshot":
                 result = self._service.snapshot()
+            case _:
+                assert_never(kind)
         if not isinstance(result, str):
             raise TypeError(Text("It returned {0}; expected a string", f"{result!r:.80}"))
         return result

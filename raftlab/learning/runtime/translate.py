@@ -4,6 +4,7 @@ This lets student nodes and built-in nodes run in the same cluster.
 """
 
 from itertools import accumulate
+from typing import assert_never
 
 import msgspec
 
@@ -95,6 +96,8 @@ def outgoing(message: Message, request: core.PeerMessage | None, transfer: bool)
                 hint_term=0 if success else term,  # an entry of any term may match
                 read_token=round_,
             )
+        case _:
+            assert_never(message)
 
 
 def incoming(message: core.PeerMessage) -> Message | None:

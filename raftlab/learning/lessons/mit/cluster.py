@@ -7,12 +7,25 @@ import itertools
 import random
 import re
 from collections.abc import Callable
+from typing import assert_never
 
 import msgspec
 
 from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, UNRELIABLE
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError, check_order
-from raftlab.learning.lessons.mit.simulation import EMPTY, Applied, Disk, Event, Restored, Simulation, Started, State
+from raftlab.learning.lessons.mit.simulation import (
+    EMPTY,
+    Applied,
+    Called,
+    Disk,
+    DiskReported,
+    Event,
+    Replied,
+    Restored,
+    Simulation,
+    Started,
+    State,
+)
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
 from raftlab.simulator.network import NORMAL, Conditions
@@ -91,6 +104,10 @@ class MitCluster:
                 server.last_applied = event.index
                 if isinstance(event, Applied):
                     self._check_command(server.name, event)
+            case Called() | Replied() | DiskReported():
+                pass
+            case _:
+                assert_never(event)
 
     def _check_state(self, server: Server, state: State) -> None:
         if state.term < server.term:

@@ -100,11 +100,11 @@ class Replied(_Event):
     lines: Lines
 
 
-class _Disk(_Event, tag="disk"):
-    pass
+class DiskReported(_Event, tag="disk"):
+    """The response to a request for the persisted state."""
 
 
-Event = State | Started | Applied | Restored | Called | Replied | _Disk
+Event = State | Started | Applied | Restored | Called | Replied | DiskReported
 
 
 class _Response(msgspec.Struct):
@@ -228,7 +228,7 @@ class Simulation:
 
     def _ask_disk(self, op: str, instance: int) -> Disk:
         self._ask(op, instance=instance)
-        (found,) = (event for event in self.events if isinstance(event, _Disk))
+        (found,) = (event for event in self.events if isinstance(event, DiskReported))
         self.events.remove(found)
         return found.disk
 

@@ -6,7 +6,7 @@ that the server has made.
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
+from typing import Any, assert_never
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.applying import check_order
@@ -20,6 +20,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Body,
     Called,
     Disk,
+    DiskReported,
     Event,
     Lines,
     Replied,
@@ -116,6 +117,10 @@ class MitSolo(Solo):
                 self._last_applied = event.index
                 self.raft.see_commit(index_of(event.command) if isinstance(event, Applied) else event.index)
                 self._read_disk(event.disk)
+            case DiskReported():
+                pass
+            case _:
+                assert_never(event)
 
     def _see_call(self, call: Call) -> None:
         self._peers.add(call)
