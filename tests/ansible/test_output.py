@@ -2,6 +2,7 @@
 
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 import click
@@ -132,3 +133,27 @@ def test_restart_that_kubernetes_does_not_count_is_explained(capsys: pytest.Capt
     assert "1: kill the leader raft-0" in shown
     assert "kubectl logs raft-0 -n raft | grep node_started" in shown
     assert "kubectl" not in environment.from_string(steps).render(scenario_platform="local", **known)
+
+
+def next_steps(*settings: str) -> str:
+    """The output of validate.yml for the logs of a simulated run."""
+    subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], check=True)
+    (logs,) = {history.parent for history in Path.cwd().rglob("history.jsonl")}
+    options = [f"--extra-vars={setting}" for setting in (f"validate_dir={logs}", *settings)]
+    return run(*options, playbook=str(ROOT / "playbooks" / "validate.yml"))
+
+
+def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
+    """The logs may come from any platform."""
+    shown = next_steps()
+    assert "Next steps" in shown
+    assert not re.search("raftctl|helm", shown)
+
+
+@pytest.mark.slow
+def test_second_release_on_another_cluster_uses_its_registry() -> None:
+    """tests/machines/test_readme.py runs the commands on kind."""
+    shown = next_steps("lab_platform_used=kubernetes lab_platform_context=prod lab_registry=hub.test lab_release=shop")
+    assert "The lab installed the Helm release shop in namespace raft." in shown
+    assert "kubectl exec shop-raft-0 " in shown
+    assert re.search(r"helm install .+ \\\n +--set image.registry=hub.test\n +Remove the lab", shown), shown

@@ -5,7 +5,10 @@ validate_source_dir: .
 validate_failure_before: ""
 validate_path_command: ""
 validate_destroy_command: make destroy
+validate_platform: ""
 validate_context: ""
+validate_registry: ""
+validate_release: raft
 validate_namespace: raft
 validate_nodes_run: false
 validate_pass_file: artifacts/.passed

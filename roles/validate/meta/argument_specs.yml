@@ -18,6 +18,15 @@ argument_specs:
       validate_destroy_command:
         type: str
         description: Command that removes the lab, shown in the next steps.
+      validate_platform:
+        type: str
+        description: Platform of this run. Empty if the run only checks logs, which may come from any platform.
+      validate_registry:
+        type: str
+        description: Registry with the lab's images, for the next steps.
+      validate_release:
+        type: str
+        description: Helm release of the lab, for the next steps.
       validate_context:
         type: str
         description: Context of the lab in the kubeconfig, for the next steps. Empty for local nodes.

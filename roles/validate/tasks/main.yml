@@ -37,6 +37,9 @@
 - name: Show the next steps
   ansible.builtin.debug:
     msg: |-
+      {% if validate_context %}
+      The lab installed the Helm release {{ validate_release }} in namespace {{ validate_namespace }}.
+      {% endif %}
       Next steps
         Open the report   {{ validate_report_file }}
       {% if validate_path_command %}
@@ -44,17 +47,24 @@
       {% endif %}
       {% if validate_context %}
         Select the lab    kubectl config use-context {{ validate_context }}
-        Use the cluster   kubectl exec raft-0 -n {{ validate_namespace }} -- raftctl status
-      {% if validate_context is match('kind-') %}
-        Add a release     helm install raft ./chart -n demo --create-namespace
-      {% endif %}
-      {% elif validate_nodes_run %}
-        Use the cluster   raftctl --config build/local/client.yaml status
+        Use the cluster   kubectl exec {{ validate_pod }} -n {{ validate_namespace }} -- raftctl status
+        Change a setting  helm upgrade {{ validate_release }} ./chart -n {{ validate_namespace }} \
+                            --reset-then-reuse-values --set raft.log_level=debug
+      {% if validate_platform == 'kind' %}
+        Add a release     helm install demo ./chart -n demo --create-namespace
       {% else %}
+        Add a release     helm install demo ./chart -n demo --create-namespace \
+                            --set image.registry={{ validate_registry }}
+      {% endif %}
+      {% elif validate_platform == 'local' and validate_nodes_run %}
+        Use the cluster   raftctl --config build/local/client.yaml status
+      {% elif validate_platform == 'local' %}
         Start the nodes   raftctl local up --dir build/local
       {% endif %}
         Remove the lab    {{ validate_destroy_command }}
-  vars: *report
+  vars:
+    <<: *report
+    validate_pod: "{{ validate_release }}{{ '' if 'raft' in validate_release else '-raft' }}-0"  # as the chart names it
 
 - name: Record the pass  # lets a converging run skip the tests
   ansible.builtin.copy:
