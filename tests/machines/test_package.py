@@ -1,7 +1,6 @@
 """The installed package works in an empty folder, with the oldest and the newest Python and libraries."""
 
 import os
-import re
 import subprocess
 import zipfile
 from collections.abc import Callable
@@ -12,9 +11,9 @@ import uv
 
 from tests.infra.named_tests import ROOT
 from tests.machines.conftest import installed_pythons
+from tests.machines.readme import Terminal, section
 from tests.sampling import slow
 
-README = (ROOT / "README.md").read_text()
 SECTIONS = ("For students", "For Python developers")
 EXPERIMENT = """name: mine
 lesson: A cluster accepts writes.
@@ -22,12 +21,6 @@ workload: {clients: 1, keys: 1}
 steps: []
 expect: {acknowledged_writes: 3, linearizable: true}
 """
-
-
-def commands(title: str) -> str:
-    """The commands of a section of README, without those that need a clone."""
-    section = README.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
-    return "\n".join(re.findall(r"^\$ (?!make|helm)(.+)$", section, re.MULTILINE))
 
 
 def run(*command: str | Path, folder: Path = ROOT, **environment: str) -> str:
@@ -68,7 +61,7 @@ def install_oldest_with_uv(wheel: Path, folder: Path) -> None:
 @pytest.mark.timeout(900)  # 40 s of processor time, which a busy machine spreads over minutes
 @pytest.mark.parametrize("install", [install_newest_with_pip, slow(install_oldest_with_uv)])
 def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], wheel: Path, tmp_path: Path) -> None:
-    installed, folder, cluster = tmp_path / "installed", tmp_path / "empty", tmp_path / "cluster"
+    installed, folder = tmp_path / "installed", tmp_path / "empty"
     install(wheel, installed)
     copy = "from pathlib import Path; from raftlab.installed import write_wheel; write_wheel(Path())"
     run(installed / "bin" / "python", "-c", copy, folder=tmp_path)
@@ -76,19 +69,11 @@ def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], 
     folder.mkdir()
     (folder / "mine.yaml").write_text(EXPERIMENT)
     (folder / "queue.py").write_text("raise SystemExit('A file of the user must not replace a module of Python.')")
-    path = f"{installed / 'bin'}:{os.environ['PATH']}"
-    script = "\n".join(
-        [
-            "set -e",
-            'raftctl() { command raftctl --timeout-s 60 "$@"; }',  # for a busy machine
-            f"trap 'raftctl local down --dir {cluster}' EXIT",
-            *map(commands, SECTIONS),
-            "raftlab experiment run mine.yaml --on local",
-            f'diff --recursive --exclude=__pycache__ "$(raftlab chart)" {ROOT}/chart',
-        ]
-    )
-    script = script.replace("/tmp/raft", str(cluster)).replace("grade my_raft.py", "grade my_raft.py || test $? = 1")
-    printed = run("bash", "-c", script, folder=folder, PATH=path, PYTHONPATH="")
-    for expected in ("PASSED  leader-killed", "FAILED  NewerTerm", "Killed n1.", "PASSED  mine"):
-        assert expected in printed, printed
-    assert printed.count("blue") == 1, printed
+    terminal = Terminal(folder, tmp_path, PATH=f"{installed / 'bin'}:{os.environ['PATH']}")
+    try:
+        for command in (command for title in SECTIONS for command in section(title)):
+            terminal.follow(command)
+    finally:
+        terminal.stop_cluster()
+    assert "PASSED  mine" in terminal.run("raftlab experiment run mine.yaml --on local")
+    terminal.run(f'diff --recursive --exclude=__pycache__ "$(raftlab chart)" {ROOT}/chart')

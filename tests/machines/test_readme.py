@@ -1,0 +1,77 @@
+"""Every command of the README works, in order, in a fresh clone."""
+
+import re
+import shutil
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.machines.conftest import clone
+from tests.machines.readme import README, STEPS, Terminal, commands
+
+pytestmark = pytest.mark.timeout(1800)
+
+COMMANDS = commands(README.read_text())
+
+
+def test_every_command_has_an_expected_output() -> None:
+    assert list(STEPS) == COMMANDS, "update STEPS in tests/machines/readme.py"
+
+
+@pytest.mark.parametrize("language", ["console", "sh", ""])
+def test_new_block_is_noticed(language: str) -> None:
+    assert commands(f"{README.read_text()}\n```{language}\n$ make it  # new\n```\n") == [*COMMANDS, "make it"]
+
+
+@pytest.fixture
+def programs(tmp_path: Path) -> Path:
+    """A folder on the reader's PATH."""
+    folder = tmp_path / "bin"
+    folder.mkdir()
+    (folder / "python3").symlink_to(Path(sys.executable).resolve())
+    return folder
+
+
+@pytest.fixture
+def terminal(tmp_path: Path, programs: Path) -> Iterator[Terminal]:
+    """The clone gets a lab and a kubeconfig of its own, so the lab of this checkout is left alone."""
+    variables = {"PATH": f"{programs}:/usr/bin:/bin", "KUBECONFIG": str(tmp_path / "kubeconfig"), "LC_ALL": "C.UTF-8"}
+    terminal = Terminal(clone(tmp_path / "clone"), tmp_path, **variables)
+    yield terminal
+    terminal.run("make destroy")
+    terminal.stop_cluster()
+
+
+@pytest.mark.slow
+def test_readme_without_docker(terminal: Terminal, programs: Path) -> None:
+    (programs / "docker").symlink_to(str(shutil.which("false")))
+    printed = {command: terminal.follow(command) for command in COMMANDS if not STEPS[command].needs_docker}
+    assert "Docker is not running" in printed["make lab"]
+    assert "raftctl local up" in printed["make lab"]
+    assert "helm" not in printed["make lab"]
+
+
+@pytest.mark.kind
+@pytest.mark.slow
+def test_readme_on_kind(terminal: Terminal, programs: Path) -> None:
+    for name in ("docker", "kind", "helm", "kubectl"):
+        (programs / name).symlink_to(str(shutil.which(name)))
+    for command in COMMANDS:
+        printed = terminal.follow(command)
+        if command == "make lab":
+            follow_next_steps(terminal, printed)
+
+
+def follow_next_steps(terminal: Terminal, printed: str) -> None:
+    """The last lines of the run name the release, and their commands work."""
+    assert "The lab installed the Helm release raft in namespace raft." in printed
+    assert "raftctl local" not in printed
+    advised = re.findall(r"  ((?:kubectl|helm) .+)", printed.partition("Next steps")[2].replace("\\\n", ""))
+    _, status, upgrade, install = map(terminal.run, advised)
+    assert "3 of 3 voters respond" in status
+    assert 'Release "raft" has been upgraded' in upgrade
+    assert "STATUS: deployed" in install
+    for namespace in ("raft", "demo"):
+        terminal.run(f"kubectl rollout status statefulset --namespace={namespace} --timeout=300s")
