@@ -44,24 +44,18 @@ def tags(play: Run, sources: Path, tmp_path: Path) -> Callable[..., list[str]]:
 
 
 @pytest.mark.slow
-def test_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> None:
-    found = tags(
+def test_only_a_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> None:
+    first, with_tests, with_byte_code, *changed = tags(
+        "mkdir tests && touch tests/test_x.py",
+        "mkdir client/__pycache__ && cd client/__pycache__ && touch cli.pyc scenario.pyc.140139",
         "echo changed >> client/cli.py",
         "touch raft_zmq/new.py",
         "mv raft_zmq/new.py raft_zmq/newer.py",
         "echo changed >> experiments/first.yaml",
         "echo >> Dockerfile",
     )
-    assert len(found) == 6
-    assert len(set(found)) == 6
-
-
-@pytest.mark.slow
-def test_unrelated_change_keeps_the_image_tag(tags: Callable[..., list[str]]) -> None:
-    byte_code = "mkdir client/__pycache__ && cd client/__pycache__ && touch cli.pyc scenario.pyc.140139"
-    found = tags("mkdir tests && touch tests/test_x.py", byte_code)
-    assert len(found) == 3
-    assert len(set(found)) == 1
+    assert first == with_tests == with_byte_code
+    assert len({first, *changed}) == 6
 
 
 def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tmp_path: Path) -> None:
