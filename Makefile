@@ -37,6 +37,7 @@ CODE := raft_zmq raftlab client tools tests examples
 CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
 OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
+NEEDS_ROOT := (mount or btrfs or cgroup)
 # The tests on kind often wait, so this target runs at the same time.
 BESIDE_KIND := test-lab
 TIMED = TIMEFORMAT='make $(1): %0lR'; time $(MAKE) --no-print-directory $(1)
@@ -112,13 +113,14 @@ test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
 	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
 
-# Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker.
+# Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker. The
+# plugin checks that each test belongs to a target.
 check-python:
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	mypy
 	lint-imports
-	pytest --collect-only -qq | sed '/^tests.*: [0-9]*$$/d'
+	pytest --collect-only -qq -p tests.targets | sed '/^tests.*: [0-9]*$$/d'
 
 check-yaml:
 	yamllint .
@@ -146,10 +148,10 @@ test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	fi
 
 test-slow: $(DEV) tools ## run the long variants that `make test` leaves out
-	pytest -n 3 --dist worksteal -m "slow and not kind" --ignore tests/drills --ignore tests/servers
+	pytest -n 3 --dist worksteal -m "slow and not kind and not $(NEEDS_ROOT)" --ignore tests/drills --ignore tests/servers
 
 test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (45 minutes)
-	pytest -m kind tests/infra tests/ansible tests/drills tests/servers
+	pytest -m kind tests/infra tests/ansible tests/drills tests/servers tests/machines
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
 	pytest -m "not kind" tests/servers
@@ -158,7 +160,7 @@ test-drills: $(DEV) ## solve each drill as its documentation says (2 minutes)
 	pytest -m "not kind" -n 2 --dist worksteal tests/drills
 
 test-root: $(DEV) ## run the tests that need root, with sudo
-	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
+	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" pytest -p no:cacheprovider -m "$(NEEDS_ROOT) and not kind"
 
 test-site: $(DEV) ## build the web page and test it in a browser
 	pytest -m "not slow" tests/site

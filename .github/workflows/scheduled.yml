@@ -1,4 +1,4 @@
-# Tries new random inputs every night, and runs the tests that are too slow for a pull request or need root.
+# Tries new random inputs every night, and runs the tests with other servers, which are too slow for a pull request.
 name: Scheduled
 
 on:
@@ -28,10 +28,6 @@ jobs:
             command: make fuzz FUZZ_SECONDS=600
           - name: other servers
             command: make test-servers
-          - name: drills
-            command: make test-drills
-          - name: tests that need root
-            command: make test-root
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
@@ -44,7 +40,7 @@ jobs:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
       - run: sudo apt-get update
-      - run: sudo apt-get install --yes btrfs-progs etcd-server postgresql prometheus redis-server
+      - run: sudo apt-get install --yes etcd-server postgresql redis-server
       - name: Continue with the inputs that the fuzzer has found so far
         if: matrix.name == 'fuzzing'
         uses: actions/cache@v4

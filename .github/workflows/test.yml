@@ -16,12 +16,12 @@ jobs:
   make:
     name: make ${{ matrix.target }} (${{ matrix.system }})
     runs-on: ${{ matrix.system }}
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         system: [ubuntu-latest]
-        target: [lab test-kind-more, test, test-slow]
+        target: [lab test-kind-more, test, test-slow test-drills test-root]
         include:
           - {system: macos-latest, target: lab LAB_PLATFORM=local}
     steps:
@@ -38,7 +38,7 @@ jobs:
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
-      - run: sudo apt-get update && sudo apt-get install --yes redis-server python3-venv
+      - run: sudo apt-get update && sudo apt-get install --yes btrfs-progs prometheus redis-server python3-venv
         if: runner.os == 'Linux'
       - run: make ${{ matrix.target }}
       - uses: actions/upload-artifact@v6
