@@ -10,14 +10,15 @@ from typing import TYPE_CHECKING, TextIO
 import click
 import msgspec
 
-from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
-from raft_zmq.client.config import load
+from raft_zmq.client import DEFAULT_TIMEOUT_S
 from raft_zmq.errors import RaftLabError, SettingsError
-from raft_zmq.host import REAL_HOST, Host
-from raft_zmq.wire.client_messages import NodeStatus
 
-if TYPE_CHECKING:  # importing rich takes as long as all other imports, and most commands print no table
+if TYPE_CHECKING:  # slow imports: most commands print no table, and --version needs no client
     from rich.table import Table
+
+    from raft_zmq.client.client import RaftClient
+    from raft_zmq.host import Host
+    from raft_zmq.wire.client_messages import NodeStatus
 
 POLL_S = 0.2
 _WIDTH_WITHOUT_TERMINAL = 160
@@ -26,14 +27,19 @@ _WIDTH_WITHOUT_TERMINAL = 160
 class Control:
     """Global options, given before the command name."""
 
-    def __init__(self, host: Host = REAL_HOST) -> None:
-        self.host = host
+    def __init__(self, host: "Host | None" = None) -> None:
+        from raft_zmq.host import REAL_HOST
+
+        self.host = host or REAL_HOST
         self.config: Path | None = None
         self.timeout_s = DEFAULT_TIMEOUT_S
         self.as_json = False
 
-    def client(self) -> RaftClient:
+    def client(self) -> "RaftClient":
         """Return a client that closes when the command ends; raises SettingsError without a configuration."""
+        from raft_zmq.client.client import RaftClient
+        from raft_zmq.client.config import load
+
         if self.config is not None:
             config = load(self.config)
         elif node_settings := os.environ.get("RAFT_CONFIG"):  # inside a node's pod
@@ -71,7 +77,9 @@ def show_table(table: "Table") -> None:
     print_table(Console(width=width, highlight=False), table)
 
 
-def wait_for_leader(client: RaftClient, condition: Callable[[NodeStatus], bool], timeout_s: float) -> NodeStatus | None:
+def wait_for_leader(
+    client: "RaftClient", condition: "Callable[[NodeStatus], bool]", timeout_s: float
+) -> "NodeStatus | None":
     """Return the leader's status once it meets the condition, or None on timeout."""
     until_s = client.host.now_s() + timeout_s
     while client.host.now_s() < until_s:

@@ -5,8 +5,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.cli.context import Control, json_option
-from raft_zmq.client import command_line
-from raft_zmq.client.client import DEFAULT_TIMEOUT_S
+from raft_zmq.client import DEFAULT_TIMEOUT_S, command_line
 from raft_zmq.client.command_line import CommandGroup
 
 COMMANDS = {  # title: {name: module}

@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 import msgspec
 
 from raft_zmq import old_names
+from raft_zmq.client import DEFAULT_TIMEOUT_S as DEFAULT_TIMEOUT_S
 from raft_zmq.client import lock as locking
 from raft_zmq.client.calls import Call
 from raft_zmq.client.checks import Output as Output
@@ -36,8 +37,6 @@ from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
 from raft_zmq.wire.commands import Change
-
-DEFAULT_TIMEOUT_S = 5.0
 
 _T = TypeVar("_T")
 _encode = msgspec.msgpack.Encoder().encode

@@ -83,7 +83,7 @@ def test_only_text_gets_a_new_line_in_a_file(real_node, tmp_path, value):
     (tmp_path / "value").write_bytes(value)
     Leader(real_node)
     (tmp_path / "client.yaml").write_text(f"auth: none\nendpoints: ['a={real_node.address}']\n")
-    raftctl = f"{sys.executable} -m raft_zmq.cli.ctl --config client.yaml --timeout-s 60"
+    raftctl = f"{sys.executable} -m raft_zmq.cli.ctl --config client.yaml"
     command = f"{raftctl} put f - <value && {raftctl} get --raw f >raw && {raftctl} get f >copy"
     subprocess.run(command, shell=True, cwd=tmp_path, check=True)
     assert (tmp_path / "raw").read_bytes() == value
@@ -334,15 +334,19 @@ def test_get_imports_no_slow_modules(tmp_path):
     """An import that takes tens of milliseconds would slow down every command."""
     heavy = {"rich", "ssl", "hmac", "yaml", "subprocess", "http", "email", "asyncio", "prometheus_client", "zlib_ng"}
     (tmp_path / "client.yaml").write_text(
-        config.to_yaml(config.ClientConfig(cluster_id="c", endpoints=(config.Endpoint("", "h:1"),), keys=None))
+        config.to_yaml(config.ClientConfig(cluster_id="c", endpoints=(config.Endpoint("", "127.0.0.1:1"),), keys=None))
     )
     code = """
 import sys
 from pathlib import Path
+import click
 from raft_zmq.cli import ctl
-from raft_zmq.client.config import load
+from raft_zmq.cli.context import Control
 ctl.raftctl.get_command(None, "get")
-load(Path(sys.argv[1]))
+control = Control()
+control.config = Path(sys.argv[1])
+with click.Context(ctl.raftctl):
+    control.client()
 print(*sys.modules)
 """
     done = subprocess.run(

@@ -35,3 +35,11 @@ def test_edited_code_has_another_version(tmp_path):
     edited = reported().split()[-1]
     assert edited != VERSION
     assert re.fullmatch(rf"{version.release()}\+[0-9a-f]{{8}}", edited)
+
+
+def test_version_is_shown_without_importing_the_client():
+    """These imports would take as long as everything else, and a count of modules does not depend on the load."""
+    command = [sys.executable, "-X", "importtime", "-m", "raft_zmq.cli.ctl", "--version"]
+    imported = set(subprocess.run(command, capture_output=True, text=True, check=True).stderr.split())
+    assert "click" in imported
+    assert imported & {"zmq", "raft_zmq.client.client", "raft_zmq.core", "raft_zmq.wire"} == set()
