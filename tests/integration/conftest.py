@@ -1,6 +1,5 @@
 """Clusters of real processes on loopback, stopped and checked at the end of each test."""
 
-import contextlib
 import json
 import os
 import shutil
@@ -137,9 +136,14 @@ class RunningCluster:
         pages: list[str] = []
 
         def responds() -> bool:
-            """A node whose loop is busy for a second responds with an error."""
-            with contextlib.suppress(urllib.error.HTTPError), urllib.request.urlopen(url, timeout=TIMEOUT_S) as page:
-                pages.append(page.read().decode())
+            """By design, a node responds with 503 while its loop is busy for a second. Any other error fails."""
+            try:
+                with urllib.request.urlopen(url, timeout=TIMEOUT_S) as page:
+                    pages.append(page.read().decode())
+            except urllib.error.HTTPError as error:
+                with error:
+                    if b"main loop did not respond" not in error.read():
+                        raise
             return bool(pages)
 
         wait_until(responds, f"the metrics of {name}")

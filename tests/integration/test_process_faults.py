@@ -1,10 +1,19 @@
 """The faults of `raftctl fault` that end a real process."""
 
+from tests.verdicts import without_stall
 from tests.waiting import wait_until
 
 
 def test_killed_node_starts_again_in_the_same_process(start_cluster):
-    cluster = start_cluster(1, fault_injection=True)
+    """A node has 0.1 s to respond before the fault. After a longer stall, raftctl reports an unknown outcome."""
+    exit_codes = without_stall(
+        lambda _: inject_each_fault(start_cluster(1, fault_injection=True)),
+        lambda codes: "a response missed its 0.1 s" if codes - {0} == {3} else "",
+    )
+    assert exit_codes == {0}
+
+
+def inject_each_fault(cluster):
     pid, exit_codes = cluster.pid("n1"), set()
     for kind, incarnations in (("kill", 1), ("restart", 1), ("power_failure", 1), ("lose_disk", 2)):
         starts = len(cluster.events("n1", "node_started"))
@@ -13,5 +22,5 @@ def test_killed_node_starts_again_in_the_same_process(start_cluster):
         wait_until(lambda: cluster.status("n1"), "a response")
         found = {start["incarnation"] for start in cluster.events("n1", "node_started")}
         assert (cluster.pid("n1"), len(found)) == (pid, incarnations)
-    assert exit_codes in ({0}, {0, 3}), "3: the node has only 0.1 s for its response"
     assert [start["lost_bytes"] for start in cluster.events("n1", "node_started")] == [-1, -1, -1, 0, -1]
+    return exit_codes

@@ -19,7 +19,8 @@ from tests.simulation.designs import source
 from tests.simulation.mistakes import MISTAKES, ROOT, SOLUTION
 from tests.simulation.test_languages import whole_raft
 
-KEPT = 0.5  # of all points, with a single mistake
+# A single mistake leaves most points, although it can cost two thirds of each lesson in which it violates safety.
+KEPT = 0.5
 Points = list[int]  # of each lesson
 FULL = [lesson.points for lesson in LESSONS]
 

@@ -294,6 +294,7 @@ def test_client_replaces_a_connection_that_stays_silent(node, connect):
     links = client.engine._links._links
     silent = links[node.address]
     node.responder = lambda request: None if links.get(node.address) is silent else leader(request)
+    # The interval between reconnections doubles, so the first one after SILENCE_S comes before twice that time.
     assert client.get(b"k", timeout_s=2 * SILENCE_S) == b"v"
 
 

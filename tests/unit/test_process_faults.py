@@ -67,7 +67,8 @@ def test_restart_needs_no_duration(tmp_path):
 def test_process_starts_again_after_the_fault(tmp_path, kind):
     code, moments = run(tmp_path, (kind, 1.0))
     assert code == 0
-    assert longest_gap_s(moments) >= 0.5, "the response takes some of the time, and more on a busy machine"
+    # The duration counts from the request, so it includes the time for the response. The last line checks it exactly.
+    assert longest_gap_s(moments) >= 0.5
     assert {path.name for path in tmp_path.iterdir()} == {"0", "1"}
     first_s, second_s = ((tmp_path / name).stat().st_mtime for name in "01")
     assert second_s - first_s >= 0.98, "the clock of files has steps of up to 10 ms"

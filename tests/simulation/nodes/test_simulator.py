@@ -52,12 +52,13 @@ def test_power_failure_keeps_any_part_of_what_was_not_synced(sync_file, sync_dir
     assert found == possible
 
 
-@pytest.mark.parametrize("limit", ["network_bytes_per_s", "disk_bytes_per_s"])
-def test_bandwidth_limits_the_writes(simulate, limit):
+@pytest.mark.parametrize(("limit", "writes_min"), [("network_bytes_per_s", 32), ("disk_bytes_per_s", 16)])
+def test_bandwidth_limits_the_writes(simulate, limit, writes_min):
+    """The log writes zeros ahead of its records, so the disk takes each byte twice."""
     cluster = simulate(**{limit: 4 * MIB})
     writes = cluster.start_workload(Writes(value_bytes=MIB // 16))
     cluster.run_for(1.0)
-    assert 16 <= writes.steps <= 64  # the log writes zeros ahead of its records, so each byte twice
+    assert writes_min <= writes.steps <= 2 * writes_min
 
 
 def slow_link(connections: int) -> tuple[Network, list[Stream], list[tuple[float, int]]]:
