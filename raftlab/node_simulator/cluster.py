@@ -208,10 +208,14 @@ class SimulatedCluster:
         wanted = workload.steps + count
         self.run_until(lambda: workload.steps >= wanted, f"{count} more steps of {type(workload).__name__}", within_s)
 
-    def wake_clients(self, within_s: float) -> None:
-        """Cut the clients' pauses short, and wait that long. Many requests are then in flight."""
+    def hurry_clients(self, within_s: float) -> None:
+        """Cut the clients' pauses short."""
         for host, wakeup in self._wakeups.items():
             host.process.wake(wakeup, host.uniform(0, within_s))
+
+    def wake_clients(self, within_s: float) -> None:
+        """Cut the clients' pauses short, and wait that long. Many requests are then in flight."""
+        self.hurry_clients(within_s)
         self.run_for(within_s)
 
     def stop_workloads(self, after_steps: int = 0) -> None:
@@ -224,6 +228,9 @@ class SimulatedCluster:
         """Let each client finish its step."""
         self._stopped.add(workload)
         hosts = self.workloads[workload]
+        for host in hosts:
+            if host in self._wakeups:
+                host.process.wake(self._wakeups[host])
         self.run_until(lambda: not any(host.process.threads for host in hosts), "idle clients", 6 * WAIT_S)
 
     def _work(self, workload: Workload, name: str, host: SimulatedHost) -> None:
@@ -232,6 +239,7 @@ class SimulatedCluster:
             try:
                 workload.step(client, name, host.rng)
                 workload.steps += 1
+                workload.stepped_s = self.now_s
             except CLIENT_ERRORS as error:
                 self.client_errors[type(error).__name__] += 1
                 host.sleep(RETRY_S)
@@ -307,22 +315,37 @@ class SimulatedCluster:
         nodes = [self[name] for name in names or self.nodes]
         for node in nodes:
             self._invariants.applied(node, node.status.last_applied, node.status.digest)
-        if len({b"".join(node.state_machine.snapshot()) for node in nodes}) > 1:
-            raise InvariantError("the nodes have applied the same entries, but their states differ")
+        if len({b"".join(node.replica.snapshot()) for node in nodes}) > 1:
+            raise InvariantError("the nodes have applied the same entries, but their data, sessions or locks differ")
         with self.client() as client:
             for workload in self.workloads:
                 workload.check(client)
 
     def describe(self) -> str:
-        """One status line per node."""
-        return "\n".join(f"{node.name}: {_describe(node)}" for node in self)
+        """One line per node: its state and backlog, its link from the leader, and its disk."""
+        leader = self.current_leader()
+        return "\n".join(
+            f"{node.name}: {self._describe_process(node, leader)}; {self._describe_machine(node, leader)}"
+            for node in self
+        )
 
+    def _describe_process(self, node: SimulatedNode, leader: str) -> str:
+        if node.node is None:
+            return f"down: {node.error}" if node.error else "starting" if node.host else "down"
+        status = node.status
+        text = (
+            f"{'' if node.is_up else 'paused '}{status.role} in term {status.term}, applied {status.last_applied} of "
+            f"{status.last_log_index}, voters {' '.join(status.voters)}, disk {status.disk}, memory {status.memory}"
+        )
+        for peer in self[leader].status.peers if leader else ():
+            if peer.node_id == node.name:
+                text += f", {self[leader].status.last_log_index - peer.match_index} entries behind ({peer.state})"
+        return text
 
-def _describe(node: SimulatedNode) -> str:
-    if not node.is_up:
-        return f"down: {node.error}" if node.error else "paused" if node.node else "down"
-    status = node.status
-    return (
-        f"{status.role} in term {status.term}, applied {status.last_applied} of {status.last_log_index}, "
-        f"voters {' '.join(status.voters)}, disk {status.disk}, memory {status.memory}"
-    )
+    def _describe_machine(self, node: SimulatedNode, leader: str) -> str:
+        network, link = self.network, (leader, node.name)
+        disk = "disk hung" if node.disk.is_hung else f"disk {node.disk.bytes_per_s / 1024:.0f} KiB/s"
+        if leader in ("", node.name):
+            return disk
+        speed = "blocked" if {link, link[::-1]} & network.blocked else f"{network.bandwidth(*link) / 1024:.0f} KiB/s"
+        return f"{disk}, link {speed} with {network.queued_bytes(*link) >> 10} KiB queued"

@@ -13,6 +13,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
+from typing import Protocol
 
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.record import SECTOR_BYTES
@@ -33,23 +34,30 @@ class File:
 
     def __init__(self) -> None:
         self.cached = bytearray()
-        self.durable = bytearray()
         self.size_bytes = 0
         self.durable_size_bytes = 0
         self.dirty: list[tuple[int, int]] = []  # start and end of each write since the last sync
+        self._durable = bytearray()
+        self._synced: list[tuple[int, int]] = []  # not yet copied to `_durable`, which most snapshots never need
+
+    @property
+    def durable(self) -> bytearray:
+        self._copy_synced()
+        return self._durable
 
     def read(self, length: int, offset: int) -> bytes:
         length = max(0, min(length, self.size_bytes - offset))
         return bytes(self.cached[offset : offset + length]).ljust(length, b"\0")
 
     def write(self, data: Bytes, offset: int) -> None:
+        if offset < len(self.cached):
+            self._copy_synced()
         _write_at(self.cached, data, offset)
         self.size_bytes = max(self.size_bytes, offset + len(data))
         self.dirty.append((offset - offset % SECTOR_BYTES, offset + len(data)))
 
     def sync(self) -> None:
-        for start, end in self.dirty:
-            _write_at(self.durable, memoryview(self.cached)[start:end], start)
+        self._synced += self.dirty
         self.dirty.clear()
         self.durable_size_bytes = self.size_bytes
 
@@ -66,13 +74,29 @@ class File:
         self.cached = self.durable.copy()
         self.dirty.clear()
 
+    def _copy_synced(self) -> None:
+        for start, end in self._synced:
+            _write_at(self._durable, memoryview(self.cached)[start:end], start)
+        self._synced.clear()
+
 
 def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
     """Assigning to a slice of the bytearray itself would copy the data twice."""
-    content += bytes(max(0, offset - len(content)))
+    if offset > len(content):
+        content += bytes(offset - len(content))
     inside = min(len(data), len(content) - offset)
     memoryview(content)[offset : offset + inside] = memoryview(data)[:inside]
     content += memoryview(data)[inside:]
+
+
+class Auditor(Protocol):
+    """Follows the changes to a data directory (durable.py)."""
+
+    def before_unlink(self, path: Path) -> None: ...
+
+    def renamed(self, path: Path) -> None: ...
+
+    def read_on(self) -> None: ...
 
 
 class SimulatedDisk:
@@ -91,6 +115,7 @@ class SimulatedDisk:
         self.before_call: list[Callable[[str, Path], None]] = []
         self.is_filled = False
         self.is_hung = False
+        self.auditor: Auditor | None = None
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
@@ -122,7 +147,7 @@ class SimulatedDisk:
     def delete_directory(self) -> None:
         """Delete all files. A running node can still use those that it has opened."""
         self.replace_files({})
-        self.has_directory = False
+        self.has_directory, self.auditor = False, None
 
     def copy_files(self) -> dict[Path, File]:
         return copy.deepcopy(self.files)
@@ -187,7 +212,7 @@ class Mount(Disk):
 
     def fdatasync(self, descriptor: int) -> None:
         """After a failed sync, the data stays in the page cache but is never written (rule 25 in docs/raft.md)."""
-        file, _ = self._alive().opened[descriptor]
+        file, path = self._alive().opened[descriptor]
         try:
             self._begin_on("fdatasync", descriptor)
         except OSError:
@@ -196,6 +221,8 @@ class Mount(Disk):
         latency_s = self._disk.rng.uniform(*self._disk.sync_s) + self._disk.extra_sync_s
         self._transfer(sum(end - start for start, end in file.dirty), latency_s)
         file.sync()
+        if self._disk.auditor and path.suffix == ".log":
+            self._disk.auditor.read_on()
 
     def lose_unsynced(self) -> int:
         raise NotImplementedError("use SimulatedNode.cut_power")
@@ -213,6 +240,8 @@ class Mount(Disk):
 
     def unlink(self, path: Path) -> None:
         disk = self._begin("unlink", path)
+        if disk.auditor:
+            disk.auditor.before_unlink(path)
         if disk.files.pop(path, None):
             disk.journal.append(disk.files.copy())
 
@@ -222,10 +251,14 @@ class Mount(Disk):
         del disk.files[source]
         disk.opened.update({number: (file, target) for number, (found, _) in disk.opened.items() if found is file})
         disk.journal.append(disk.files.copy())
+        if disk.auditor:
+            disk.auditor.renamed(target)
 
     def sync_directory(self, directory: Path) -> None:
         disk = self._begin("sync_directory", directory)
         disk.replace_files(disk.files)
+        if disk.auditor:
+            disk.auditor.read_on()
 
     def _alive(self) -> SimulatedDisk:
         self._process.check_alive()

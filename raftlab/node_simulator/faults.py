@@ -6,6 +6,7 @@ cluster must survive all of them.
 
 import contextlib
 import errno
+import itertools
 from collections.abc import Callable
 from pathlib import Path
 
@@ -76,6 +77,8 @@ class Faults:
             raise InvariantError(f"{node.name} is missing acknowledged entries: {event}")
         if self._waiting and isinstance(event, TRIGGERS):
             self.cluster.scheduler.at(self.rng.choice((0.0, 0.003, 0.05)), self.begin, self._waiting.pop(), node)
+        if self.active and isinstance(event, events.MembershipChanged) and event.outgoing and self.rng.random() < 0.3:
+            self.begin("snapshot", node)  # of a state that is older than the configuration
 
     def _supervise(self) -> Steps:
         while True:
@@ -243,6 +246,31 @@ class Faults:
     def block_one_direction(self, node: SimulatedNode) -> Steps:
         other = self.rng.choice([name for name in (*self.cluster.nodes, CLIENTS, CLIENTS) if name != node.name])
         return self._block({self.rng.choice([(node.name, other), (other, node.name)])})
+
+    @_fault
+    def isolate_leaders(self, _: SimulatedNode) -> Steps:
+        """Isolate each new leader shortly after its election, and let the one before it return (Figure 8)."""
+        cluster, links = self.cluster, set[tuple[str, str]]()
+        for _round in range(self.rng.randint(2, 4)):
+            leader, until_s = cluster.current_leader(), cluster.now_s + DURATION_S[1] / 2
+            cluster.network.blocked -= links
+            links = {link for link in itertools.permutations(cluster.nodes, 2) if leader in link}
+            cluster.network.blocked |= links
+            cluster.hurry_clients(0.0)
+            if self.rng.random() < 0.7:  # otherwise, its messages arrive late
+                cluster.network.reset_connections(leader, *cluster.nodes)
+            while cluster.current_leader() in ("", leader) and cluster.now_s < until_s:
+                yield 0.004
+            yield self.rng.choice((0.0, 0.002, 0.05))
+        cluster.network.blocked -= links
+
+    @_fault
+    def late_messages(self, node: SimulatedNode) -> Steps:
+        """One direction of a link almost stalls, often that of the responses to clients."""
+        other = self.rng.choice([name for name in (*self.cluster.nodes, CLIENTS, CLIENTS) if name != node.name])
+        self.cluster.network.set_bandwidth(node.name, other, self.rng.choice((500, 5000, 100_000)))
+        yield self._duration_s()
+        self.cluster.network.set_bandwidth(node.name, other, None)
 
     @_fault
     def reset_connections(self, node: SimulatedNode) -> Steps:

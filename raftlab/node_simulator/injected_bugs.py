@@ -80,6 +80,21 @@ class _WithoutCall:
         return getattr(self._disk, name)
 
 
+# -- the core ----------------------------------------------------------------------------------------------------------
+
+
+@_bug("core.log.RaftLog.up_to_date", "isolate_leaders")
+def longer_log_wins_the_vote(_original: Any, log: Any, last_index: int, last_term: int) -> Any:
+    """A voter compares the length of the logs before their last terms."""
+    return (last_index, last_term) >= (log.last_index, log.last_term)
+
+
+@_bug("core.reads._extend_lease", "slow_disk", "late_messages")
+def lease_counts_from_the_reply(original: Any, state: Any, _sent_s: float) -> None:
+    """A leader's lease starts when the replies arrive."""
+    original(state, state.now_s)
+
+
 # -- storage -----------------------------------------------------------------------------------------------------------
 
 
@@ -151,6 +166,12 @@ def snapshot_leaves_the_old_data(original: Any, installation: Any, *arguments: A
         return original(installation, *arguments)
 
 
+@_bug("storage.storage.Storage.snapshot_writer", "remove_member")
+def snapshot_has_a_wrong_configuration(original: Any, storage: Any, index: int, term: int, membership: Any) -> Any:
+    """A snapshot stores a configuration that differs from the one at its index."""
+    return original(storage, index, term, msgspec.structs.replace(membership, outgoing=(), learners=()))
+
+
 @_bug("node.memory_watch.MemoryWatch._is_full", "snapshot", load="filling")
 def memory_is_never_full(*_: Any) -> bool:
     """The leader keeps accepting writes after reaching its memory limit."""
@@ -192,6 +213,13 @@ def unknown_write_is_repeated(original: Any, *arguments: Any, **named: Any) -> A
         return original(*arguments, **named)
 
 
+@_bug("client.session.SharedSession.command", "reset_connections", "isolate_leaders")
+def pending_writes_are_acknowledged(original: Any, session: Any, number: int, operation: bytes) -> Any:
+    """A write acknowledges the earlier writes of its session, although they are still pending."""
+    with patch.object(session, "_acknowledged", number - 1):
+        return original(session, number, operation)
+
+
 # -- locks, transactions and watches -----------------------------------------------------------------------------------
 
 
@@ -199,6 +227,18 @@ def unknown_write_is_repeated(original: Any, *arguments: Any, **named: Any) -> A
 def lock_expires_early(original: Any, locks: Any, cluster_time_ms: int) -> None:
     """A lock expires while its holder still relies on it."""
     original(locks, 3 * cluster_time_ms)
+
+
+@_bug("state_machine.locks.Locks.frozen", "kill", load="store")
+def snapshot_omits_locks(original: Any, locks: Any) -> Any:
+    """A snapshot omits the clients that wait for a lock."""
+    return original(locks)[:1]
+
+
+@_bug("requests.waits.Watches._respond", "kill", load="large")
+def watch_skips_the_rest(original: Any, watches: Any, pending: Any, changes: Any, _revision: int, **named: Any) -> None:
+    """A watch that is far behind skips the changes that do not fit in one response."""
+    original(watches, pending, changes, watches._history.revision, **named)
 
 
 @_bug("state_machine.locks.Locks.is_held", "kill", load="store")

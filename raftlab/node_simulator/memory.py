@@ -10,6 +10,7 @@ from types import GeneratorType
 
 import msgspec
 
+from raft_zmq.core.raft import Raft
 from raft_zmq.errors import InvariantError
 from raft_zmq.node.memory_gauge import MemoryGauge
 
@@ -18,7 +19,7 @@ MEASURE_S = 1.0  # measuring is slow, so it is repeated only after this long …
 MEASURE_SHARE = 0.02  # … or after the node has received or read this fraction of its limit
 
 _STRINGS = (bytes, bytearray)
-_CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial, msgspec.Struct)
+_CONTAINERS = (list, tuple, dict, deque, GeneratorType, partial, msgspec.Struct, Raft)
 
 
 class SimulatedMemory(MemoryGauge):

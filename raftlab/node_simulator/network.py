@@ -23,6 +23,7 @@ class Machine:
     def __init__(self, name: str) -> None:
         self.name = name
         self.powered = True
+        self.preempted_share = 0.0  # of the times that a process finds several messages in a listening socket
         self.listeners: dict[int, Callable[[Stream], bool]] = {}
 
 
@@ -70,10 +71,11 @@ class Network:
         self.streams[there] = self.streams[back] = None
         return there
 
-    def reset_connections(self, name: str) -> None:
-        """Reset this machine's connections, as a firewall might. Data in flight is lost."""
+    def reset_connections(self, name: str, *peers: str) -> None:
+        """Reset this machine's connections to these peers (default: all), like a firewall. Data in flight is lost."""
         for stream in [stream for stream in self.streams if stream.link[0] == name]:
-            stream.reset()
+            if not peers or stream.link[1] in peers:
+                stream.reset()
 
 
 class _Link:

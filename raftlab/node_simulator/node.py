@@ -9,12 +9,13 @@ from typing import Any, TypeVar
 from raft_zmq import events
 from raft_zmq.cli.data_directory import recover, use_backup
 from raft_zmq.core.config import Config
-from raft_zmq.core.interface import RaftCore
+from raft_zmq.core.interface import RaftCore, RaftFactory
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError, StorageError
 from raft_zmq.node import Node
 from raft_zmq.settings import load
 from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import RestartError
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.node_simulator.disk import Mount, SimulatedDisk
@@ -58,6 +59,7 @@ class SimulatedNode:
         self.host: SimulatedHost | None = None  # of the running process
         self.node: Node | None = None  # set once the process has loaded its data
         self.core: RaftCore | None = None  # a node with outdated data has none
+        self.new_core: RaftFactory = Raft
         self.state_machine = new_machine()
         self._events: list[events.Event] = []
         self._network = network
@@ -85,6 +87,12 @@ class SimulatedNode:
     def status(self) -> NodeStatus:
         assert self.node is not None, f"{self.name} is not running: {self.error}"
         return self.node.status()
+
+    @property
+    def replica(self) -> Replica:
+        """The state machine with its sessions and locks."""
+        assert self.node is not None, f"{self.name} is not running: {self.error}"
+        return self.node._replica
 
     def logged(self, kind: type[_E]) -> list[_E]:
         """All log events of this kind so far, across restarts."""
@@ -167,7 +175,7 @@ class SimulatedNode:
             self._end("exits")
 
     def _new_core(self, config: Config, *arguments: Any) -> RaftCore:
-        self.core = Raft(config, *arguments)
+        self.core = self.new_core(config, *arguments)
         return self.core
 
     def _end(self, how: str) -> None:

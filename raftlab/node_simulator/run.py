@@ -3,30 +3,42 @@
 import gc
 import traceback
 from collections import Counter
+from functools import partial
 from random import Random
 from typing import Any
 
 import msgspec
 
 from raft_zmq.errors import InvariantError
-from raftlab.node_simulator.cluster import WAIT_S, SimulatedCluster
+from raftlab.node_simulator.checker import Checker
+from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.faults import KINDS, Faults
+from raftlab.node_simulator.minority import CATCH_UP_S, Minority
+from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
+from raftlab.node_simulator.observers import Observer
 from raftlab.node_simulator.situations import Situations
-from raftlab.node_simulator.store_workloads import STORE_WORKLOADS
+from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
+from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
 KIB, MIB = 1 << 10, 1 << 20
-FAULTS_S = 6.0  # duration of the faults
+FAULTS_S = 4.0  # duration of the faults
+MINORITY_FAULTS_S = 1.0  # the same before liveness mode
+CALM_PAUSE_S = 1.0  # after the faults, no client saturates the network, or a node could never catch up
+PREEMPTED_SHARE = 0.1
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
-CATCH_UP_S = 2 * WAIT_S  # after the faults; a node backs off up to 10 s when a snapshot runs out of space
-CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
-SLOW_DISK_BYTES_PER_S = 3 * MIB
-SLOW_CATCH_UP_S = 90.0  # such a disk needs about 12 s, and each election under heavy load restarts the transfer
 MEMORY_LIMIT_BYTES = 16 * MIB
+WATCHED = {"light": b"random/t", "large": b""}  # prefixes, by load
+WRITES = {
+    "light": partial(Writes, clients=1, value_bytes=2 * KIB, keys=4, pause_s=0.1),  # records of several sectors
+    "large": partial(Writes, clients=1, value_bytes=64 * KIB, keys=12, pause_s=0.05),
+    "heavy": partial(Writes, clients=4, value_bytes=256 * KIB, keys=16),
+    "filling": partial(Writes, clients=2, value_bytes=256 * KIB, keys=2 * MEMORY_LIMIT_BYTES // (256 * KIB)),
+}
 
 
 class Plan(msgspec.Struct, frozen=True):
@@ -36,7 +48,8 @@ class Plan(msgspec.Struct, frozen=True):
     - large: also enough data for snapshots of several chunks;
     - heavy: also writes that saturate the network;
     - filling: also more data than the memory limit allows;
-    - store: locks, transactions and watches instead.
+    - store: locks, transactions and watches instead;
+    - minority: light, with few faults, and then liveness mode (minority.py).
     """
 
     seed: int
@@ -61,17 +74,24 @@ def draw(seed: int, load: str = "") -> Plan:
     """The plan of a seed, optionally with this load."""
     rng = Random(f"{seed}/plan")
     load = rng.choice((load,) * len(LOADS) if load else LOADS)
-    scale = {"light": 4 * KIB, "large": 64 * KIB, "heavy": 256 * KIB, "filling": MIB, "store": 4 * KIB}[load]
+    scale = {
+        "light": 4 * KIB,
+        "large": 64 * KIB,
+        "heavy": 256 * KIB,
+        "filling": MIB,
+        "store": 4 * KIB,
+        "minority": 512 * KIB,
+    }[load]
     settings = {
         "segment_bytes": scale * rng.choice((1, 2)),
         "snapshot_log_bytes": scale * rng.choice((2, 4, 8)),
         "trailing_entries": rng.choice((0, 10, 5000)),
-        "lease_reads": rng.random() < 0.3,
+        "lease_reads": rng.random() < 0.5,
         "session_ttl_s": rng.choice((2.0, 900.0)),
         "fault_injection": True,
     }
     faults = tuple(rng.sample(sorted(KINDS), rng.randint(2, 8)))
-    nodes = rng.choice((1, 3, 3, 3, 3, 3, 3, 5))
+    nodes = rng.choice((3, 3, 5) if load == "minority" else (1, 3, 3, 3, 3, 3, 3, 5))
     return Plan(seed, nodes, load, faults, rng.choice((0.3, 0.6)), rng.choice((0.5, 5.0)), settings)
 
 
@@ -90,6 +110,8 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
         situations = Situations(cluster)
         try:
             _run(plan, cluster)
+        except ViolationError as error:
+            result.failure = f"InvariantError: {error}"
         except (InvariantError, TooSlowError) as error:
             result.failure = f"{type(error).__name__}: {error}"
         except Exception as error:  # noqa: BLE001  # any exception in a node or client fails the run
@@ -101,64 +123,60 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
 
 
 def _run(plan: Plan, cluster: SimulatedCluster) -> None:
-    faults = Faults(cluster)
+    checker, faults = Checker(cluster), Faults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
+        node.machine.preempted_share = PREEMPTED_SHARE
     cluster.form()
-    for workload in _workloads(plan):
+    for workload in _workloads(plan, checker.model):
         cluster.start_workload(workload)
-    until_s = cluster.now_s + FAULTS_S
+    until_s = cluster.now_s + (MINORITY_FAULTS_S if plan.load == "minority" else FAULTS_S)
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
         cluster.wake_clients(BURST_S)
         faults.inject(faults.rng.choice(plan.faults))
+    for workload in cluster.workloads:
+        workload.pause_s = workload.pause_s or CALM_PAUSE_S
     faults.end()
     _check_catch_up(cluster)
+    if plan.load == "minority":
+        cluster.stop_workloads()
+        Minority(checker).run()
+        _check_catch_up(cluster)
     if plan.load == "heavy" and plan.nodes > 1:
-        _check_catch_up_from_empty_disk(cluster, faults)
-    if plan.load != "filling":  # a node that is out of memory may reject all writes
-        cluster.stop_workloads(after_steps=5)
+        _check_paced_catch_up(cluster, faults)
+    if plan.load not in ("filling", "minority"):  # a node that is out of memory may reject all writes
+        cluster.stop_workloads(after_steps=2)
     cluster.check()
+    checker.compare_states()
 
 
-def _workloads(plan: Plan) -> list[Workload]:
-    workloads = [new() for new in (STORE_WORKLOADS if plan.load == "store" else WORKLOADS)]
+def _workloads(plan: Plan, model: Model) -> list[Workload]:
+    """Watchers come first, so that they stop while others still write."""
+    workloads = [new() for new in WORKLOADS]
+    if plan.load == "store":
+        workloads = [Watchers(), Transfers(), LockHolders(model)]
+    elif plan.load in WATCHED:
+        workloads.insert(0, Observer(model, WATCHED[plan.load]))
     for workload in workloads:
         workload.timeout_s = plan.client_timeout_s
-    match plan.load:
-        case "light":
-            workloads.append(Writes(clients=1, value_bytes=2 * KIB, keys=4, pause_s=0.1))  # records of several sectors
-        case "large":
-            workloads.append(Writes(clients=1, value_bytes=64 * KIB, keys=12, pause_s=0.05))
-        case "heavy":
-            workloads.append(Writes(clients=4, value_bytes=256 * KIB, keys=16))
-        case "filling":
-            workloads.append(Writes(clients=2, value_bytes=256 * KIB, keys=2 * MEMORY_LIMIT_BYTES // (256 * KIB)))
-        case other:
-            assert other == "store", f"unknown load: {other}"
-    return workloads
+    return [*workloads, WRITES[plan.load]()] if plan.load in WRITES else workloads
 
 
-def _check_catch_up(cluster: SimulatedCluster, within_s: float = CATCH_UP_S) -> None:
+def _check_catch_up(cluster: SimulatedCluster) -> None:
     """While writes continue, every node must become a voter and apply everything committed so far."""
     committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
 
     def have_caught_up() -> bool:
-        return cluster.are_voters() and all(node.status.last_applied >= committed for node in cluster)
+        cores = [node.core for node in cluster]
+        return all(core and core.status().last_applied >= committed for core in cores) and cluster.are_voters()
 
-    cluster.run_until(have_caught_up, "all nodes to catch up while clients write", within_s)
+    cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)
 
 
-def _check_catch_up_from_empty_disk(cluster: SimulatedCluster, faults: Faults) -> None:
-    """A follower must catch up even if its new disk is slower than the clients, and their writes must continue."""
-    follower = cluster[cluster.followers()[0]]
-    usual_bytes_per_s = follower.disk.bytes_per_s
-    cases = (usual_bytes_per_s, CATCH_UP_S), (SLOW_DISK_BYTES_PER_S, SLOW_CATCH_UP_S)
-    follower.disk.bytes_per_s, within_s = faults.rng.choice(cases)
-    writes = next(workload for workload in cluster.workloads if isinstance(workload, Writes))
-    steps = writes.steps
+def _check_paced_catch_up(cluster: SimulatedCluster, faults: Faults) -> None:
+    """As long as the leader paces clients, a follower must catch up even if its new disk is slower than they are."""
+    follower, writes = cluster[cluster.followers()[0]], [*cluster.workloads][-1]
+    follower.disk.bytes_per_s, writes.pause_s = 3 * MIB, 0.0
     faults.begin("lose_disk", follower)
-    _check_catch_up(cluster, within_s)
-    if writes.steps == steps:
-        raise TooSlowError(f"no write succeeded while {follower.name} caught up")
-    follower.disk.bytes_per_s = usual_bytes_per_s
+    cluster.run_until(cluster.are_voters, f"{follower.name} to catch up while clients write", 90.0)

@@ -29,6 +29,7 @@ SITUATIONS = (
     FENCED := "a write rejected for a stale fencing token",
     CONFLICT := "a transaction rejected by a comparison",
     WATCH_RESUMED := "a watch resumed on a new leader",
+    WATCH_BEHIND := "a watch that is more than one response behind",
     WATCH_COMPACTED := "a watch whose next revision was compacted",
 )
 _BY_EVENT: dict[type[events.Event], str] = {

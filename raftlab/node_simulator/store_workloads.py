@@ -4,6 +4,8 @@ import logging
 from itertools import groupby
 from random import Random
 
+import msgspec
+
 from raft_zmq.client import lock as locking
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.lock import Lock
@@ -12,8 +14,9 @@ from raft_zmq.client.store import Store, Values
 from raft_zmq.client.watch import CompactedError, WatchCursor
 from raft_zmq.errors import InvariantError, LockBusyError
 from raft_zmq.state_machine.kv import PAGE_PAIRS_MAX
-from raft_zmq.wire.commands import Change, Transact
+from raft_zmq.wire.commands import Change, ClaimLock, ReleaseLock, Transact
 from raftlab.node_simulator import situations
+from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
 from raftlab.node_simulator.workloads import Workload
 
 LOCK = b"job"
@@ -39,7 +42,8 @@ class LockHolders(Workload):
 
     pause_s = PAUSE_S
 
-    def __init__(self) -> None:
+    def __init__(self, model: Model | None = None) -> None:
+        self._model = model
         self._newest: Lock | None = None
         self._released: set[int] = set()  # tokens
 
@@ -48,9 +52,11 @@ class LockHolders(Workload):
         try:
             run(store.engine, locking.acquire(lock, store, TTL_S, self.timeout_s))
             self._acquired(lock)
+            self._check_validity(lock, client.host.now_s())
             last_writer = client.get(LAST_WRITER)
             for _ in range(rng.choice((0, 0, 1, 3))):
                 run(store.engine, locking.renew(lock, store))
+                self._check_validity(lock, client.host.now_s())
             if rng.random() < 0.3:
                 client.host.sleep(rng.uniform(0, 2 * TTL_S))
             self._write(client, lock, last_writer)
@@ -76,6 +82,16 @@ class LockHolders(Workload):
             raise InvariantError(f"fencing token {lock.token} was issued after {before.token}")
         self.reached[situations.LOCK_EXPIRED] += before is not None and before.token not in self._released
 
+    def _check_validity(self, lock: Lock, now_s: float) -> None:
+        """The cluster may count from the moment it accepts a claim, however late its response arrives."""
+        if self._model is not None and lock.held:
+            accepted_s = self._model.renewed_s[lock.owner]
+            if lock.renewed_s > accepted_s or (now_s + lock.left_s - accepted_s) * (1 + CLOCK_DRIFT_MAX) > TTL_S:
+                raise InvariantError(
+                    f"the leader accepted a claim for {TTL_S:g} s at {accepted_s:.4f}, but its holder counts from "
+                    f"{lock.renewed_s:.4f} to {now_s + lock.left_s:.4f}"
+                )
+
     def _write(self, client: RaftClient, lock: Lock, last_writer: bytes | None) -> None:
         """Bypass the client-side check, like a process that stalls right after passing it."""
         has_passed_on = self._newest is not lock
@@ -87,6 +103,19 @@ class LockHolders(Workload):
             raise InvariantError(f"a write with token {lock.token} was accepted after the lock changed hands")
         elif output is not True:
             raise InvariantError(f"another client wrote under the lock while token {lock.token} held it")
+
+
+class LockCycles(Workload):
+    """One client that acquires and releases a lock of its own, one request per step."""
+
+    clients = 1
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        command = (ReleaseLock(b"cycle", b"owner"), ClaimLock(b"cycle", b"owner", 10_000))[self.steps % 2]
+        client.send_command(msgspec.msgpack.encode(command))
+
+    def check(self, client: RaftClient) -> None:
+        """Only its speed matters."""
 
 
 class Transfers(Workload):

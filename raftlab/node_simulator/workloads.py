@@ -4,6 +4,7 @@ To add a workload, subclass `Workload` and add it to `WORKLOADS`. Every seed the
 """
 
 import itertools
+import re
 from collections import Counter
 from collections.abc import Callable
 from functools import cached_property
@@ -11,9 +12,12 @@ from random import Random
 
 import msgspec
 
+from raft_zmq.client.calls import Call, State
 from raft_zmq.client.client import RaftClient
+from raft_zmq.client.steps import Steps
+from raft_zmq.client.store import Store
 from raft_zmq.errors import InvariantError, NotDoneError, OperationError, OutcomeUnknownError, RejectedError
-from raft_zmq.wire.commands import Get
+from raft_zmq.wire.commands import Append, Get
 from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab.checker.linearizability import Outcome, check_history
 from raftlab.history import Operation, begin
@@ -34,6 +38,7 @@ class Workload:
     pause_s = 0.1  # average time between two steps of a client
     timeout_s = 5.0
     steps = 0  # successful steps, across all clients
+    stepped_s = 0.0  # when the last of them ended
 
     @cached_property
     def reached(self) -> Counter[str]:
@@ -77,6 +82,8 @@ class RandomOperations(Workload):
 
         try:
             output = to_history(client.query(request) if isinstance(request, Get) else client.write(request))
+        except OperationError as error:
+            raise InvariantError(f"a valid operation failed: {error}") from error
         except CLIENT_ERRORS as error:
             if result_of(invocation, error) == "fail":
                 end(result="fail")
@@ -91,7 +98,7 @@ class Writes(Workload):
     def __init__(self, clients: int = 4, value_bytes: int = 16 << 10, keys: int = 64, pause_s: float = 0.0) -> None:
         self.clients = clients
         self.pause_s = pause_s
-        self._value_bytes = value_bytes
+        self.value_bytes = value_bytes
         self._keys_per_client = max(1, keys // clients)
         self._numbers: dict[str, int] = {}  # number of the last write, by client
         self._acknowledged: dict[bytes, int] = {}  # number of the last acknowledged write, by key
@@ -115,11 +122,54 @@ class Writes(Workload):
                 raise InvariantError(f"an acknowledged write is lost: number {number} of {key.decode()}")
 
     def _value(self, number: int) -> bytes:
-        return (b"%d," % number).ljust(self._value_bytes, b".")
+        return (b"%d," % number).ljust(self.value_bytes, b".")
+
+
+class ConcurrentWrites(Workload):
+    """A client with several writes in flight in one session, as with asyncio. Each appends its number to one key."""
+
+    clients = 1
+    pause_s = 0.3
+    KEY = b"concurrent"
+
+    def __init__(self) -> None:
+        self._store: Store | None = None
+        self._numbers = itertools.count(1)
+        self._ends: dict[bytes, object] = {}  # the value's length after each acknowledged write
+        self._unknown: set[bytes] = set()
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        store = self._store = self._store or Store(client.engine)
+        writes = [self._append(store, b"%d," % next(self._numbers)) for _ in range(rng.randint(2, 4))]
+        waiting = {write: next(write) for write in writes}
+        while waiting:
+            store.engine.turn()
+            for write, call in list(waiting.items()):
+                if isinstance(call, Call) and call.state is State.ENDED:
+                    del waiting[write]
+                    waiting.update((write, step) for step in itertools.islice(write, 1))
+
+    def check(self, client: RaftClient) -> None:
+        parts = re.findall(rb"\d+,", client.get(self.KEY) or b"")
+        ends = dict(zip(parts, itertools.accumulate(map(len, parts)), strict=True))
+        if len(ends) < len(parts) or {part: ends[part] for part in ends.keys() - self._unknown} != self._ends:
+            raise InvariantError("a concurrent write was lost, repeated, applied after an error, or misreported")
+
+    def _append(self, store: Store, part: bytes) -> Steps[None]:
+        self._unknown.add(part)
+        try:
+            self._ends[part] = yield from store.write(Append(self.KEY, part), self.timeout_s)
+        except OutcomeUnknownError:
+            return
+        except OperationError as error:
+            raise InvariantError(f"a concurrent write failed: {error}") from error
+        except (NotDoneError, RejectedError):
+            pass
+        self._unknown.remove(part)
 
 
 def _now_ns(client: RaftClient) -> int:
     return round(client.host.now_s() * 1e9)
 
 
-WORKLOADS: tuple[Callable[[], Workload], ...] = (RandomOperations,)
+WORKLOADS: tuple[Callable[[], Workload], ...] = (RandomOperations, ConcurrentWrites)

@@ -16,6 +16,7 @@ from raftlab.node_simulator.network import Machine, Message, Network, Stream
 from raftlab.node_simulator.processes import Process, Wakeup
 
 POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a busy loop
+PREEMPTED_S = 0.003  # longer than a node reads from one socket (raft_zmq/transport/reader.py)
 RECONNECT_S = (0.02, 0.1)  # delay between connection attempts
 
 _EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
@@ -196,6 +197,13 @@ class Router(Socket):
         self._port = 0
         self._streams: dict[bytes, Stream] = {}
         self._numbers = itertools.count(1)
+
+    def get(self, option: int) -> Any:
+        """Computing takes no simulated time, so only a preempted process runs out of time while it reads."""
+        context = self.context
+        if option == _EVENTS and self.inbox and context.network.rng.random() < context.machine.preempted_share:
+            context.process.sleep(PREEMPTED_S)
+        return super().get(option)
 
     def bind(self, endpoint: str) -> None:
         self._port = int(endpoint.rpartition(":")[2])

@@ -1,0 +1,199 @@
+"""Check each promise of a real node at the moment it is made, long before a client could notice a broken one.
+
+The invariants of the core's simulator run after every round, on the bytes that the disks have synced (durable.py).
+Leases and reads are checked against what the other nodes have received, and states against a model (model.py). Tests
+that recover or restore a cluster break these rules on purpose, so only seeds use this.
+"""
+
+import math
+from collections.abc import Callable
+from functools import partial
+from typing import cast
+
+from raft_zmq import events
+from raft_zmq.core import inputs
+from raft_zmq.core.config import Config
+from raft_zmq.core.interface import Role, Uniform
+from raft_zmq.core.messages import AppendEntries, InstallSnapshot, VoteReply, VoteRequest
+from raft_zmq.core.raft import Raft
+from raft_zmq.core.ready import Ready
+from raft_zmq.core.stored import Stored
+from raft_zmq.errors import InvariantError
+from raft_zmq.storage.snapshot_file import SnapshotMeta
+from raftlab.node_simulator.cluster import SimulatedCluster
+from raftlab.node_simulator.durable import Durable
+from raftlab.node_simulator.model import Model
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulator.checker import CheckedServer, InvariantChecker
+from raftlab.simulator.disk import Disk
+from raftlab.simulator.invariants import won_by_a_majority
+
+
+class Checker:
+    """Checks a cluster whose nodes have not started yet. `before_receive` sees each message that a core receives."""
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self.cluster = cluster
+        self.rules = InvariantChecker()
+        self.model = Model()
+        self.before_receive: list[Callable[[SimulatedNode, inputs.Received], None]] = []
+        self.disks: dict[tuple[str, str], Durable] = {}  # by node and incarnation
+        self.heard_s: dict[tuple[str, int], float] = {}  # when a node last heard the leader of a term
+        self.proposed_s: dict[tuple[int, int], float] = {}  # by index and term
+        for node in cluster:
+            node.new_core = partial(CheckedRaft, self, node)
+            node.observers.append(self._observe)
+
+    def disk_of(self, node: SimulatedNode, incarnation: str) -> Durable:
+        if (node.name, incarnation) not in self.disks:
+            durable = Durable(node, incarnation, partial(self._check_snapshot, node.name))
+            self.disks[node.name, incarnation] = node.disk.auditor = durable
+            durable.read_on()
+        return self.disks[node.name, incarnation]
+
+    def compare_states(self) -> None:
+        for node in self.cluster:
+            self.model.compare(node.name, node.replica, with_values=True)
+
+    def _check_snapshot(self, name: str, meta: SnapshotMeta) -> None:
+        term, membership = (
+            self.rules.seen.committed[meta.index - 1].entry_term,
+            self.model.states[meta.index].membership,
+        )
+        if meta != (expected := SnapshotMeta(meta.index, term or meta.term, membership)):
+            raise InvariantError(f"{name} has a snapshot with {meta}, but the log says {expected}")
+
+    def _observe(self, node: SimulatedNode, event: events.Event) -> None:
+        if isinstance(event, events.NodeStarted | events.SnapshotInstalled):
+            self.model.compare(node.name, node.replica, with_values=True)
+        if isinstance(event, events.SnapshotTaken | events.SnapshotInstalled):
+            if cast(CheckedRaft, node.core).disk.snapshot.index < event.index:
+                raise InvariantError(f"{node.name} relies on snapshot {event.index} before its directory was synced")
+        elif isinstance(event, events.BecameLeader):
+            for other in self.cluster:
+                if isinstance(core := other.core, CheckedRaft) and core.state.current_term < event.term:
+                    core.check_lease_has_ended(node.name)
+
+
+class CheckedRaft(Raft):
+    """The core of one process. It is also the `CheckedServer` that the invariants read."""
+
+    def __init__(
+        self, checker: Checker, node: SimulatedNode, config: Config, stored: Stored, uniform: Uniform, now_s: float
+    ) -> None:
+        super().__init__(config, stored, uniform, now_s)
+        self.node_id, self.core, self.disk = node.name, self, checker.disk_of(node, config.incarnation)
+        self._checker, self._rules, self._node = checker, checker.rules, node
+        self._server = cast(CheckedServer, self)
+        self._round: Ready | None = None  # the current Ready, if it changes anything
+        self._checked: tuple[object, ...] = ()  # role, term and commit index in the last checked round
+        self._lease_until_s = self._heard_s = -math.inf  # on this node's clock
+        self._reads_s: dict[int, float] = {}  # when each read without a lease arrived, by ticket
+        found, synced = (
+            (stored.hard_state, (self.log.last_index, self.log.last_term)),
+            (self.disk.hard_state, self.disk.last),
+        )
+        if found != synced:
+            raise InvariantError(f"{node.name} started with {found}, but has synced {synced}")
+        self._rules.started(self._server, stored)
+
+    def step(self, now_s: float, item: inputs.CoreInput) -> None:
+        state, last_index = self.state, self.state.log.last_index
+        if isinstance(item, inputs.Received):
+            self._step_message(now_s, item)
+        else:
+            super().step(now_s, item)
+        if type(item) is inputs.Propose:
+            for index in range(last_index + 1, state.log.last_index + 1):
+                self._checker.proposed_s[index, state.current_term] = self._checker.cluster.now_s
+        elif type(item) is inputs.Read:
+            self._rules.read_asked(self.node_id, item.ticket)
+            if now_s >= state.lease_until_s:
+                self._reads_s[item.ticket] = self._checker.cluster.now_s
+        if state.lease_until_s > self._lease_until_s:
+            self._lease_until_s = state.lease_until_s
+            # Until the lease ends, a majority must ignore candidates (thesis 6.4.1).
+            since_s = self._true_s(state.lease_until_s)
+            self._check_heard(since_s, state.config.election_timeout_s_min, "has a lease that is too long")
+
+    def ready(self) -> Ready:
+        ready, state = super().ready(), self.state
+        view = state.role, state.current_term, state.commit_index
+        has_writes = ready.hard_state or ready.entries or ready.reset_log_to
+        if has_writes or ready.committed or ready.events or ready.reads or view != self._checked:
+            self._round, self._checked = ready, view
+            self._rules.round(self._server, ready)
+            self._rules.written(self._server, ready)
+        for read in ready.reads:
+            self._check_heard(self._reads_s.pop(read.ticket, -math.inf), 0.0, "served a read without confirmation")
+        model = self._checker.model
+        for entry in ready.committed:
+            if entry.index == model.revision + 1:
+                model.apply(entry, self._checker.proposed_s.get((entry.index, entry.term), 0.0))
+        return ready
+
+    def advance(self, sync_s: float = 0.0) -> None:
+        ready, self._round = self._round, None
+        if ready is not None:
+            self._rules.synced(self._server, ready)
+            if ready.committed and self.state.role is Role.LEADER:
+                self._checker.model.compare(self.node_id, self._node.replica, with_values=False)
+        super().advance(sync_s)
+
+    def check_lease_has_ended(self, successor: str) -> None:
+        if self._true_s(self.state.lease_until_s) > self._checker.cluster.now_s:
+            raise InvariantError(f"{successor} became leader while {self.node_id} has a lease")
+
+    def _step_message(self, now_s: float, item: inputs.Received) -> None:
+        checker, message = self._checker, item.message
+        for observe in checker.before_receive:
+            observe(self._node, item)
+        self._rules.sent(item.sender, self.node_id, message, cast(Disk, checker.disks[item.sender, item.incarnation]))
+        if isinstance(message, VoteRequest | VoteReply):
+            self._step_vote(now_s, item)
+            return
+        if isinstance(message, AppendEntries | InstallSnapshot) and message.term >= self.state.current_term:
+            checker.heard_s[self.node_id, message.term], self._heard_s = checker.cluster.now_s, now_s
+        super().step(now_s, item)
+
+    def _step_vote(self, now_s: float, item: inputs.Received) -> None:
+        """Compare each reply to a candidate with Figure 2 and rule 11."""
+        before, replies, request = self.status(), self.state.outbox.messages_after_sync, item.message
+        count = len(replies)
+        super().step(now_s, item)
+        self._rules.stepped(self._server, item, before)
+        if not isinstance(request, VoteRequest) or len(replies) == count:
+            return
+        offered, own = (request.last_log_term, request.last_log_index), (self.log.last_term, self.log.last_index)
+        is_newer = request.term > before.term
+        is_free = request.term == before.term and not request.pre_vote and before.voted_for in ("", item.sender)
+        granted = cast(VoteReply, replies[-1][1]).granted
+        if granted != ((is_newer or is_free) and offered >= own):
+            raise InvariantError(
+                f"{self.node_id} {'granted' if granted else 'rejected'} {item.sender}'s {request} in term "
+                f"{before.term}, with the vote {before.voted_for!r} and the last (term, index) {own}"
+            )
+        has_leader = before.role is Role.LEADER or now_s < self._heard_s + self.state.config.election_timeout_s_min
+        if granted and is_newer and has_leader and not request.transfer:
+            raise InvariantError(f"{self.node_id} granted {item.sender}'s {request}, although it has a leader")
+
+    def _check_heard(self, moment_s: float, before_s: float, problem: str) -> None:
+        """A majority must have heard this leader at most `before_s`, on their clocks, before that moment."""
+        state, cluster = self.state, self._checker.cluster
+        if state.role is not Role.LEADER:
+            return
+        heard = [
+            node.name
+            for node in cluster
+            if node is self._node
+            or self._checker.heard_s.get((node.name, state.current_term), -math.inf) + before_s / node.clock_rate
+            >= moment_s
+        ]
+        recent = [membership for _, membership in state.memberships[-3:]]  # a change may have overtaken the replies
+        if all(any(won_by_a_majority(self.node_id, 0, membership, heard)) for membership in recent):
+            raise InvariantError(f"{self.node_id} {problem}: only {', '.join(heard)} heard from it recently enough")
+
+    def _true_s(self, own_s: float) -> float:
+        """Convert a time on this node's clock."""
+        assert self._node.host is not None
+        return self._checker.cluster.now_s + (own_s - self._node.host.now_s()) / self._node.clock_rate

@@ -1,0 +1,89 @@
+"""What a node's disk would still hold after a power failure, read from the bytes that it has synced."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+from raft_zmq.core.messages import Entry, HardState
+from raft_zmq.errors import InvariantError
+from raft_zmq.storage import record as records
+from raft_zmq.storage.replay import segment_path
+from raft_zmq.storage.snapshot_file import SnapshotMeta, meta_in
+from raft_zmq.storage.snapshots import SNAPSHOT_NAME
+from raftlab.node_simulator.disk import File
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulator.disk import Log
+
+META_BYTES_MAX = 4096
+
+
+class Durable:
+    """Follows one data directory from its creation, and checks the order of its writes (docs/storage.md).
+
+    `log` has the entries without their data, and is never compacted. `on_snapshot` is called for each new snapshot.
+    """
+
+    def __init__(self, node: SimulatedNode, incarnation: str, on_snapshot: Callable[[SnapshotMeta], None]) -> None:
+        self.incarnation = incarnation
+        self.hard_state = HardState()
+        self.log = Log()
+        self._name, self._disk, self._directory = node.name, node.disk, Path(node.settings["data_dir"])
+        self._on_snapshot = on_snapshot
+        self._segment, self._path, self._offset = 1, segment_path(self._directory, 1), 0
+        self._starts: dict[Path, int] = {}  # the last entry before each segment
+
+    @property
+    def snapshot(self) -> SnapshotMeta:
+        """The newest snapshot with a synced name."""
+        return _newest_snapshot(self._disk.journal[0])
+
+    def read_on(self) -> None:
+        """Read the records that were synced since the last call."""
+        files = self._disk.journal[0]
+        while self._path in files:
+            with memoryview(files[self._path].durable) as data:
+                while frame := records.read_frame(data, self._offset, self._segment):
+                    with frame.body:
+                        self._add(records.decode(frame.body))
+                    self._offset = frame.end
+            if (path := segment_path(self._directory, self._segment + 1)) not in files:
+                return
+            self._segment, self._path, self._offset = self._segment + 1, path, 0
+
+    def before_unlink(self, path: Path) -> None:
+        """The log must continue the snapshot, whichever file is deleted (rule 28 in docs/raft.md)."""
+        if path.suffix in (".log", ".snap"):
+            left = {other: file for other, file in self._disk.files.items() if other != path}
+            first = min((start for other, start in self._starts.items() if other in left), default=0)
+            if first > (covered := _newest_snapshot(left).index):
+                raise InvariantError(f"{self._name} deletes {path.name}, and so entries {covered + 1} to {first}")
+
+    def renamed(self, path: Path) -> None:
+        file = self._disk.files[path]
+        if file.dirty:
+            raise InvariantError(f"{self._name} renamed a file to {path.name} before it was synced")
+        if path.suffix == ".snap":
+            self._on_snapshot(meta_in(file.read(META_BYTES_MAX, 0)))
+
+    def _add(self, record: records.Record) -> None:
+        log = self.log
+        if self._offset == 0:
+            self._starts[self._path] = log.last_index
+            found, state = (record.hard_state, record.start), (self.hard_state, self.last)
+            if found != state:
+                raise InvariantError(f"{self._name} began {self._path.name} with {found}, but its state is {state}")
+            return
+        self.hard_state = record.hard_state or self.hard_state
+        if record.start is not None:
+            log.reset(*record.start)
+        if record.entries:
+            log.put([Entry(entry.index, entry.term, entry.kind, b"") for entry in record.entries])
+
+    @property
+    def last(self) -> tuple[int, int | None]:
+        """Index and term of the last entry."""
+        return self.log.last_index, self.log.term_at(self.log.last_index)
+
+
+def _newest_snapshot(files: dict[Path, File]) -> SnapshotMeta:
+    metas = [meta_in(file.read(META_BYTES_MAX, 0)) for path, file in files.items() if SNAPSHOT_NAME.match(path.name)]
+    return max(metas, key=lambda meta: meta.index, default=SnapshotMeta())

@@ -1,0 +1,289 @@
+"""Liveness mode: a random majority is healthy, while the other nodes keep their faults.
+
+1. The majority holds no election, has no long write gap, and keeps half the throughput it has with those nodes dead.
+2. A node that is only slow must catch up once the clients write less than it can take, and receive nothing twice.
+
+A leader that is in the minority may take the cluster down with it until it is replaced, so rule 1 applies from then on.
+The majority must replace a silent leader by itself. Raft lets a slow leader stay, so the simulator pauses that one.
+"""
+
+import contextlib
+import itertools
+import math
+from collections.abc import Callable
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq import events
+from raft_zmq.core.inputs import Received
+from raft_zmq.core.messages import AppendEntries, InstallSnapshot
+from raftlab.node_simulator.checker import Checker
+from raftlab.node_simulator.cluster import WAIT_S
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.store_workloads import LockCycles
+from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
+from raftlab.simulator.simulation import Steps, TooSlowError
+
+KIB, MIB = 1 << 10, 1 << 20
+GAP_S_MAX = 1.0
+BASELINE_S = 2.0
+WINDOW_S = 3.0  # throughput is the average over this time
+WINDOWS = 2
+CATCH_UP_S = 2 * WAIT_S  # at full speed; a node backs off up to 10 s when a snapshot runs out of space
+SLOW_BYTES_PER_S = (256 * KIB, MIB, 3 * MIB)
+AMPLIFICATION = 6  # a node writes each byte to its log, with zeros ahead of it, and to snapshots (SNAPSHOT_RATIO)
+KEYS = 16
+SLOW = ("slow_link", "throttled_disk")
+SILENT = ("hung_disk", "one_way_link")
+FLAPPING = ("repeated_pauses", "repeated_crashes", "repeated_resets")
+LASTING_KINDS = (*SLOW, *SILENT, *FLAPPING)
+# A fault begins at once, or at this disk call of a snapshot transfer.
+MOMENTS = {"at once": ("", ""), "in a transfer": ("create", "received"), "in an installation": ("rename", "snapshot")}
+
+
+class _Transfer(msgspec.Struct):
+    """What a node has received of a snapshot."""
+
+    index: int = 0
+    chunks: int = 0
+    end_bytes: int = 0
+    is_complete: bool = True
+
+
+class Minority:
+    """Runs liveness mode on a healthy cluster of at least three nodes. Raises TooSlowError."""
+
+    def __init__(self, checker: Checker) -> None:
+        self._cluster = cluster = checker.cluster
+        self._rng = rng = cluster.random("minority")
+        self._nodes = rng.sample(list(cluster), len(cluster.nodes) // 2)
+        self._majority = [node.name for node in cluster if node not in self._nodes]
+        self._kinds = {node: rng.sample(LASTING_KINDS + SLOW, rng.choice((1, 1, 2))) for node in self._nodes}
+        self._slow = [node for node, kinds in self._kinds.items() if {*kinds} <= {*SLOW}]
+        self._bulk = Writes(clients=4, value_bytes=rng.choice((64, 256)) * KIB, keys=KEYS, pause_s=0.02)
+        self._loads: dict[str, Workload] = {
+            "bulk writes": self._bulk,
+            "small writes": Writes(clients=1, value_bytes=100, keys=1, pause_s=0.1),
+            "locks": LockCycles(),
+        }
+        self._notes: list[str] = []  # the faults so far
+        self._term = 0  # while rule 1 applies
+        self._is_over = False
+        self._transfers = {node: _Transfer() for node in self._slow}
+        checker.before_receive.append(self._check_message)
+        for node in cluster:
+            node.observers.append(self._check_event)
+
+    def run(self) -> None:
+        for workload in self._loads.values():
+            self._cluster.start_workload(workload)
+        try:
+            baseline = self._measure_baseline()
+            self._begin_faults()
+            self._wait_for_own_leader()
+            for _ in range(WINDOWS):
+                self._check_throughput(baseline)
+            self._check_slow_nodes_catch_up()
+        except TooSlowError as error:
+            problem = str(error).splitlines()[0]
+            faults = "; ".join(self._notes) or "none yet"
+            raise TooSlowError(f"{problem}\nLasting faults: {faults}\n{self._cluster.describe()}") from error
+        self._end_faults()
+
+    # -- rule 1 --------------------------------------------------------------------------------------------------------
+
+    def _measure_baseline(self) -> dict[str, float]:
+        cluster = self._cluster
+        for node in self._nodes:
+            node.kill()
+        self._wait_for_own_leader()
+        rates = self._measure(BASELINE_S)
+        self._term = 0
+        cluster.start(*(node.name for node in self._nodes))
+        return rates
+
+    def _wait_for_own_leader(self) -> None:
+        """A node that reached a higher term during the failover will cause another election."""
+        cluster = self._cluster
+
+        def own_term() -> int:
+            terms = {node.name: node.core.status().term for node in cluster if node.core is not None}
+            leader = cluster.current_leader()
+            return terms[leader] if leader in self._majority and terms[leader] == max(terms.values()) else 0
+
+        self._term = cluster.run_until(own_term, "the healthy majority to elect one of its nodes")
+        for node in self._nodes:
+            if "repeated_pauses" not in self._kinds[node]:
+                node.resume()
+        for workload in self._loads.values():
+            cluster.wait_for_steps(workload, 1)
+
+    def _measure(self, seconds: float) -> dict[str, float]:
+        """Steps per second, by workload."""
+        before = {name: workload.steps for name, workload in self._loads.items()}
+        until_s = self._cluster.now_s + seconds
+        self._watch_gaps(lambda: self._cluster.now_s >= until_s, "time to pass", math.inf)
+        return {name: (workload.steps - before[name]) / seconds for name, workload in self._loads.items()}
+
+    def _watch_gaps(self, condition: Callable[[], bool], what: str, within_s: float) -> None:
+        def check() -> bool:
+            for name, workload in self._loads.items():
+                if self._cluster.now_s - workload.stepped_s > GAP_S_MAX + 2 * workload.pause_s:
+                    raise TooSlowError(f"a healthy majority has acknowledged no {name} for over {GAP_S_MAX:g} s")
+            return condition()
+
+        self._cluster.run_until(check, what, within_s)
+
+    def _check_throughput(self, baseline: dict[str, float]) -> None:
+        for name, rate in self._measure(WINDOW_S).items():
+            if rate < baseline[name] / 2:
+                raise TooSlowError(
+                    f"a healthy majority serves {rate:.1f} {name} per second, but {baseline[name]:.1f} when it is alone"
+                )
+
+    def _check_event(self, node: SimulatedNode, event: events.Event) -> None:
+        is_election = isinstance(event, events.BecameCandidate | events.SteppedDown)
+        if is_election and self._term and node.name in self._majority:
+            raise TooSlowError(f"a healthy majority holds an election: {node.name} logged {event}")
+
+    # -- rule 2 --------------------------------------------------------------------------------------------------------
+
+    def _check_slow_nodes_catch_up(self) -> None:
+        """The limit allows for sending the state and every byte written so far, at half the node's speed."""
+        cluster, bulk = self._cluster, self._bulk
+        leader = cluster[cluster.leader()]
+        speeds = [
+            min(cluster.network.bandwidth(leader.name, node.name), node.disk.bytes_per_s / AMPLIFICATION)
+            for node in self._slow
+        ]
+        bytes_per_s = min(speeds, default=MIB)
+        bulk.pause_s = 4 * bulk.clients * bulk.value_bytes / bytes_per_s
+        within_s = CATCH_UP_S + 2 * (KEYS + bulk.steps) * bulk.value_bytes / bytes_per_s
+        committed = leader.status.commit_index
+        for workload in self._loads.values():
+            workload.pause_s = max(workload.pause_s, 0.5)  # saves CPU time
+
+        def have_caught_up() -> bool:
+            return all(node.core and node.core.status().last_applied >= committed for node in self._slow)
+
+        names = ", ".join(node.name for node in self._slow)
+        self._watch_gaps(have_caught_up, f"{names} to catch up at {bytes_per_s / KIB:.0f} KiB/s", within_s)
+
+    def _check_message(self, node: SimulatedNode, received: Received) -> None:
+        """The leader may replace a snapshot until it has a reply to the first chunk."""
+        transfer, message = self._transfers.get(node), received.message
+        if transfer is None or node.core is None or message.term != self._term:
+            return
+        if isinstance(message, AppendEntries) and message.entries:
+            first, last = message.entries[0].index, message.entries[-1]
+            if last.term == self._term and node.core.log.term_at(last.index) == last.term:
+                raise TooSlowError(f"{node.name} is only slow, but received entries {first} to {last.index} twice")
+        elif isinstance(message, InstallSnapshot) and message.data:
+            if message.last_index != transfer.index:
+                if not transfer.is_complete and transfer.chunks > 1:
+                    raise TooSlowError(f"{node.name}'s transfer was restarted after {transfer.end_bytes} bytes")
+                transfer = self._transfers[node] = _Transfer(message.last_index)
+            elif message.offset < transfer.end_bytes:
+                raise TooSlowError(f"{node.name} is only slow, but received the chunk at {message.offset} twice")
+            transfer.chunks += 1
+            transfer.end_bytes, transfer.is_complete = message.offset + len(message.data), message.done
+
+    # -- faults --------------------------------------------------------------------------------------------------------
+
+    def _begin_faults(self) -> None:
+        """The nodes have missed the writes of the baseline. One of them may catch up and become the leader first."""
+        cluster, rng = self._cluster, self._rng
+        first = self._nodes[0]
+        if leads := rng.random() < 0.25:
+            self._make_leader(first)
+        for node in self._nodes:
+            moment = "at once"
+            if not (leads and node is first) and rng.random() < 0.7:
+                node.wipe()
+                node.start()
+                self._notes.append(f"{node.name} was wiped")
+                moment = rng.choice(list(MOMENTS))
+            if node in self._transfers:
+                self._transfers[node] = _Transfer()
+            cluster.scheduler.play(self._begin_at(moment, node))
+        if leads and not {*self._kinds[first]} & {*SILENT}:
+            cluster.run_for(1.0)
+            if cluster.current_leader() == first.name:
+                first.pause()
+
+    def _make_leader(self, node: SimulatedNode) -> None:
+        cluster = self._cluster
+        pause_s, self._bulk.pause_s = self._bulk.pause_s, 1.0
+        until_s = cluster.now_s + CATCH_UP_S
+        with cluster.client() as client:
+            while cluster.current_leader() != node.name:
+                if cluster.now_s > until_s:
+                    raise TooSlowError(f"{node.name} has no fault, but cannot become the leader")
+                cluster.run_for(0.3)
+                with contextlib.suppress(*CLIENT_ERRORS):
+                    client.transfer(node.name)
+        self._bulk.pause_s = pause_s
+        cluster.wake_clients(0.1)
+        self._notes.append(f"{node.name} was the leader")
+
+    def _begin_at(self, moment: str, node: SimulatedNode) -> Steps:
+        """Without a transfer, the faults begin after a window."""
+        kinds = list(dict.fromkeys(self._kinds[node]))
+
+        def begin(call: str = "", path: Path = Path()) -> None:
+            while kinds and call == MOMENTS[moment][0] and path.name.startswith(MOMENTS[moment][1]):
+                self._cluster.scheduler.note(node.name, f"fault {kinds[0]}")
+                self._notes.append(f"{node.name}: {kinds[0]} {moment}")
+                self._cluster.scheduler.play(getattr(self, f"_{kinds.pop(0)}")(node))
+
+        begin()
+        node.disk.before_call.append(begin)
+        yield WINDOW_S
+        node.disk.before_call.remove(begin)
+        moment = "at once"
+        begin()
+
+    def _end_faults(self) -> None:
+        self._term, self._is_over, self._bulk.pause_s = 0, True, 1.0
+        self._cluster.heal()
+        healthy = self._cluster[self._majority[0]].disk
+        for node in self._nodes:
+            self._cluster.set_bandwidth(node.name, None)
+            node.disk.bytes_per_s, node.disk.is_hung = healthy.bytes_per_s, False
+
+    def _slow_link(self, node: SimulatedNode) -> Steps:
+        self._cluster.set_bandwidth(node.name, self._rng.choice(SLOW_BYTES_PER_S))
+        yield 0.0
+
+    def _throttled_disk(self, node: SimulatedNode) -> Steps:
+        node.disk.bytes_per_s = self._rng.choice(SLOW_BYTES_PER_S[1:])
+        yield 0.0
+
+    def _hung_disk(self, node: SimulatedNode) -> Steps:
+        node.disk.is_hung = True
+        yield 0.0
+
+    def _one_way_link(self, node: SimulatedNode) -> Steps:
+        ends = self._rng.sample([[node.name], self._majority], 2)
+        self._cluster.network.blocked.update(itertools.product(ends[0], ends[1]))
+        yield 0.0
+
+    def _repeated_pauses(self, node: SimulatedNode) -> Steps:
+        return self._flap(node.pause, node.resume)
+
+    def _repeated_crashes(self, node: SimulatedNode) -> Steps:
+        return self._flap(self._rng.choice((node.kill, node.cut_power)), node.start)
+
+    def _repeated_resets(self, node: SimulatedNode) -> Steps:
+        while not self._is_over:
+            yield self._rng.uniform(0, 0.5)
+            self._cluster.network.reset_connections(node.name)
+
+    def _flap(self, down: Callable[[], None], up: Callable[[], None]) -> Steps:
+        yield self._rng.uniform(0, 0.5)
+        while not self._is_over:
+            down()
+            yield self._rng.uniform(0.1, 2.5)
+            up()
+            yield self._rng.uniform(0.05, 0.6)

@@ -1,0 +1,66 @@
+"""Clients that only read, and compare each response with the model."""
+
+from random import Random
+
+from raft_zmq.client.client import RaftClient
+from raft_zmq.client.steps import run
+from raft_zmq.client.store import Store, Values
+from raft_zmq.client.watch import CompactedError, WatchCursor
+from raft_zmq.errors import InvariantError
+from raftlab.node_simulator import situations
+from raftlab.node_simulator.model import Model
+from raftlab.node_simulator.workloads import Workload
+
+SMALL = b"random/"  # the keys of RandomOperations
+FAR_BYTES = 1 << 20
+
+
+class Observer(Workload):
+    """Watches a prefix, sometimes from far behind, and reads ranges of keys."""
+
+    clients = 1
+    pause_s = 0.3
+
+    def __init__(self, model: Model, prefix: bytes) -> None:
+        self._model = model
+        self._prefix = prefix
+        self._cursor = WatchCursor(prefix, 0)
+
+    def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        if rng.random() < 0.15:
+            client.host.sleep(rng.uniform(0, 2))
+        self._follow(client)
+        first = self._model.revision
+        if rng.random() < 0.5:
+            self._check_values(client.get_prefix(SMALL), SMALL, first)
+            return
+        after, limit = SMALL + rng.choice((b"", b"n0", b"t0", b"t")), rng.randint(1, 4)
+        pairs = client.scan(SMALL, limit=limit, after=after)
+        states = (self._model.values_at(revision, SMALL) for revision in range(first, self._model.revision + 1))
+        if all(pairs != sorted(pair for pair in state.items() if pair[0] > after)[:limit] for state in states):
+            raise InvariantError(f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong")
+
+    def check(self, client: RaftClient) -> None:
+        """Each response was checked when it arrived."""
+
+    def _follow(self, client: RaftClient) -> None:
+        after, first = self._cursor.revision or 0, self._model.revision
+        try:
+            changes = run(client.engine, self._cursor.next_changes(Store(client.engine), self.timeout_s))
+        except CompactedError as error:
+            self._check_values(error.values, self._prefix, first)
+            self._cursor = WatchCursor(self._prefix, error.values.revision)
+            return
+        until = self._cursor.revision or 0
+        later = [
+            change for change in self._model.changes if change.revision > after and change.key.startswith(self._prefix)
+        ]
+        if until < after or changes != [change for change in later if change.revision <= until]:
+            revisions = sorted({change.revision for change in changes})
+            raise InvariantError(f"a watch from revision {after} to {until} has wrong changes, at {revisions}")
+        backlog_bytes = sum(len(change.value or b"") for change in later if change.revision <= first)
+        self.reached[situations.WATCH_BEHIND] += bool(changes) and backlog_bytes > FAR_BYTES
+
+    def _check_values(self, values: Values, prefix: bytes, first: int) -> None:
+        if values.revision < first or values != self._model.values_at(values.revision, prefix):
+            raise InvariantError(f"a read after revision {first} has stale or wrong values at {values.revision}")
