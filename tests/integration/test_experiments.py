@@ -1,4 +1,4 @@
-"""Experiments on real processes. `raftlab experiment run all --on local` runs the others."""
+"""Experiments on real processes."""
 
 import signal
 import subprocess
@@ -16,21 +16,8 @@ from tests.sampling import sample
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
-# A third of them, with each kind of action at least once.
-CHOSEN = (
-    "leader-killed",
-    "leader-isolated",
-    "leader-paused",
-    "bridge-partition",
-    "first-leader",
-    "full-disk",
-    "leader-cannot-hear",
-    "leader-lost-disk",
-    "lost-messages",
-    "majority-down",
-    "member-added-during-partition",
-    "slow-disk",
-)
+# `make test` runs the first one. Only the simulator can make a clock jump.
+NAMES = ["leader-killed", *(name for name in read.names() if name not in ("leader-killed", "clock-jump"))]
 
 VOTES_TWICE = Path(__file__).parents[2] / "examples" / "votes_twice.py"
 
@@ -42,7 +29,7 @@ expect: {}
 """
 
 
-@pytest.mark.parametrize("name", sample(CHOSEN))
+@pytest.mark.parametrize("name", sample(NAMES))
 def test_experiment_passes_on_real_processes(tmp_path, name):
     folder = assert_passes(name, Local, tmp_path)
     assert {"faults.jsonl", "history.jsonl", "verdict.json", "n1.log"} <= {path.name for path in folder.iterdir()}
