@@ -221,6 +221,24 @@ class SnapshotInstalled(Checkpoint, frozen=True, kw_only=True):
     total_bytes: int = 0  # file size
 
 
+class FollowerLagging(NodeEvent, frozen=True, kw_only=True):
+    """A follower lacks entries that were committed more than 5 s ago. Logged once, until it has caught up."""
+
+    level = "warning"
+    words = "found that {peer} lags by {backlog_entries} entries; bottleneck: {bottleneck}"
+    peer: str  # ID of the follower
+    backlog_entries: int  # committed entries that it lacks
+    backlog_bytes: int  # estimated size of the log and snapshot that it needs
+    bottleneck: str  # no_reply, disk_full, memory_full, install, disk or link
+
+
+class FollowerCaughtUp(NodeEvent, frozen=True, kw_only=True):
+    """A follower no longer lags."""
+
+    words = "found that {peer} has caught up"
+    peer: str  # ID of the follower
+
+
 class PeerEvent(NodeEvent, frozen=True, kw_only=True):
     """Base of the events about the connection to another member."""
 

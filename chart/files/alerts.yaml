@@ -49,6 +49,14 @@ groups:
         annotations:
           runbook: docs/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} is running, but is not catching up with the leader."
+      # The series disappears while a follower briefly catches up, or has another bottleneck.
+      - alert: RaftFollowerLagging
+        expr: max_over_time(raft_peer_backlog_bytes{job="raft"}[1m])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          runbook: docs/operations.md#react-to-an-alert
+          summary: "{{ $labels.peer }} lags by {{ $value | humanize1024 }}B. Bottleneck: {{ $labels.bottleneck }}."
       - alert: RaftSlowDisk
         expr: >-
           rate(raft_sync_seconds_sum{job="raft"}[5m]) / rate(raft_sync_seconds_count{job="raft"}[5m]) > 0.1

@@ -14,7 +14,8 @@ The caller (a node or the simulator) repeats these steps:
 8. Write `ready.snapshot_chunks` to a temporary file. After the chunk with `done`, check, sync and rename the file,
    restore the state machine from it, and step `SnapshotInstalled` or `SnapshotFailed`. Rounds may continue meanwhile.
 
-A leader's caller also limits its proposals by `ready.credit_bytes` and `ready.full_memory` (backpressure.py).
+A leader's caller also limits its proposals by `ready.full_memory` (backpressure.py). If it keeps compacted entries on
+disk for followers that lag (`LogKept`), it answers `ready.log_reads` with `EntriesRead`.
 
 The same inputs to Raft(config, uniform=rng.uniform, …) always give the same outputs.
 """

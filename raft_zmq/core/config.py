@@ -4,8 +4,8 @@ import msgspec
 
 from raft_zmq.core.membership import Member
 
-# The log retained for a follower that is catching up is limited to this multiple of `snapshot_log_bytes`, or of a
-# larger size if the follower throttles the clients (`sending.first_index_for_snapshot_receivers`).
+# A follower gets a new snapshot instead of the log once it has fallen behind by this multiple of a snapshot's size, or
+# of `snapshot_log_bytes` if that is larger.
 KEPT_LOGS = 3
 
 
@@ -23,11 +23,12 @@ class Config(msgspec.Struct, frozen=True, kw_only=True):
     check_quorum: bool = True
     lease_reads: bool = False  # serve reads locally while the lease is valid (thesis 6.4.1)
     clock_drift_max: float = 0.05  # fraction of the election timeout by which the lease is shortened
-    append_bytes_max: int = 1 << 20  # size of the entries in one AppendEntries
+    append_bytes_max: int = 256 << 10  # size of the entries in one AppendEntries; heartbeats wait behind it
     inflight_messages_max: int = 64  # maximum number of unacknowledged AppendEntries per follower
     inflight_bytes_max: int = 16 << 20
+    sent_chunk_bytes: int = 0  # size of the caller's snapshot chunks, to pipeline them; 0: send one at a time
     uncommitted_bytes_max: int = 64 << 20  # the leader rejects further proposals as busy
     snapshot_log_bytes: int = 64 << 20  # minimum size of the log between two snapshots
-    paced_log_bytes: int = 90 << 20  # log that is always allowed for a follower that throttles the clients
+    paced_log_bytes: int = 0  # no effect; callers written for 0.3.0 may pass it
     trailing_entries: int = 5_000  # maximum number of entries kept before a snapshot, for slow followers …
     trailing_bytes: int = 8 << 20  # … and their maximum size

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 import msgspec
 
-from raft_zmq.core import backpressure, quorum, rules, sending, transfer
+from raft_zmq.core import lag, quorum, rules, sending, transfer
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.inputs import ChangeMembership
 from raft_zmq.core.interface import Role
@@ -121,13 +121,13 @@ def caught_up(state: State, node_id: str) -> bool:
 
     Under load, a learner is always one message behind the commit index. It is therefore compared with the commit index
     of one or two heartbeats ago (thesis 4.2.1). One with a slow disk or link never gets that close while clients write,
-    so it only needs a small backlog.
+    so it only needs to keep up.
     """
     progress = state.progress.get(node_id)
     return (
         progress is not None
         and progress.state is ProgressState.REPLICATE
-        and (progress.match_index >= state.caught_up_index or backpressure.has_reached_goal(state, progress))
+        and (progress.match_index >= state.caught_up_index or lag.keeps_up(state, progress))
         and progress.incarnation != ""
     )
 
@@ -198,25 +198,6 @@ def tick(state: State) -> None:
     continue_requested_change(state)
     _stop_tracking_removed(state)
     _apply_automatic_changes(state)
-    _pace_lagging_learners(state)
-    _end_catch_ups(state)  # only after a promotion, because the clients may then outrun the learner again
-    backpressure.tick(state)
-
-
-def _end_catch_ups(state: State) -> None:
-    for node_id, progress in state.progress.items():
-        if progress.catching_up and caught_up(state, node_id):
-            progress.catching_up = False
-
-
-def _pace_lagging_learners(state: State) -> None:
-    """A learner that receives entries only as fast as clients write them would never be promoted."""
-    for member in state.membership.learners:
-        progress = state.progress.get(member.node_id)
-        if progress is None or progress.state is not ProgressState.REPLICATE or progress.catching_up:
-            continue
-        if member.auto_promote and not caught_up(state, member.node_id):
-            backpressure.begin_catch_up(state, progress)
 
 
 def _apply_automatic_changes(state: State) -> None:

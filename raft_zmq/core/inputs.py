@@ -6,7 +6,7 @@ The caller chooses the `ticket` of a request, and finds the result in `Ready` un
 import msgspec
 
 from raft_zmq.core.membership import Member
-from raft_zmq.core.messages import BootstrapId, MemoryLevel, PeerMessage, ProtocolVersion
+from raft_zmq.core.messages import BootstrapId, Entry, MemoryLevel, PeerMessage, ProtocolVersion
 
 
 class Input(msgspec.Struct, frozen=True):
@@ -84,6 +84,22 @@ class SnapshotWritten(Input, frozen=True):
     snapshot_bytes: int = 0  # size of the snapshot
 
 
+class LogKept(Input, frozen=True):
+    """The caller keeps the log from this entry on, even after a compaction, and serves `Ready.log_reads` from it.
+
+    `Follower.needs_from` says what is worth keeping. 0: the caller keeps no compacted entries.
+    """
+
+    first_index: int
+
+
+class EntriesRead(Input, frozen=True):
+    """The next entries of a LogRead, as many as fit in one message."""
+
+    node_id: str
+    entries: tuple[Entry, ...]
+
+
 class SnapshotStored(Input, frozen=True):
     """The received snapshot is checked and synced, so SnapshotInstalled will follow. Applied entries can be freed."""
 
@@ -139,6 +155,8 @@ CoreInput = (
     | ChangeMembership
     | TransferLeadership
     | SnapshotWritten
+    | LogKept
+    | EntriesRead
     | SnapshotStored
     | SnapshotInstalled
     | SnapshotFailed

@@ -5,7 +5,7 @@
 
 import enum
 from collections.abc import Callable, Sequence
-from typing import Protocol
+from typing import Final, Protocol
 
 import msgspec
 
@@ -15,6 +15,16 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry
 from raft_zmq.core.ready import Ready
 from raft_zmq.core.stored import Stored
+
+LAG_S: Final = 5.0  # a node lags if it lacks an entry that was committed this long ago
+BOTTLENECKS: Final = {
+    "no_reply": "it does not reply",
+    "disk_full": "its disk is full",
+    "memory_full": "its memory is full",
+    "install": "it is installing a snapshot",
+    "disk": "its disk is slow",
+    "link": "its network link or its CPU is slow",
+}
 
 
 class Role(enum.Enum):
@@ -37,6 +47,8 @@ class Follower(msgspec.Struct, frozen=True, gc=False):
     can_lead: bool = False  # it is active, and a voter with its current incarnation
     disk_full: bool = False
     sync_s: float = 0.0  # duration of its syncs
+    needs_from: int = 0  # while it catches up, the first entry that the leader should keep for it
+    bottleneck: str = ""  # if it lags, the reason: a key of BOTTLENECKS
 
 
 class Status(msgspec.Struct, frozen=True, kw_only=True):

@@ -22,7 +22,6 @@ def propose(state: State, ticket: int, commands: list[bytes]) -> None:
         state.reject(ticket, "disk_full", detail)
     else:
         first_index = rules.append(state, EntryKind.COMMAND, commands)
-        backpressure.spend(state, commands)
         state.outbox.accepted.append(Accepted(ticket, first_index, state.current_term))
 
 
@@ -79,9 +78,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
         return
     progress.disk_full, progress.sync_s = reply.disk_full, reply.sync_ms / 1000
     progress.memory, progress.window_bytes = reply.memory, reply.window_bytes
-    if progress.installing and not reply.installing and not progress.snapshot_offset:
-        progress.takes_chunks = False  # it has rejected a snapshot of one chunk, so a newer one may replace that
-    backpressure.record_installing(state, progress, reply.installing)
+    progress.installing = reply.installing
     if not reply.ok:
         _step_back(state, sender, progress, reply)
         return
@@ -99,20 +96,15 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
 
 
 def _record_match(state: State, progress: Progress, match_index: int) -> bool:
-    """Update matchIndex, and the credit of a follower that is catching up. Returns whether matchIndex increased."""
-    in_flight_bytes = progress.in_flight_bytes
-    moved = progress.matched(match_index)
-    if progress.installing:
-        progress.takes_chunks = True
-    elif moved and progress.catching_up:
-        acknowledged_bytes = in_flight_bytes - progress.in_flight_bytes
-        backpressure.advanced(state, progress, backpressure.ENTRIES_SHARE * acknowledged_bytes)
+    """Update matchIndex, and record whether the follower is behind. Returns whether matchIndex increased."""
+    if moved := progress.matched(match_index):
+        progress.catching_up = match_index < state.caught_up_index
     return moved
 
 
 def _can_continue_with_entries(state: State, progress: Progress) -> bool:
     """Whether the leader's log still has the entries after the follower's last one."""
-    return state.log.term_at(progress.match_index) is not None
+    return state.log.kept_term_at(progress.match_index) is not None
 
 
 def follower_advanced(state: State, sender: str) -> None:
@@ -142,31 +134,20 @@ def handle_snapshot_reply(state: State, sender: str, incarnation: str, reply: Sn
     progress = _record_reply(state, sender, incarnation, reply.read_token)
     if progress is None:
         return
-    backpressure.record_installing(state, progress, False)
+    progress.installing = False
     if reply.installed:
         moved = _record_match(state, progress, reply.last_index)
-        if progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):
+        if progress.state is ProgressState.SNAPSHOT and reply.last_index >= progress.snapshot_index:
             state.report(SnapshotSent(term=state.current_term, to=sender, index=reply.last_index))
             progress.become_replicate()
         if moved:
             follower_advanced(state, sender)
         return
-    if progress.state is not ProgressState.SNAPSHOT:
+    is_current = (reply.last_index, reply.last_term) == (progress.snapshot_index, progress.snapshot_term)
+    if progress.state is not ProgressState.SNAPSHOT or not is_current:
         return
-    progress.takes_chunks |= reply.next_offset > 0
-    if (reply.last_index, reply.last_term) != (progress.snapshot_index, progress.snapshot_term):
-        if reply.next_offset:  # on a slow link, newer snapshots could otherwise replace each one before its first reply
-            backpressure.advanced(state, progress, 0)
-        return
-    if progress.waiting and reply.next_offset == progress.snapshot_offset:
-        return  # a duplicate reply: sending the chunk again would cause duplicate replies forever
-    if reply.next_offset == 0 and progress.snapshot_index < state.log.snapshot_index:
-        sending.begin_snapshot(state, sender, progress)  # the old snapshot may be corrupt
-        return
-    if (acknowledged_bytes := reply.next_offset - progress.snapshot_offset) > 0:
-        backpressure.advanced(state, progress, backpressure.SNAPSHOT_SHARE * acknowledged_bytes)
-    progress.snapshot_offset = reply.next_offset
-    progress.waiting = False
+    if reply.next_offset != progress.snapshot_offset:  # sending again after a duplicate would cause duplicates forever
+        progress.chunks_arrived(reply.next_offset)
 
 
 def commit(state: State) -> None:
@@ -197,8 +178,7 @@ def lost_connection(state: State, node_id: str) -> None:
     progress = state.progress.get(node_id)
     if progress is None:
         return
-    backpressure.stop_waiting(progress)  # it has probably crashed
     if progress.state is ProgressState.REPLICATE:
         progress.become_probe(progress.match_index + 1)
     else:
-        progress.waiting = False
+        sending.retransmit(state, progress)

@@ -1,10 +1,10 @@
 """The log in memory (§5.3), and how much of it is synced."""
 
+from bisect import bisect_right
 from collections.abc import Sequence
+from operator import attrgetter
 
-from raft_zmq.core.messages import Entry
-
-ENTRY_BYTES = 32  # maximum size of an entry in a message, without its data
+from raft_zmq.core.messages import ENTRY_BYTES, Entry
 
 
 class RaftLog:
@@ -12,6 +12,8 @@ class RaftLog:
 
     `snapshot_index` is the last entry in the newest snapshot. The log may keep some entries before it, for slow
     followers. `stable_index` is the last synced entry. `interface.LogView` describes what a caller may read.
+
+    The caller may keep compacted entries on disk. The log then remembers their terms, back to `oldest_index`.
     """
 
     def __init__(self, entries: Sequence[Entry], start_term: int, snapshot_index: int, snapshot_term: int) -> None:
@@ -23,6 +25,8 @@ class RaftLog:
         self.snapshot_term = snapshot_term
         self.stable_index = self.last_index
         self._written_index = self.last_index  # last entry included in a Ready; it may not be synced yet
+        self._kept_from = 0  # as in `inputs.LogKept`
+        self._compacted_terms: dict[int, int] = {}  # the last compacted index of each term, oldest first
 
     @property
     def last_term(self) -> int:
@@ -35,6 +39,24 @@ class RaftLog:
         if position == -1:
             return self.start_term
         return None
+
+    @property
+    def oldest_index(self) -> int:
+        """The first entry that is in memory or kept on disk."""
+        return min(self._kept_from or self.first_index, self.first_index)
+
+    def keep_from(self, index: int) -> None:
+        self._kept_from = index if index >= self.oldest_index else 0
+
+    def kept_term_at(self, index: int) -> int | None:
+        """Like `term_at`, but including the entries that are kept on disk."""
+        if index >= self.first_index - 1:
+            return self.term_at(index)
+        return self.compacted_term(index)[0] if index >= self.oldest_index - 1 else None
+
+    def compacted_term(self, index: int) -> tuple[int, int]:
+        """The term of an entry that is kept on disk, and the last compacted index of that term."""
+        return next((term, last) for term, last in self._compacted_terms.items() if last >= index)
 
     def entries(self, first: int, last: int) -> list[Entry]:
         """The entries first … last, inclusive; [] if first > last."""
@@ -74,6 +96,7 @@ class RaftLog:
         self.start_term = term
         self.snapshot_index, self.snapshot_term = index, term
         self.stable_index = self._written_index = index
+        self._kept_from, self._compacted_terms = 0, {}
 
     def trailing_from(self, index: int, entries_max: int, bytes_max: int) -> int:
         """The first entry to keep, so that at most `entries_max` entries and `bytes_max` bytes remain up to `index`."""
@@ -97,9 +120,21 @@ class RaftLog:
             return
         new_start_term = self.term_at(index)
         assert new_start_term is not None
+        self._remember_terms(index)
         del self._entries[: index + 1 - self.first_index]
         self.first_index = index + 1
         self.start_term = new_start_term
+
+    def _remember_terms(self, index: int) -> None:
+        """Record the terms up to `index`, and forget those that are no longer on disk."""
+        terms = {term: last for term, last in self._compacted_terms.items() if last >= self.oldest_index - 1}
+        terms[self.start_term] = self.first_index - 1
+        position, end = 0, index + 1 - self.first_index
+        while position < end:
+            term = self._entries[position].term
+            position = bisect_right(self._entries, term, position + 1, end, key=attrgetter("term"))
+            terms[term] = self.first_index + position - 1
+        self._compacted_terms = terms
 
     def last_index_not_above(self, index: int, term: int) -> tuple[int, int]:
         """The last entry at or before `index` whose term is at most `term`: the logs may match there (§5.3).

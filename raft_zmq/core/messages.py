@@ -20,6 +20,8 @@ Index = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]  # the first entry has 
 SyncMs = Annotated[int, msgspec.Meta(ge=0, le=2**31 - 1)]  # how long the sender's syncs block it
 Token = Annotated[int, msgspec.Meta(ge=0, le=2**63 - 1)]  # read round number; 0 if there is none
 
+ENTRY_BYTES = 32  # maximum size of an entry in a message, without its data
+
 
 class EntryKind(enum.IntEnum):
     """The content of an entry's `data`."""

@@ -11,7 +11,7 @@ class ProgressState(enum.Enum):
 
     PROBE = "probe"  # find the last matching entry, with one message at a time
     REPLICATE = "replicate"  # pipeline entries without waiting for replies
-    SNAPSHOT = "snapshot"  # send a snapshot, one chunk at a time
+    SNAPSHOT = "snapshot"  # send a snapshot in chunks
 
 
 class Progress:
@@ -24,8 +24,9 @@ class Progress:
         self.incarnation = ""  # from its last reply; "" before the first one
         self.incarnation_token = 0  # the newest read token when the incarnation was recorded
         self.last_heard_s = now_s
-        self.waiting = False  # in PROBE and SNAPSHOT: a message is in flight
+        self.waiting = False  # in PROBE and SNAPSHOT: nothing more may be sent before a reply
         self.waiting_since_s = 0.0
+        self.waiting_token = 0  # in SNAPSHOT: the read token in the last chunk
         self.read_token = 0  # the newest round of reads that it has confirmed
         self.disk_full = False  # from its last reply
         self.memory = MemoryLevel.GOOD  # from its last reply
@@ -37,13 +38,13 @@ class Progress:
         self.snapshot_index = 0
         self.snapshot_term = 0
         self.snapshot_membership = b""  # the encoded configuration at snapshot_index
-        self.snapshot_offset = 0
-        self.takes_chunks = False  # it has acknowledged a chunk since this transfer began
-        self.catching_up = False  # True from a snapshot transfer, or while a learner lags, until it has caught up
-        self.goal_index = 0  # the last index when that began
-        self.credit_bytes = 0.0  # meanwhile, clients may write this much before it acknowledges more (backpressure.py)
-        self.advanced_s = now_s  # when it last made progress in catching up
-        self.gap_s = 0.0  # the longest recent time without such progress
+        self.snapshot_offset = 0  # the follower has the bytes before it
+        self.next_offset = 0  # of the next chunk to send
+        self.catching_up = False  # whether its last acknowledgement showed that it is behind
+        self.goal_index = next_index - 1  # the commit index when the current round began (lag.py) …
+        self.goal_since_s = now_s  # … and the time
+        self.round_s = 0.0  # duration of the current round, as of the last heartbeat
+        self.last_round_s: float | None = None
         self._in_flight: deque[tuple[int, int]] = deque()  # (last index, bytes) of each in-flight AppendEntries
         self.in_flight_bytes = 0
 
@@ -54,10 +55,12 @@ class Progress:
     def can_send(self, messages_max: int, bytes_max: int) -> bool:
         """Whether the limits allow another message now."""
         if self.state is ProgressState.REPLICATE:
-            if 0 < self.window_bytes < bytes_max:
-                bytes_max = self.window_bytes
-            return len(self._in_flight) < messages_max and self.in_flight_bytes < bytes_max
+            return len(self._in_flight) < messages_max and self.in_flight_bytes < self.window(bytes_max)
         return not self.waiting
+
+    def window(self, bytes_max: int) -> int:
+        """How many bytes may be in flight, given the follower's memory limit."""
+        return self.window_bytes if 0 < self.window_bytes < bytes_max else bytes_max
 
     def sent_entries(self, last_index: int, size_bytes: int, now_s: float) -> None:
         """Record a sent message whose last entry is last_index."""
@@ -66,7 +69,11 @@ class Progress:
             self._in_flight.append((last_index, size_bytes))
             self.in_flight_bytes += size_bytes
         else:
-            self.waiting, self.waiting_since_s = True, now_s
+            self.wait(now_s)
+
+    def wait(self, now_s: float, read_token: int = 0) -> None:
+        """In PROBE and SNAPSHOT, send nothing but heartbeats until the follower replies."""
+        self.waiting, self.waiting_since_s, self.waiting_token = True, now_s, read_token
 
     def matched(self, match_index: int) -> bool:
         """Record that the logs match up to match_index, which never decreases (rule 8). True if it increased."""
@@ -96,10 +103,16 @@ class Progress:
         self.become_probe(self.next_index)
         self.state = ProgressState.SNAPSHOT
         self.snapshot_index, self.snapshot_term, self.snapshot_offset = index, term, 0
-        self.snapshot_membership, self.takes_chunks = membership, False
+        self.snapshot_membership, self.next_offset = membership, 0
+
+    def chunks_arrived(self, next_offset: int) -> None:
+        """Record where the follower continues. It starts again from 0 if it has lost or rejected its chunks."""
+        is_ahead = next_offset > self.snapshot_offset
+        self.next_offset = max(self.next_offset, next_offset) if is_ahead else next_offset
+        self.snapshot_offset, self.waiting = next_offset, False
 
     def first_index_needed(self) -> int:
-        """The first entry to keep for this follower. 0 if there is none, or if it has not accepted a chunk yet."""
+        """The first entry to keep for this follower; 0 unless it is catching up."""
         if self.state is ProgressState.SNAPSHOT:
-            return self.snapshot_index + 1 if self.takes_chunks else 0
+            return self.snapshot_index + 1
         return self.match_index + 1 if self.catching_up else 0

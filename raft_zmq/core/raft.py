@@ -12,6 +12,7 @@ from raft_zmq.core import (
     elections,
     following,
     inputs,
+    lag,
     leading,
     reads,
     rules,
@@ -29,7 +30,6 @@ from raft_zmq.core.messages import (
     InstallSnapshot,
     JoinRequest,
     MatchCheck,
-    MemoryLevel,
     PeerMessage,
     SnapshotReply,
     TimeoutNow,
@@ -82,6 +82,10 @@ class Raft:
                 transfer.request(state, item)
             case inputs.SnapshotWritten():
                 self._snapshot_written(item)
+            case inputs.LogKept(first_index):
+                state.log.keep_from(first_index)
+            case inputs.EntriesRead(node_id, entries):
+                sending.send_read_entries(state, node_id, entries)
             case inputs.SnapshotStored():
                 state.log.compact_up_to(state.last_applied)  # they may not fit in memory alongside the new state
             case inputs.SnapshotInstalled(last_index):
@@ -122,10 +126,7 @@ class Raft:
             if state.read_rounds:
                 sending.confirm_reads(state)
             if backpressure.may_apply(state):
-                state.outbox.credit_bytes = backpressure.credit_bytes(state)
                 state.outbox.full_memory = backpressure.needed_full_memory(state)
-        if state.log.first_index < state.trailing_from and state.memory is not MemoryLevel.GOOD:
-            self._compact(state.log.snapshot_index, state.log.snapshot_term)  # followers may have caught up since
         ready, state.outbox = state.outbox, Ready()
         ready.entries = state.log.begin_write()
         vote_changed = self._vote_changed()
@@ -192,6 +193,7 @@ class Raft:
         state = self.state
         if state.role is Role.LEADER:
             if state.now_s >= state.heartbeat_due_s:
+                lag.measure(state)
                 configuration.tick(state)
                 sending.send_due_heartbeats(state)
             transfer.tick(state)
@@ -282,15 +284,9 @@ class Raft:
         if written.index <= state.log.snapshot_index:
             return
         config = state.config
-        state.trailing_from = state.log.trailing_from(written.index, config.trailing_entries, config.trailing_bytes)
-        self._compact(written.index, written.term, written.log_bytes, written.snapshot_bytes)
-        if state.role is Role.LEADER:
-            sending.offer_newer_snapshot(state)
+        keep_from = state.log.trailing_from(written.index, config.trailing_entries, config.trailing_bytes)
+        state.log.compact(written.index, written.term, keep_from)
         rules.forget_before(state, written.index)
-
-    def _compact(self, index: int, term: int, log_bytes: int = 0, snapshot_bytes: int = 0) -> None:
-        awaited = sending.first_index_for_snapshot_receivers(self.state, log_bytes, snapshot_bytes)
-        self.state.log.compact(index, term, min(self.state.trailing_from, awaited))
 
     def _vote_changed(self) -> bool:
         state, written = self.state, self.state.written_hard_state

@@ -47,6 +47,19 @@ class TransferDone(msgspec.Struct, frozen=True, gc=False):
     leader_id: str
 
 
+class LogRead(msgspec.Struct, frozen=True, gc=False):
+    """A follower needs compacted entries that are still on disk (`inputs.LogKept`). Result: `inputs.EntriesRead`.
+
+    All entries from `first_index` to `last_index` have this `term`. The disk may also hold entries that they replaced.
+    """
+
+    node_id: str
+    first_index: int
+    last_index: int
+    term: int
+    bytes_max: int  # what the follower's window allows; the last message may exceed it
+
+
 class Ready(msgspec.Struct, kw_only=True):
     """One round of work. Process each list in order."""
 
@@ -57,12 +70,13 @@ class Ready(msgspec.Struct, kw_only=True):
     reset_log_to: tuple[int, int] | None = None  # (index, term) of an installed snapshot: drop the whole log (rule 20)
     messages_after_sync: list[Outgoing] = []  # to send after all of the above is synced
     snapshot_sends: list[tuple[str, InstallSnapshot]] = []  # to send after adding `data` from the snapshot file
+    log_reads: list[LogRead] = []
     committed: list[Entry] = []  # to apply in order, after the sync
     accepted: list[Accepted] = []
     rejected: list[Rejected] = []
     reads: list[ReadGranted] = []
     transfers: list[TransferDone] = []
     events: list[CoreEvent] = []
-    # Backpressure of a leader, valid until the next Ready (backpressure.py):
-    credit_bytes: float | None = None  # propose only while this is positive, and not much more; None: no limit
-    full_memory: list[str] = []  # followers whose full memory restricts proposals to those that free memory
+    credit_bytes: float | None = None  # no effect; a Raft written for 0.3.0 may set it
+    # Until the next Ready, the full memory of these followers restricts proposals to those that free memory.
+    full_memory: list[str] = []

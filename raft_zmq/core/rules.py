@@ -187,11 +187,15 @@ def committed_in_own_term(state: State) -> bool:
 
 
 def active(state: State) -> set[str]:
-    """This server and those that sent a message within the last election timeout. Slow disks extend the timeout."""
-    since_s = state.now_s - state.config.election_timeout_s_max
+    """This server and those that have replied recently."""
     heard = {
         node_id
         for node_id, progress in state.progress.items()
-        if progress.last_heard_s >= since_s - SYNCS_IN_A_ROW * max(state.sync_s, progress.sync_s)
+        if progress.last_heard_s >= state.now_s - reply_timeout_s(state, progress)
     }
     return heard | {state.config.node_id}
+
+
+def reply_timeout_s(state: State, progress: Progress) -> float:
+    """How long a follower may take to reply: an election timeout, which slow disks extend."""
+    return state.config.election_timeout_s_max + SYNCS_IN_A_ROW * max(state.sync_s, progress.sync_s)

@@ -4,21 +4,22 @@
 
 - PROBE: one message with entries, until the follower's reply shows where the logs match.
 - REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes, or the follower's window if smaller.
-  The window is also smaller while the follower is catching up.
-- SNAPSHOT: one chunk.
+- SNAPSHOT: one chunk at first, then as many bytes as the follower has acknowledged, up to half that limit.
 
-Heartbeats do not count. They show when a follower is responsive again, and only then does the leader retransmit a lost
-message.
+Heartbeats do not count. A connection preserves the order of messages, so the reply to a later heartbeat shows that a
+message was lost. Only then does the leader retransmit it, however slow the link is.
+
+A follower that lags never slows the clients. It gets the entries that the caller has kept on disk, or else a snapshot.
 """
 
 from collections.abc import Iterable, Iterator
 
-from raft_zmq.core import backpressure, reads, rules
+from raft_zmq.core import backpressure, lag, reads, rules
 from raft_zmq.core import membership as memberships
-from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.interface import Follower
-from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, MemoryLevel, data_bytes
+from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, data_bytes
 from raft_zmq.core.progress import Progress, ProgressState
+from raft_zmq.core.ready import LogRead
 from raft_zmq.core.state import State
 from raft_zmq.events import SnapshotSendStarted
 
@@ -32,7 +33,13 @@ def send_appends(state: State) -> None:
     last_index = state.log.last_index
     for node_id, progress in state.progress.items():
         while progress.next_index <= last_index and _can_send_to(state, node_id, progress):
-            _send_next(state, node_id, progress, made)
+            if progress.state is ProgressState.SNAPSHOT or progress.next_index < state.log.first_index:
+                _send_compacted(state, node_id, progress)
+                break
+            if (message := made.get(progress.next_index)) is None:
+                entries = tuple(state.log.batch(progress.next_index, state.config.append_bytes_max))
+                message = made[progress.next_index] = _make_append_with(state, entries)
+            _send_entries(state, node_id, progress, message)
 
 
 def can_send(state: State) -> bool:
@@ -45,10 +52,7 @@ def can_send(state: State) -> bool:
 
 
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
-    bytes_max = state.config.inflight_bytes_max
-    if progress.catching_up:
-        bytes_max = min(bytes_max, backpressure.WINDOW_BYTES)
-    has_window = progress.can_send(state.config.inflight_messages_max, bytes_max)
+    has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
     return has_window and backpressure.may_send_to(state, node_id, progress)
 
 
@@ -66,18 +70,34 @@ def confirm_reads(state: State) -> None:
 
 
 def send_due_heartbeats(state: State) -> None:
-    """Send heartbeats to all followers (Figure 2), and retransmit lost messages."""
+    """Send heartbeats to all followers (Figure 2), and retransmit lost chunks.
+
+    A heartbeat has the same prev_log_index as a probe, so its reply also stands in for that of a lost probe.
+    """
     interval_s = state.config.heartbeat_interval_s
     if state.config.lease_reads and rules.committed_in_own_term(state):
         reads.begin_round(state)  # to extend the lease
     state.heartbeat_due_s = state.now_s + interval_s
     state.caught_up_index, state.commit_index_at_heartbeat = state.commit_index_at_heartbeat, state.commit_index
     for progress in state.progress.values():
-        retry_s = state.config.election_timeout_s_max if progress.state is ProgressState.SNAPSHOT else interval_s
-        is_overdue = state.now_s - progress.waiting_since_s >= retry_s and not progress.installing
-        if is_overdue and progress.last_heard_s > progress.waiting_since_s:
-            progress.waiting = False  # the follower replies to heartbeats, so the message or its reply was lost
+        if progress.state is ProgressState.SNAPSHOT and progress.waiting and not progress.installing:
+            _check_for_lost_chunks(state, progress)
     send_heartbeats(state, state.progress)
+
+
+def _check_for_lost_chunks(state: State, progress: Progress) -> None:
+    """A follower without space drops every chunk, so they are repeated at most once per election timeout."""
+    if progress.read_token <= progress.waiting_token:
+        state.read_token = max(state.read_token, progress.waiting_token + 1)  # identifies the later heartbeats
+    elif state.now_s - progress.waiting_since_s >= state.config.election_timeout_s_max:
+        retransmit(state, progress)
+
+
+def retransmit(state: State, progress: Progress) -> None:
+    """Send a lost probe or chunk again. A transfer is not resumed if the entries after its snapshot are gone."""
+    progress.waiting, progress.next_offset = False, progress.snapshot_offset
+    if progress.state is ProgressState.SNAPSHOT and progress.first_index_needed() < state.log.oldest_index:
+        progress.become_probe(progress.match_index + 1)
 
 
 def send_heartbeats(state: State, node_ids: Iterable[str]) -> None:
@@ -88,7 +108,7 @@ def send_heartbeats(state: State, node_ids: Iterable[str]) -> None:
     for node_id in node_ids:
         progress = state.progress[node_id]
         prev_log_index = 0 if progress.state is ProgressState.SNAPSHOT else progress.next_index - 1
-        prev_log_term = state.log.term_at(prev_log_index)
+        prev_log_term = state.log.kept_term_at(prev_log_index)
         if prev_log_term is None:
             prev_log_index = prev_log_term = 0
             if progress.state is ProgressState.REPLICATE:
@@ -114,78 +134,70 @@ def _send_append(state: State, node_id: str, progress: Progress, message: Append
     state.send(node_id, message)
 
 
-def _send_next(state: State, node_id: str, progress: Progress, made: dict[int, AppendEntries]) -> None:
-    """Send the next entries, or a chunk of a snapshot if the entries were compacted (§7)."""
-    if progress.state is ProgressState.SNAPSHOT:
-        _send_chunk(state, node_id, progress)
-        return
-    prev_log_index = progress.next_index - 1
-    prev_log_term = state.log.term_at(prev_log_index)
-    if prev_log_term is None:
-        begin_snapshot(state, node_id, progress)
-        _send_chunk(state, node_id, progress)
-        return
-    message = made.get(progress.next_index)
-    if message is None:
-        entries = tuple(state.log.batch(progress.next_index, state.config.append_bytes_max))
-        message = made[progress.next_index] = _make_append(state, prev_log_index, prev_log_term, entries)
+def _make_append_with(state: State, entries: tuple[Entry, ...]) -> AppendEntries:
+    prev_log_index = entries[0].index - 1
+    prev_log_term = state.log.kept_term_at(prev_log_index)
+    assert prev_log_term is not None
+    return _make_append(state, prev_log_index, prev_log_term, entries)
+
+
+def _send_entries(state: State, node_id: str, progress: Progress, message: AppendEntries) -> None:
     _send_append(state, node_id, progress, message)
     progress.sent_entries(message.entries[-1].index, data_bytes(message.entries), state.now_s)
+
+
+def _send_compacted(state: State, node_id: str, progress: Progress) -> None:
+    """Have the caller read the next entries from disk, or send a chunk of a snapshot if they are gone (§7)."""
+    if progress.state is ProgressState.SNAPSHOT:
+        if not progress.snapshot_offset and progress.snapshot_index < state.log.snapshot_index:
+            begin_snapshot(state, node_id, progress)  # the follower has nothing of the old one, which may be corrupt
+        _send_chunks(state, node_id, progress)
+    elif progress.next_index >= state.log.oldest_index:
+        term, last_index = state.log.compacted_term(progress.next_index)
+        free_bytes = progress.window(state.config.inflight_bytes_max) - progress.in_flight_bytes
+        bytes_max = free_bytes if progress.state is ProgressState.REPLICATE else 1
+        state.outbox.log_reads.append(LogRead(node_id, progress.next_index, last_index, term, bytes_max))
+    elif node_id in rules.active(state):
+        begin_snapshot(state, node_id, progress)
+        _send_chunks(state, node_id, progress)
+    else:  # a transfer would make the leader keep its log for a follower that may be gone
+        progress.become_probe(progress.next_index)
+        progress.wait(state.now_s)
+
+
+def send_read_entries(state: State, node_id: str, entries: tuple[Entry, ...]) -> None:
+    """Send the entries of a LogRead, if the follower is still waiting for them."""
+    progress = state.progress.get(node_id)
+    if progress is None or progress.state is ProgressState.SNAPSHOT or progress.waiting:
+        return
+    if entries[0].index == progress.next_index >= state.log.oldest_index:
+        _send_entries(state, node_id, progress, _make_append_with(state, entries))
 
 
 def begin_snapshot(state: State, node_id: str, progress: Progress) -> None:
     """Start sending the newest snapshot to a follower (Figure 13)."""
     membership = rules.membership_at(state, state.log.snapshot_index)
     progress.become_snapshot(state.log.snapshot_index, state.log.snapshot_term, memberships.encode(membership))
-    backpressure.begin_catch_up(state, progress)
     state.report(SnapshotSendStarted(term=state.current_term, to=node_id, index=progress.snapshot_index))
 
 
-def offer_newer_snapshot(state: State) -> None:
-    """Restart a snapshot transfer with the newest snapshot, if that is better for the follower.
-
-    This is the case if the follower has no chunk of the old one yet, or if the leader has compacted the entries after
-    the old one.
-    """
-    for node_id, progress in state.progress.items():
-        if progress.state is ProgressState.SNAPSHOT and (
-            not progress.first_index_needed() or state.log.term_at(progress.snapshot_index) is None
-        ):
-            begin_snapshot(state, node_id, progress)
-
-
-def _send_chunk(state: State, node_id: str, progress: Progress) -> None:
-    progress.waiting, progress.waiting_since_s = True, state.now_s
-    chunk = InstallSnapshot(
-        term=state.current_term,
-        last_index=progress.snapshot_index,
-        last_term=progress.snapshot_term,
-        membership=progress.snapshot_membership,
-        offset=progress.snapshot_offset,
-        read_token=state.read_token,
-    )
-    state.outbox.snapshot_sends.append((node_id, chunk))
-
-
-def first_index_for_snapshot_receivers(state: State, log_bytes: int, snapshot_bytes: int = 0) -> int:
-    """The first entry to keep for followers receiving a snapshot or catching up after one; last_index + 1 if none.
-
-    A follower that sets the pace throttles the clients, so the log grows only by a fraction of the snapshot's size and
-    by the writes during the installation. Any other follower may still return, so it gets a smaller allowance. If
-    memory is full, only a follower that is making progress gets one. A leader with a full disk keeps no entries for
-    followers, because it cannot accept writes until it has compacted its log.
-    """
-    usual_bytes = KEPT_LOGS * state.config.snapshot_log_bytes
-    paced_bytes = max(usual_bytes, KEPT_LOGS * snapshot_bytes, state.config.paced_log_bytes)
-
-    def is_awaited(progress: Progress) -> bool:
-        has_memory = state.memory is MemoryLevel.GOOD
-        if backpressure.sets_the_pace(state, progress):
-            return log_bytes <= paced_bytes and (has_memory or not backpressure.is_silent(state, progress))
-        return log_bytes <= usual_bytes and has_memory
-
-    wanted = [each.first_index_needed() for each in state.progress.values() if is_awaited(each) and not state.disk_full]
-    return min((index for index in wanted if index >= state.log.first_index), default=state.log.last_index + 1)
+def _send_chunks(state: State, node_id: str, progress: Progress) -> None:
+    """Fill the window. Only the caller knows where the snapshot ends, and it drops the chunks beyond that."""
+    chunk_bytes, acknowledged = state.config.sent_chunk_bytes, progress.snapshot_offset
+    window_bytes = progress.window(state.config.inflight_bytes_max) // 2  # a follower replies before it writes chunks
+    last_offset = acknowledged + max(0, min(acknowledged, window_bytes - chunk_bytes)) if chunk_bytes else acknowledged
+    for offset in range(progress.next_offset, last_offset + 1, chunk_bytes or 1):
+        chunk = InstallSnapshot(
+            term=state.current_term,
+            last_index=progress.snapshot_index,
+            last_term=progress.snapshot_term,
+            membership=progress.snapshot_membership,
+            offset=offset,
+            read_token=state.read_token,
+        )
+        state.outbox.snapshot_sends.append((node_id, chunk))
+        progress.next_offset = offset + chunk_bytes
+    progress.wait(state.now_s, state.read_token)
 
 
 def followers(state: State) -> Iterator[Follower]:
@@ -193,6 +205,7 @@ def followers(state: State) -> Iterator[Follower]:
     active_ids = rules.active(state)
     voters = {(member.node_id, member.incarnation) for member in state.membership.voters}
     for node_id, progress in state.progress.items():
+        needs_from = progress.first_index_needed()
         yield Follower(
             node_id=node_id,
             state=progress.state.value,
@@ -202,4 +215,6 @@ def followers(state: State) -> Iterator[Follower]:
             can_lead=node_id in active_ids and (node_id, progress.incarnation) in voters,
             disk_full=progress.disk_full,
             sync_s=progress.sync_s,
+            needs_from=needs_from if needs_from >= state.log.oldest_index else 0,
+            bottleneck=lag.bottleneck(state, progress),
         )

@@ -95,7 +95,6 @@ class State:
         self.disk_full = False
         self.memory = MemoryLevel.GOOD
         self.window_bytes = 0  # as in AppendReply
-        self.trailing_from = 0  # earlier entries are kept only for followers that catch up
         self.sync_s = 0.0  # maximum duration of the latest syncs, during which the server sends no messages
         self.leader_sync_s = 0.0  # the same for the leader, from its last message
 

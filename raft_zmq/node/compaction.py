@@ -21,6 +21,7 @@ from raft_zmq.measures import Counters
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
+from raft_zmq.node.kept_log import KeptLog
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.observability.log import EventLog
@@ -55,6 +56,7 @@ class Compaction(msgspec.Struct, eq=False):
     host: NodeHost
     memory: MemoryWatch
     installation: Installation
+    kept_log: KeptLog
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
@@ -62,7 +64,8 @@ class Compaction(msgspec.Struct, eq=False):
     _requests: list[Pending] = []  # admin requests waiting for the next snapshot
 
     def check(self, now_s: float) -> None:
-        """Start a snapshot if one is due. Call this several times per second."""
+        """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
+        self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim())
         if self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
@@ -80,9 +83,8 @@ class Compaction(msgspec.Struct, eq=False):
         self._applied_bytes += data_bytes(entries) + ENTRY_BYTES * len(entries)
 
     def remove_old_entries(self) -> None:
-        """Delete from disk the entries that the core has dropped from its log."""
-        sending = any(follower.state == "snapshot" for follower in self.raft.status().followers)
-        self.storage.compact(self.raft.log.first_index, sending=sending)
+        """After a snapshot, delete the entries that neither the core nor a follower needs."""
+        self.kept_log.trim()
         self._log_bytes_before = self.storage.wal.used_bytes
 
     def _is_due(self) -> bool:
@@ -133,6 +135,7 @@ class Compaction(msgspec.Struct, eq=False):
         """The snapshot is on disk: only now may the log before it be removed (rule 28)."""
         self._writing = False
         self._applied_bytes -= self._covered_bytes
+        self.kept_log.update()
         written = inputs.SnapshotWritten(taken.index, taken.entry_term, self.storage.wal.used_bytes, taken.total_bytes)
         self.raft.step(self.host.now_s(), written)
         self.remove_old_entries()

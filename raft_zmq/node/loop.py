@@ -34,6 +34,8 @@ from raft_zmq.node.disk_watch import RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import Installation
+from raft_zmq.node.kept_log import KeptLog
+from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import LEVELS_VERSION, MemoryWatch
 from raft_zmq.node.network import Arrivals, Network
@@ -52,7 +54,7 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import DiskFullError, RestartError
 from raft_zmq.storage.forgetful_disk import ForgetfulDisk
-from raft_zmq.storage.storage import Storage
+from raft_zmq.storage.storage import SENT_CHUNK_BYTES, Storage
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 from raft_zmq.wire.node_messages import MemoryFull, Report, ReportRequest
@@ -88,6 +90,7 @@ class Node:
         self._stopping = ""  # why the node is stopping
         self._maintained_s = self._started_s
         self._unfinished = False  # the turn ran out of time while the core still had work
+        self._chunks_s = 0.0  # time spent storing snapshot chunks, which the next round reports as a sync
         self._stuck = False  # waiting for disk space for the next record
         self._closers = contextlib.ExitStack()
         self._closers.callback(self._log.flush)
@@ -114,12 +117,13 @@ class Node:
             disk=disk,
             random_bytes=host.random_bytes,
             replica=None if settings.implementation else self._replica,  # a student's Raft decides what is committed
-            old_bytes_max=self._memory.old_entries_bytes_max,
+            old_bytes_max=min(self._memory.old_entries_bytes_max, settings.snapshot_log_bytes),
         )
         self._closers.callback(self._storage.close)
         if settings.implementation:
             self._storage.snapshots.restore(self._replica)
-        self._config = settings.core_config(self._storage.identity.incarnation)
+        config = settings.core_config(self._storage.identity.incarnation)
+        self._config = msgspec.structs.replace(config, sent_chunk_bytes=SENT_CHUNK_BYTES)
         self._addresses = SavedAddressBook(self._config, settings.data_dir, disk)
         if self._storage.successor:
             make_raft = partial(OutdatedRaft, self._storage.successor)
@@ -131,6 +135,8 @@ class Node:
         self._faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
         self._lag = status.Lag()
+        self._lag_watch = LagWatch(self._storage, self._log)
+        self._kept_log = KeptLog(self._raft, self._config, self._storage, self._log, host)
         self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
         self._clock_term = 0  # the last term in which this node started the clock
@@ -169,6 +175,7 @@ class Node:
             host,
             self._memory,
             self._installation,
+            self._kept_log,
         )
         log = self._raft.log
         self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))
@@ -361,6 +368,8 @@ class Node:
             self._log.emit(cleared)
         core = self._raft.status()
         self._lag.check(now_s, core)
+        self._lag_watch.check(core)
+        self._network.peers.confirm(follower.node_id for follower in core.followers if follower.active)
         self._disk.observe(now_s, core)
         self._check_memory(now_s)
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
@@ -434,28 +443,34 @@ class Node:
         if ready.committed:
             self._apply(ready.committed)
             self._send_responses()
-        self._raft.advance(sync_s)
+        self._raft.advance(max(sync_s, self._chunks_s))
+        self._chunks_s = 0.0
         for event in ready.events:
             self._react_to(event)
-        for chunk in ready.snapshot_chunks:
-            self._requests.retry_granted_reads()
-            self._installation.receive(chunk)
+        for wanted in ready.log_reads:
+            self._kept_log.read(wanted, ready.entries)
+        if ready.snapshot_chunks:
+            self._store_snapshot_chunks(ready.snapshot_chunks)
         if ready.entries and self._memory.is_due_after(ready.entries):
             self._check_memory(self._now_s())
         return sync_s
 
+    def _store_snapshot_chunks(self, chunks: Sequence[InstallSnapshot]) -> None:
+        begun_s = self._now_s()
+        self._requests.retry_granted_reads()
+        for chunk in chunks:
+            self._installation.receive(chunk)
+        self._chunks_s = self._now_s() - begun_s
+
     def _send_snapshot_chunks(self, ready: Ready) -> None:
-        """Skip unreachable nodes: only one snapshot is open at a time, and another follower may be using it."""
         for to, message in ready.snapshot_sends:
-            if not self._network.peers.reaches(to):
-                continue  # treat the message as lost
             try:
-                filled = self._storage.fill_chunk(message)
+                filled = self._storage.fill_chunk(message, to)
             except DiskFullError:  # the data directory was deleted, or too many files are open
-                continue
+                continue  # treat the message as lost
             if filled is None:
                 self._step(inputs.SnapshotGone(to))
-            else:
+            elif filled.data:
                 self._network.to_peers([(to, filled)])
 
     def _write_and_sync(self, ready: Ready) -> float:
@@ -601,6 +616,7 @@ class Node:
             self._lag,
             self._addresses.client_address,
             stuck=self._stuck,
+            lagging=self._lag_watch.lagging(self._raft.status()),
             other_keys=self._network.peers.with_other_keys(),
             invalid_keys=self._network.has_invalid_keys(),
             uptime_s=self._now_s() - self._started_s,

@@ -4,18 +4,17 @@ import hashlib
 from collections.abc import Callable, Sized
 
 from raft_zmq import version
-from raft_zmq.core.interface import LogView, RaftCore, Status
+from raft_zmq.core.interface import LAG_S, LogView, RaftCore, Status
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import LogEntry, NodeStatus
+from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus
 from raft_zmq.wire.commands import describe
 
 VERSION = version.build()
-LAG_S = 5.0
 BEHIND_MAX = 4096
 
 
@@ -60,6 +59,7 @@ def node_status(
     stuck: bool,
     other_keys: tuple[str, ...],
     invalid_keys: bool = False,
+    lagging: tuple[LaggingFollower, ...] = (),
     uptime_s: float,
 ) -> NodeStatus:
     """Collect the status from the node's components. `address_of` returns a member's client address.
@@ -104,6 +104,7 @@ def node_status(
         invalid_keys=invalid_keys,
         outdated=storage.successor != "",
         client_addresses=addresses,
+        lagging=lagging,
     )
 
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from raft_zmq.core.interface import BOTTLENECKS
 from raft_zmq.errors import OUTDATED_DATA, RESTORE_DATA
 from raft_zmq.wire.client_messages import NodeStatus
 
@@ -36,6 +37,7 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
         *_outside(newest, statuses),
         *_second_cluster(newest, others),
         *_different_data(newest, statuses),
+        *_lagging(newest),
         *_full(statuses),
         *_invalid_keys(statuses),
     ]
@@ -150,6 +152,15 @@ def _majority(
             "persists, check the network between their peer ports."
         )
     return " ".join(lines)
+
+
+def _lagging(leader: NodeStatus) -> Iterator[str]:
+    for lag in leader.lagging:
+        reason = BOTTLENECKS.get(lag.bottleneck, lag.bottleneck)  # a newer node may have others
+        yield (
+            f"{lag.peer} lags by {lag.backlog_entries:,} entries (about {lag.backlog_bytes / (1 << 20):,.1f} MiB), "
+            f"because {reason}. Writes wait for it only if the majority needs it."
+        )
 
 
 def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:

@@ -118,6 +118,12 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
         active.add_metric([peer.node_id], float(peer.active))
     yield match_index
     yield active
+    backlog = GaugeMetricFamily(
+        "raft_peer_backlog_bytes", "Estimated backlog of a follower that lags", labels=["peer", "bottleneck"]
+    )
+    for lag in status.lagging:
+        backlog.add_metric([lag.peer, lag.bottleneck], lag.backlog_bytes)
+    yield backlog
     if status.role == "leader":
         running = {status.node_id, *(peer.node_id for peer in status.peers if peer.active)}
         voters = status.every_voter()

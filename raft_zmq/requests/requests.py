@@ -55,7 +55,9 @@ class Requests:
         self._address_of = address_of
         self._responses = responses
         self._measures = measures
-        self._writes = Writes(responses, waiting_bytes_max, self._protocol_version, is_store=self._is_store)
+        self._writes = Writes(
+            responses, waiting_bytes_max, self._protocol_version, is_store=self._is_store, clock=clock
+        )
         self._reads = Reads(responses, measures, query, clock, self._hold)
         self._watches = Watches(replica, responses, clock, lambda: self._recent_status().membership.bootstrap_id)
         self._lock_waits = LockWaits(replica, responses)
@@ -162,13 +164,13 @@ class Requests:
         return taken
 
     def decided(self, ready: Ready, last_applied: int) -> None:
-        self._writes.credit_bytes = math.inf if ready.credit_bytes is None else ready.credit_bytes
         if ready.events:
             self._status = None
         for accepted in ready.accepted:
             if requests := self._asked.pop(accepted.ticket, None):
                 self._term = accepted.term
                 self._in_log.update(enumerate(requests, start=accepted.first_index))
+                self._writes.bulk.accepted(accepted.first_index + len(requests) - 1)
                 self._measures.counters.proposals += len(requests)
         for rejection in ready.rejected:
             self._rejected(rejection)
@@ -186,6 +188,7 @@ class Requests:
         """
         if self._in_log:
             self._respond_to_writes(entries, results, committed_s)
+        self._writes.bulk.applied(last_applied)
         self._reads.applied(last_applied)
         self._lock_waits.applied()
         self._watches.run(writes_waited=True)
@@ -218,6 +221,7 @@ class Requests:
     def leadership_lost(self) -> None:
         """Respond with Unknown for uncommitted entries, which the next leader may or may not commit (rule 24)."""
         lost, self._in_log = self._in_log, {}
+        self._writes.bulk.leadership_lost()
         for pending in lost.values():
             self._responses.unknown(pending)
         self.expire(math.inf)  # the next long polls are redirected
@@ -238,8 +242,12 @@ class Requests:
         return bool(self._writes.may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
-        """Return the numbers of pending requests and uncommitted writes. Any thread may call this."""
-        return {"pending_requests": self._responses.admission.pending, "uncommitted_writes": len(self._in_log)}
+        """Return the numbers of pending requests, and of writes at each stage. Any thread may call this."""
+        return {
+            "pending_requests": self._responses.admission.pending,
+            "queued_writes": len(self._writes),
+            "uncommitted_writes": len(self._in_log),
+        }
 
     def _rejected(self, rejection: Rejected) -> None:
         """Respond to a request that the core rejected, with a redirect, a retry delay or the reason."""

@@ -1,11 +1,11 @@
 """Writes waiting to be proposed."""
 
-import itertools
-import math
+import time
 from collections import deque
 from collections.abc import Callable
 from operator import attrgetter
 
+from raft_zmq.requests.bulk import BULK_BYTES, BulkWrites
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.kv import failed
 from raft_zmq.wire.commands import (
@@ -20,10 +20,6 @@ from raft_zmq.wire.commands import (
 )
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
 
-# Bytes that may wait beyond the credit. A longer queue would outlast the clients' timeouts, and could exceed the memory
-# limit when it is applied all at once.
-THROTTLED_BYTES_MAX = 2 << 20
-
 command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
 
 
@@ -32,12 +28,18 @@ class Writes:
 
     `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store.
 
-    A follower that is catching up limits `credit_bytes`. Commands for locks are small and need no credit, because a
-    holder would lose its lock if the renewal had to wait.
+    Commands for locks go first, because a holder would lose its lock if the renewal had to wait. Bulk writes go last.
+    They may fill only half of `waiting_bytes_max` in the log, which leaves space for the others.
     """
 
     def __init__(
-        self, responses: Responses, waiting_bytes_max: int, protocol_version: Callable[[], int], *, is_store: bool
+        self,
+        responses: Responses,
+        waiting_bytes_max: int,
+        protocol_version: Callable[[], int],
+        *,
+        is_store: bool,
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._protocol_version = protocol_version
         self._is_store = is_store
@@ -46,14 +48,14 @@ class Writes:
         self._waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
         self._urgent: deque[Pending] = deque()  # for locks
-        self.credit_bytes = math.inf  # as of the last Ready; each proposal triggers a new Ready
+        self.bulk = BulkWrites(waiting_bytes_max // 2, clock)
 
     def __len__(self) -> int:
-        return len(self._urgent) + len(self._waiting)
+        return len(self._urgent) + len(self._waiting) + len(self.bulk.waiting)
 
     @property
     def may_propose(self) -> bool:
-        return bool(self._urgent or (self._waiting and self.credit_bytes > 0))
+        return bool(self._waiting or self._urgent or self.bulk.may_propose)
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
@@ -79,30 +81,29 @@ class Writes:
             self._responses.reject(pending, "memory_full", memory_full)
         elif kind is ClaimLock or kind is ReleaseLock:
             self._urgent.append(pending)
-        elif self._waiting and not self._has_space_for(command):
+        elif not self._has_space_for(command):
             self._responses.retry_later(pending)
+        elif len(command) > BULK_BYTES:
+            self.bulk.add(pending, len(command))
         else:
             self._waiting.append(pending)
             self._waiting_bytes += len(command)
 
     def _has_space_for(self, command: bytes) -> bool:
-        """The last command may exceed the limit for throttling. Otherwise, a large one would never get its turn."""
-        throttled_bytes = self._waiting_bytes - max(self.credit_bytes, 0)
-        return throttled_bytes < THROTTLED_BYTES_MAX and self._waiting_bytes + len(command) <= self._waiting_bytes_max
+        waiting_bytes = self.bulk.waiting_bytes if len(command) > BULK_BYTES else self._waiting_bytes
+        return not waiting_bytes or waiting_bytes + len(command) <= self._waiting_bytes_max
 
     def take(self, count: int) -> list[Pending]:
-        """Remove the next writes, at most `count`. Only the last one may exceed the credit."""
+        """Remove the next writes, at most `count`. Bulk writes get their turn even if there are enough others."""
+        bulk = self.bulk.take(count // 2)
+        count -= len(bulk)
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))] if self._urgent else []
-        count -= len(urgent)
-        if self.credit_bytes < self._waiting_bytes:
-            sizes = (len(command_of(write)) for write in itertools.islice(self._waiting, count))
-            count = min(count, sum(start < self.credit_bytes for start in itertools.accumulate(sizes, initial=0)))
-        taken = [self._waiting.popleft() for _ in range(min(count, len(self._waiting)))]
-        self._waiting_bytes -= sum(map(len, map(command_of, taken)))
-        return urgent + taken
+        small = [self._waiting.popleft() for _ in range(min(count - len(urgent), len(self._waiting)))]
+        self._waiting_bytes -= sum(map(len, map(command_of, small)))
+        return urgent + small + bulk
 
     def take_all(self) -> list[Pending]:
-        taken = [*self._urgent, *self._waiting]
+        taken = [*self._urgent, *self._waiting, *self.bulk.take_all()]
         self._urgent.clear()
         self._waiting.clear()
         self._waiting_bytes = 0

@@ -4,6 +4,7 @@ import contextlib
 import errno
 import fcntl
 import os
+import shutil
 import struct
 import sys
 from collections.abc import Iterator
@@ -83,6 +84,9 @@ class Disk:
     def make_directory(self, directory: Path) -> None:
         """Create the directory and its parents, unless it exists."""
         directory.mkdir(parents=True, exist_ok=True)
+
+    def free_bytes(self, directory: Path) -> int:
+        return shutil.disk_usage(directory).free
 
     def files(self, directory: Path) -> list[Path]:
         return list(directory.iterdir())

@@ -1,5 +1,7 @@
 """Read and check all log records, without modifying them, and rebuild the state that they describe."""
 
+import contextlib
+import itertools
 import re
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -11,9 +13,10 @@ from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage.disk import REAL_DISK, Disk, opened, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
-from raft_zmq.storage.record import MAGIC, UNREADABLE, Frame, Record, decode, is_newer
+from raft_zmq.storage.record import MAGIC, UNREADABLE, Frame, Record, decode, is_newer, read_frame
 from raft_zmq.storage.segment_reader import SegmentReader
 
+FIRST_RECORD_BYTES_MAX = 2048  # per segment; node IDs can be up to 253 characters long
 _SEGMENT_NAME = re.compile(r"wal-(\d{10})\.log")
 
 
@@ -106,14 +109,44 @@ class Replay:
             self.entries += entries
 
 
-def read_log(directory: Path, disk: Disk = REAL_DISK, after_record: Callable[[Replay], None] | None = None) -> Replay:
-    """Read all segments; the result is empty if there are none. Raises CorruptionError, StorageError and OSError.
+def segment_numbers(directory: Path, disk: Disk) -> list[int]:
+    names = [_SEGMENT_NAME.fullmatch(path.name) for path in disk.files(directory)]
+    return sorted(int(name[1]) for name in names if name)
 
-    `after_record` sees the state after each record.
+
+def surplus_segments(directory: Path, disk: Disk, snapshot_index: int, kept_bytes: float) -> list[int]:
+    """The numbers of the segments that a snapshot covers, except for the newest ones that hold `kept_bytes`.
+
+    A leader may have kept many of them for a follower. Reading them all would prolong its restart.
+    """
+    covered: list[tuple[int, int]] = []  # number and size
+    for number, following in itertools.pairwise(segment_numbers(directory, disk)):
+        record = _first_record(directory, disk, following)
+        if following != number + 1 or record is None or record.start is None or record.start[0] > snapshot_index:
+            break
+        covered.append((number, record.segment_bytes))
+    while covered and kept_bytes > 0:
+        kept_bytes -= covered.pop()[1]
+    return [number for number, _ in covered]
+
+
+def _first_record(directory: Path, disk: Disk, number: int) -> Record | None:
+    """None if the record is invalid, which `read_log` reports."""
+    with opened(disk, segment_path(directory, number)) as descriptor, contextlib.suppress(*UNREADABLE):
+        if frame := read_frame(memoryview(disk.pread(descriptor, FIRST_RECORD_BYTES_MAX, 0)), 0, number):
+            return decode(frame.body)
+    return None
+
+
+def read_log(
+    directory: Path, disk: Disk = REAL_DISK, after_record: Callable[[Replay], None] | None = None, skipped: int = 0
+) -> Replay:
+    """Read the segments; the result is empty if there are none. Raises CorruptionError, StorageError and OSError.
+
+    `after_record` sees the state after each record. `skipped` is the number of old segments that are not read.
     """
     replay = Replay()
-    names = [_SEGMENT_NAME.fullmatch(path.name) for path in disk.files(directory)]
-    numbers = [int(name[1]) for name in names if name]
+    numbers = segment_numbers(directory, disk)[skipped:]
     for number in range(min(numbers, default=1), max(numbers, default=0) + 1):
         path = segment_path(directory, number)
         with storage_errors(path):

@@ -22,14 +22,17 @@ class SegmentReader:
     def frames(self) -> Iterator[Frame]:
         """The valid records from the start of the segment, up to the first invalid one."""
         offset = 0
-        while True:
-            slice_offset = offset
-            view = memoryview(self.read(offset, max(offset + SLICE_BYTES // 4, self._claimed_end(offset))))
-            while (frame := read_frame(view, offset, self._number, slice_offset)) is not None:
-                yield frame
-                offset = frame.end
-            if offset == slice_offset:
-                return
+        while frames := self.frames_at(offset):
+            yield from frames
+            offset = frames[-1].end
+
+    def frames_at(self, start: int) -> list[Frame]:
+        """The valid records in a slice that begins at this offset, and holds at least one record."""
+        view = memoryview(self.read(start, max(start + SLICE_BYTES // 4, self._claimed_end(start))))
+        frames: list[Frame] = []
+        while (frame := read_frame(view, frames[-1].end if frames else start, self._number, start)) is not None:
+            frames.append(frame)
+        return frames
 
     def read(self, start: int, end: int) -> bytes:
         """The bytes between two offsets; fewer at the end of the file."""

@@ -4,13 +4,14 @@ import contextlib
 import math
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from pathlib import Path
 
 import msgspec
 
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import HardState, InstallSnapshot
+from raft_zmq.core.messages import Entry, HardState, InstallSnapshot
+from raft_zmq.core.ready import LogRead
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage import identity as identities
@@ -19,12 +20,14 @@ from raft_zmq.storage.disk import Disk, read_file, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
 from raft_zmq.storage.loading import Loadable, Loader
-from raft_zmq.storage.replay import Replay, read_log, segment_path
+from raft_zmq.storage.log_cursor import LogCursor
+from raft_zmq.storage.replay import Replay, read_log, segment_path, surplus_segments
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.storage.snapshots import TEMPORARY_NAME, Receiver, SnapshotReceiver, SnapshotStore, SnapshotWriter
 from raft_zmq.storage.wal import Wal
 
-SENT_CHUNK_BYTES = 1 << 20  # snapshot bytes per message to a follower
+SENT_CHUNK_BYTES = 256 << 10  # snapshot bytes per message to a follower; heartbeats wait behind it
+DELETED_BYTES_MAX = 128 << 20  # log per compaction, because deleting gigabytes would block the node
 OUTDATED_FILE = "OUTDATED"  # holds the ID of the cluster that was recovered from another node's data
 COPY_FILE = "copy.tmp"
 DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all data files
@@ -61,7 +64,8 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         """
         self._directory = directory = Path(data_dir)
         self._disk = disk = disk or Disk()
-        self._sending: SnapshotReader | None = None
+        self._sending: dict[str, SnapshotReader] = {}  # by follower
+        self._cursors: dict[str, LogCursor] = {}
         with contextlib.ExitStack() as resources:
             resources.callback(disk.close_file, identities.lock(directory, disk=disk))
             with storage_errors(directory):
@@ -69,9 +73,12 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
                     _empty(directory, disk)
                 identity = identities.load(directory, cluster_id, node_id, disk)
                 self.snapshots = SnapshotStore(directory, disk)
-                replay = self._read(replica, old_bytes_max)
+                surplus = surplus_segments(directory, disk, self.snapshots.newest.index, old_bytes_max)
+                replay = self._read(replica, old_bytes_max, len(surplus))
                 check_complete(directory, identity, replay, self.snapshots.newest.index)
                 self.snapshots.remove_leftovers()
+                for number in surplus:
+                    disk.unlink(segment_path(directory, number))
                 self.wal = Wal(directory, replay, segment_bytes, disk)
                 resources.callback(self.wal.close)
                 # Create the identity after the log: an identity without a log then always means that the log was lost.
@@ -85,7 +92,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             resources.callback(self.receiver.abort)
             self.backup_receiver = Receiver(directory / f"{BACKUP_FILE}.tmp", disk)
             resources.callback(self.backup_receiver.abort)
-            resources.callback(self._close_sending)
+            resources.callback(self._stop_sending)
             self._resources = resources.pop_all()  # released by `close`
 
     def __exit__(self, *_: object) -> None:
@@ -112,15 +119,21 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             with storage_errors(self._directory):
                 self.identity = identities.write(self._directory, newest, self._disk)
 
-    def compact(self, first_index_to_keep: int, *, sending: bool = False) -> None:
-        """Delete the segments that end before this index and that the snapshot covers.
+    def free_bytes(self) -> int:
+        """Free space on the disk; 0 if the directory was deleted."""
+        try:
+            return self._disk.free_bytes(self._directory)
+        except OSError:
+            return 0
 
-        Unless `sending`, also close the snapshot that was sent last. An old snapshot keeps using disk space while it is
-        open.
+    def compact(self, first_index_to_keep: int, *, sending: Container[str] = ()) -> int:
+        """Delete segments that end before this index and that the snapshot covers. Returns their size.
+
+        Also close what was being sent to followers other than `sending`. An old snapshot keeps using disk space while
+        it is open.
         """
-        if not sending:
-            self._close_sending()
-        self.wal.compact(min(first_index_to_keep, self.snapshots.newest.index + 1))
+        self._stop_sending(sending)
+        return self.wal.compact(min(first_index_to_keep, self.snapshots.newest.index + 1), DELETED_BYTES_MAX)
 
     def snapshot_writer(self, index: int, term: int, membership: Membership) -> SnapshotWriter:
         """Start writing a snapshot of the state after the entry (index, term). The writer may run in any thread."""
@@ -132,36 +145,41 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self._disk.make_directory(self._directory)
         return SnapshotWriter(self.snapshots, SnapshotMeta(index, term, membership), COPY_FILE)
 
-    def fill_chunk(self, message: InstallSnapshot) -> InstallSnapshot | None:
+    def read_entries(self, wanted: LogRead, bytes_max: int) -> tuple[Entry, ...]:
+        """Read compacted entries for a follower. While the result is empty, the search needs further calls."""
+        cursor = self._cursors.setdefault(wanted.node_id, LogCursor(self._disk))
+        return cursor.read(self.wal.segments, wanted, bytes_max)
+
+    def fill_chunk(self, message: InstallSnapshot, to: str = "") -> InstallSnapshot | None:
         """Add the snapshot's bytes at the message's offset; None if a newer snapshot has replaced this one."""
-        reader = self._reader_for((message.last_index, message.last_term))
+        reader = self._reader_for(to, (message.last_index, message.last_term))
         if reader is None:
             return None
         data = reader.read_at(message.offset, SENT_CHUNK_BYTES)
         done = message.offset + len(data) >= reader.total_bytes
         return msgspec.structs.replace(message, data=data, done=done, total_bytes=reader.total_bytes)
 
-    def _reader_for(self, entry: tuple[int, int]) -> SnapshotReader | None:
-        """Keep the file open between chunks, so that a newer snapshot does not interrupt the transfer."""
-        if self._sending is not None and (self._sending.meta.index, self._sending.meta.term) == entry:
-            return self._sending
-        reader = self.snapshots.open_newest(entry)
-        if reader is not None:
-            self._close_sending()
-            self._sending = reader
+    def _reader_for(self, to: str, entry: tuple[int, int]) -> SnapshotReader | None:
+        """Keep a file open for each follower, so that a newer snapshot does not interrupt its transfer."""
+        if (reader := self._sending.get(to)) is not None:
+            if (reader.meta.index, reader.meta.term) == entry:
+                return reader
+            self._sending.pop(to).close()
+        if (reader := self.snapshots.open_newest(entry)) is not None:
+            self._sending[to] = reader
         return reader
 
-    def _close_sending(self) -> None:
-        if self._sending is not None:
-            self._sending.close()
-            self._sending = None
+    def _stop_sending(self, except_to: Container[str] = ()) -> None:
+        self._cursors = {to: cursor for to, cursor in self._cursors.items() if to in except_to}
+        for to in [to for to in self._sending if to not in except_to]:
+            self._sending.pop(to).close()
 
-    def _read(self, replica: Loadable | None, old_bytes_max: float) -> Replay:
+    def _read(self, replica: Loadable | None, old_bytes_max: float, skipped: int) -> Replay:
         if replica is None:
-            return read_log(self._directory, self._disk)
+            return read_log(self._directory, self._disk, skipped=skipped)
         self.snapshots.restore(replica)
         loader = Loader(replica, self.snapshots.newest.index, old_bytes_max)
-        return read_log(self._directory, self._disk, loader.after_record)
+        return read_log(self._directory, self._disk, loader.after_record, skipped)
 
     def _match_log_to_snapshot(self, replay: Replay) -> None:
         """Finish the installation of a received snapshot that a crash interrupted (rule 20).

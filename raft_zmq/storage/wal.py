@@ -4,6 +4,7 @@ Every segment begins with a record of the complete state. Older segments can the
 their entries.
 """
 
+import math
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -13,11 +14,10 @@ from raft_zmq.errors import StorageError
 from raft_zmq.storage.disk import Disk, is_out_of_space, rename_durably, storage_error, storage_errors, write_all
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.record import Record, encode, seal
-from raft_zmq.storage.replay import Replay, Segment, segment_path
+from raft_zmq.storage.replay import FIRST_RECORD_BYTES_MAX, Replay, Segment, segment_path
 from raft_zmq.storage.spare import SpareSegment
 
 _ZEROS = bytes(256 << 10)  # written ahead of the records
-_FIRST_RECORD_BYTES_MAX = 2048  # per segment; node IDs can be up to 253 characters long
 
 
 class Wal:
@@ -52,6 +52,10 @@ class Wal:
             self._begin_segment(0)
 
     @property
+    def segments(self) -> Sequence[Segment]:
+        return self._segments
+
+    @property
     def used_bytes(self) -> int:
         """Size of all records in the existing segments."""
         return sum(segment.used_bytes for segment in self._segments)
@@ -66,6 +70,16 @@ class Wal:
     def disk_full(self) -> bool:
         """Whether the disk has no space for the next segment. About half of the current one is free at that moment."""
         return self._spare.disk_full or self._out_of_space
+
+    def bytes_from(self, index: int) -> int:
+        """Estimate the size of the log from this entry on, assuming that the entries of a segment are equally large."""
+        total_bytes, last_index = 0, self._last[0]
+        for segment in reversed(self._segments):
+            if segment.start_index < index:
+                share = (last_index + 1 - index) / max(1, last_index - segment.start_index)
+                return total_bytes + max(0, round(share * segment.used_bytes))
+            total_bytes, last_index = total_bytes + segment.used_bytes, segment.start_index
+        return total_bytes
 
     def write(
         self,
@@ -103,16 +117,21 @@ class Wal:
         """Try again to allocate the next segment. Call this periodically while `disk_full`."""
         self._spare.prepare(self.segment_bytes)
 
-    def compact(self, first_index_to_keep: int) -> None:
+    def compact(self, first_index_to_keep: int, bytes_max: float = math.inf) -> int:
         """Delete the oldest segments, as long as all their entries come before this index.
 
-        A synced snapshot must cover those entries. The newest segment is always kept. Raises StorageError.
+        A synced snapshot must cover those entries. The newest segment is always kept. Stops after `bytes_max`, and
+        returns the size of the deleted records. Raises StorageError.
         """
+        deleted_bytes = 0
         while len(self._segments) > 1 and self._segments[1].start_index < first_index_to_keep:
+            if deleted_bytes >= bytes_max:
+                break
             path = self._segments[0].path
             with storage_errors(path):
                 self._disk.unlink(path)  # the node continues if its directory was deleted
-            del self._segments[0]
+            deleted_bytes += self._segments.pop(0).used_bytes
+        return deleted_bytes
 
     def close(self) -> None:
         self._spare.close()
@@ -166,7 +185,7 @@ class Wal:
         if self._segments and self.is_deleted():  # a new directory would look intact, but lack the earlier entries
             raise storage_error(self._segments[-1].path, FileNotFoundError())
         number = self._segments[-1].number + 1 if self._segments else 1
-        size_bytes = max(self.segment_bytes, _FIRST_RECORD_BYTES_MAX + record_bytes)
+        size_bytes = max(self.segment_bytes, FIRST_RECORD_BYTES_MAX + record_bytes)
         previous, self._descriptor, self._zeros_end = self._descriptor, self._spare.take(size_bytes), 0
         segment = Segment(number, segment_path(self._directory, number), size_bytes, self._last[0])
         record = Record(self._hard_state, start=self._last, segment_bytes=size_bytes)

@@ -16,7 +16,7 @@ from raft_zmq.wire import codec
 from raft_zmq.wire.frames import PeerHeader
 
 GREETING_INTERVAL_S = 5.0  # a proxy in between can keep a connection open although the node behind it is gone
-SILENCE_S = 25.0  # timeout for a reply queued behind other messages; enough for the largest frame at 1 MiB/s
+SILENCE_S = 25.0  # timeout for any reply, plus the time that the largest message needs on a slow link
 _ANSWERS_PER_CALL = 100
 
 
@@ -34,6 +34,7 @@ class PeerLink(Connection):
         self._clock = clock
         self.header = b""  # encoded, for all messages
         self.is_reported = False  # whether the caller has announced this connection
+        self.largest_bytes = 0  # of the messages sent so far
         self.reach = Reach(self._clock())
         self._answered_s = math.inf  # infinity until the first answer, because older versions never answer
         self._unanswered_s = math.inf  # time of the oldest greeting since then
@@ -63,6 +64,10 @@ class PeerLink(Connection):
         self._answered_s, self._unanswered_s = self._clock(), math.inf
         self.reach.answered(self._answered_s, by_right_node=by_right_node)
 
+    def confirm(self) -> None:
+        """Restart the timeout of an unanswered greeting, because the node has replied to an earlier message."""
+        self._unanswered_s = max(self._unanswered_s, self._clock())
+
     def is_due_for_greeting(self, now_s: float) -> bool:
         return self._unanswered_s == math.inf and now_s >= self._answered_s + GREETING_INTERVAL_S
 
@@ -79,6 +84,6 @@ class PeerLink(Connection):
 
     def has_failed(self, now_s: float, try_s: float) -> bool:
         """Whether to reconnect because the connection does not reach the node. A slow handshake is not a failure."""
-        if now_s >= self._unanswered_s + SILENCE_S:
+        if now_s >= self._unanswered_s + SILENCE_S + self.largest_bytes / sockets.SLOW_BYTES_PER_S:
             return True
         return self.reach.has_failed(now_s, try_s) and not (self.monitor.accepted and not self.connected)

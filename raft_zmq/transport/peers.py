@@ -24,7 +24,7 @@ from raft_zmq.transport.reader import Frame, MessageReader, user_key
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
 from raft_zmq.transport.sockets import Context, Socket
 from raft_zmq.wire import codec
-from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, PEER_MESSAGES_MAX, PeerHeader
+from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION, PEER_MESSAGES_MAX, PeerHeader, batches
 from raft_zmq.wire.node_messages import NodeMessage
 
 Delivery = tuple[PeerHeader, NodeMessage]
@@ -32,6 +32,7 @@ Delivery = tuple[PeerHeader, NodeMessage]
 # Queued messages per connection: about two hours of Raft heartbeats. Raft's flow control bounds the bytes. Older nodes
 # send ZeroMQ heartbeats, which can abort libzmq if this queue is full (see sockets.py).
 _QUEUED_MAX = 100_000
+_BATCH_BYTES_MAX = 256 << 10  # a peer receives no frame of a ZeroMQ message before the last one has arrived
 _LINKS_MAX = 100  # above this number, do not connect to senders that are not members
 _BROKEN_HANDSHAKES = 3  # consecutive failures; a few can also fail when a node stops
 _BROKEN_S_MAX = 5.0  # maximum gap between those failures; a node retries many times per second
@@ -114,18 +115,25 @@ class PeerTransport:
 
     def send(self, peers: Sequence[str], messages: Sequence[NodeMessage]) -> None:
         """Send all peers the same messages in order, encoded once. Never blocks; may drop messages."""
-        for first in range(0, len(messages), PEER_MESSAGES_MAX):
-            frames = list(map(codec.encode, messages[first : first + PEER_MESSAGES_MAX]))
-            for peer in peers:
-                self._send_frames(peer, frames)
+        frames = list(map(codec.encode, messages))
+        for batch in batches(frames, len, PEER_MESSAGES_MAX, _BATCH_BYTES_MAX) if len(frames) > 1 else (frames,):
+            for peer in peers if batch else ():
+                self._send_frames(peer, batch)
 
     def _send_frames(self, to: str, frames: Sequence[bytes]) -> None:
         link = self._links.get(to)
         if link is not None and link.send_frames((link.header, *frames)):
             self._counters.peer_messages_sent += len(frames)
-            self._counters.peer_bytes_sent += sum(map(len, frames))
+            self._counters.peer_bytes_sent += (size_bytes := sum(map(len, frames)))
+            link.largest_bytes = max(link.largest_bytes, size_bytes)
         else:
             self._counters.peer_messages_dropped += len(frames)
+
+    def confirm(self, peers: Iterable[str]) -> None:
+        """Record that these peers reply to messages, although a greeting may still be queued behind others."""
+        for peer in peers:
+            if link := self._links.get(peer):
+                link.confirm()
 
     def reaches(self, peer: str) -> bool:
         """Whether this node is connected to the peer."""

@@ -280,6 +280,15 @@ class LogEntry(msgspec.Struct, frozen=True, array_like=True, gc=False):
     command: str = ""
 
 
+class LaggingFollower(msgspec.Struct, frozen=True):
+    """A follower that lacks entries committed more than five seconds ago."""
+
+    peer: str
+    backlog_entries: int
+    backlog_bytes: int  # estimated, including a snapshot if it needs one
+    bottleneck: str  # a key of `core.interface.BOTTLENECKS`
+
+
 class NodeStatus(msgspec.Struct, frozen=True):
     """Current status of a node, also served at GET /status."""
 
@@ -317,6 +326,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     other_keys: tuple[str, ...] = ()  # members running with different keys or without encryption
     outdated: bool = False  # the cluster was recovered from another node's data, so this node is excluded
     invalid_keys: bool = False  # the keys directory is now invalid, so the old keys are still in use
+    lagging: tuple[LaggingFollower, ...] = ()  # empty unless the node is the leader
 
     def every_voter(self) -> list[str]:
         """The voters, including the old ones during a change of voters (§6)."""

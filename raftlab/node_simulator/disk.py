@@ -10,6 +10,7 @@ import errno
 import itertools
 import math
 import os
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
@@ -229,6 +230,10 @@ class Mount(Disk):
 
     def make_directory(self, directory: Path) -> None:  # noqa: ARG002
         self._alive().has_directory = True
+
+    def free_bytes(self, directory: Path) -> int:  # noqa: ARG002
+        disk = self._alive()
+        return 0 if disk.is_filled else int(min(disk.capacity_bytes - disk.used_bytes, sys.maxsize))
 
     def files(self, directory: Path) -> list[Path]:  # noqa: ARG002
         if not self._alive().has_directory:

@@ -4,7 +4,6 @@ A bug replaces one function while seeds run. To keep the tests short, it also se
 for those seeds. `python -m raftlab.node_simulator.injected_bugs` updates the table in docs/known-bugs.md.
 """
 
-import math
 import pkgutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -178,11 +177,10 @@ def memory_is_never_full(*_: Any) -> bool:
     return False
 
 
-@_bug("requests.writes.Writes.may_propose", "snapshot", load="heavy")
-def writes_are_not_throttled(original: Any, writes: Any) -> Any:
-    """The leader accepts writes faster than a follower can catch up."""
-    writes.credit_bytes = math.inf
-    return original.fget(writes)
+@_bug("node.kept_log.KeptLog._is_kept", "snapshot", load="minority")
+def log_is_not_kept(*_: Any) -> bool:
+    """The leader deletes the entries that a follower needs after its snapshot."""
+    return False
 
 
 # -- the client --------------------------------------------------------------------------------------------------------

@@ -143,8 +143,6 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         cluster.stop_workloads()
         Minority(checker).run()
         _check_catch_up(cluster)
-    if plan.load == "heavy" and plan.nodes > 1:
-        _check_paced_catch_up(cluster, faults)
     if plan.load not in ("filling", "minority"):  # a node that is out of memory may reject all writes
         cluster.stop_workloads(after_steps=2)
     cluster.check()
@@ -172,11 +170,3 @@ def _check_catch_up(cluster: SimulatedCluster) -> None:
         return all(core and core.status().last_applied >= committed for core in cores) and cluster.are_voters()
 
     cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)
-
-
-def _check_paced_catch_up(cluster: SimulatedCluster, faults: Faults) -> None:
-    """As long as the leader paces clients, a follower must catch up even if its new disk is slower than they are."""
-    follower, writes = cluster[cluster.followers()[0]], [*cluster.workloads][-1]
-    follower.disk.bytes_per_s, writes.pause_s = 3 * MIB, 0.0
-    faults.begin("lose_disk", follower)
-    cluster.run_until(cluster.are_voters, f"{follower.name} to catch up while clients write", 90.0)

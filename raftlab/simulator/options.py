@@ -26,4 +26,3 @@ class Options(Config, frozen=True, kw_only=True):
     session_ttl_ms: int = 60_000
     clock_interval_s: float = 0.0  # interval at which a leader advances cluster time; 0: never
     snapshot_log_bytes: int = 300  # so small that the leader sometimes compacts entries that a follower still needs
-    paced_log_bytes: int = 0

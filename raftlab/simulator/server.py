@@ -8,9 +8,12 @@ from typing import Any
 import msgspec
 
 from raft_zmq import events
+from raft_zmq.core.config import KEPT_LOGS
 from raft_zmq.core.inputs import (
     CoreInput,
     DiskChanged,
+    EntriesRead,
+    LogKept,
     Read,
     Received,
     SnapshotFailed,
@@ -105,6 +108,7 @@ class Server:
         self._tick_at_s = math.inf  # world time of the next tick
         self._snapshots: dict[int, Snapshot] = {}  # snapshots that can still be sent
         self._writing_snapshot = False
+        self._kept_from = 0  # compacted entries that remain on disk for followers
         self.replica = Replica(KeyValueStore())
         if self.disk.snapshot.index:
             self.replica.restore(unseal(self.disk.snapshot.data))
@@ -188,7 +192,8 @@ class Server:
             if self._round is not None:
                 return
             if not self.core.has_ready():
-                self.disk.compact(self.core.log.first_index)
+                first_index = self.core.log.first_index
+                self.disk.compact(min(self._kept_from or first_index, first_index))
                 self._plan_tick(self.core.wake_at_s())
                 return
             self._round = self._run_round()
@@ -266,6 +271,7 @@ class Server:
         for to, message in ready.messages:
             self._send(to, message)
         self._send_chunks(ready)
+        self._read_log(ready)
         yield "sent"
         if ready.hard_state or ready.entries or ready.reset_log_to:
             disk.write(ready)
@@ -341,7 +347,22 @@ class Server:
         self.world.checker.snapshot(self.node_id, snapshot)
         self._open_snapshot(snapshot)
         self._log(events.SnapshotTaken(index=last.index, entry_term=last.entry_term, digest=last.digest))
+        self._keep_log()
         self.deliver(SnapshotWritten(last.index, last.entry_term, self.disk.log.size_bytes))
+
+    def _keep_log(self) -> None:
+        """Keep a limited amount of log for the followers that are catching up."""
+        needed = [follower.needs_from for follower in self.core.status().followers if follower.needs_from]
+        fits = self.disk.log.size_bytes <= KEPT_LOGS * self.config.snapshot_log_bytes and not self.disk.full
+        if (kept_from := min(needed) if needed and fits else 0) != self._kept_from:
+            self._kept_from = kept_from
+            self._inbox.append(LogKept(kept_from))
+
+    def _read_log(self, ready: Ready) -> None:
+        log = self.disk.log
+        for wanted in ready.log_reads:
+            entries = log.entries[wanted.first_index - log.first_index : wanted.last_index + 1 - log.first_index]
+            self._inbox.append(EntriesRead(wanted.node_id, tuple(entries)))
 
     def _open_snapshot(self, newest: Snapshot) -> None:
         """Keep the newest snapshot for sending. `keep_snapshots_open` also keeps older ones."""

@@ -85,6 +85,18 @@ CASES = {
             Alert("RaftNodeBehind", BEHIND, {"cluster": "b", "instance": "raft-1"}),
         ],
     ),
+    "a follower lags, and briefly catches up": Case(
+        {**works(), 'raft_peer_backlog_bytes{peer="raft-2",bottleneck="link"}': "3145728x96 stale 3145728x20"},
+        "49m",
+        [
+            Alert(
+                "RaftFollowerLagging",
+                "raft-2 lags by 3MiB. Bottleneck: link.",
+                {"instance": "raft-0", "peer": "raft-2", "bottleneck": "link"},
+            )
+        ],
+        "30s",
+    ),
     "the disk is slow": Case(
         {**works(), "raft_sync_seconds_sum": "0+6x60", "raft_sync_seconds_count": "0+30x60"},
         "50m",

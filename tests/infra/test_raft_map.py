@@ -11,7 +11,7 @@ PAGE = ROOT / "docs" / "raft.md"
 HEADER = ["rule", "code", "tests"]
 LINK = re.compile(r"\[`[\w/]+\.py::[\w.]+`\]\[[\w/.]+\]")
 TEST = re.compile(r"`tests/[\w/]+\.py::test_\w+`")
-RULES = range(1, 39)
+RULES = range(1, 40)
 SECTIONS = {  # what the page has to cover, and how many rules the source has there
     "Figure 2: State": 7,
     "Figure 2: AppendEntries RPC": 5,

@@ -4,7 +4,23 @@ An entry is "module", "module:name", or "module:name.member" for a method, field
 tests/unit/test_released_names.py prints it. That test rejects any name that docs, examples, templates or help offer.
 """
 
+_PACING = (
+    "SNAPSHOT_SHARE ENTRIES_SHARE INITIAL_SHARE WAITING_BYTES_PER_S SILENCE_S_MAX WINDOW_BYTES SMALL_BACKLOG_BYTES "
+    "GAP_DECAY GAP_S_MAX begin_catch_up advanced record_installing stop_waiting tick is_silent has_reached_goal "
+    "sets_the_pace credit_bytes spend"
+)
+
 REMOVED = {
+    "a follower no longer paces the clients; the leader keeps its log on disk instead": (
+        *(f"raft_zmq.core.backpressure:{name}" for name in _PACING.split()),
+        "raft_zmq.core.sending:first_index_for_snapshot_receivers",
+        "raft_zmq.core.sending:offer_newer_snapshot",
+        "raft_zmq.node.compaction:Compaction.kept_log",
+        "raft_zmq.requests.writes:THROTTLED_BYTES_MAX",
+        "raftlab.node_simulator.injected_bugs:writes_are_not_throttled",
+        "raftlab.node_simulator.run:SLOW_CATCH_UP_S",
+        "raftlab.node_simulator.run:SLOW_DISK_BYTES_PER_S",
+    ),
     "the checker returns findings as data, and finding_text.py words them": (
         "raftlab.checker.causes:Causes",
         "raftlab.checker.causes:Span",

@@ -151,6 +151,10 @@ class Server:
             ready = self.raft.ready()
             self.gather(ready)
             self.raft.advance()
+            for wanted in ready.log_reads:
+                indexes = range(wanted.first_index, wanted.last_index + 1)
+                entries = tuple(Entry(index, wanted.term, EntryKind.NOOP, b"") for index in indexes)
+                self.raft.step(self.now_s, inputs.EntriesRead(wanted.node_id, entries))
             for chunk in ready.snapshot_chunks:
                 if chunk.done:
                     self.raft.step(self.now_s, inputs.SnapshotInstalled(chunk.last_index))

@@ -57,12 +57,12 @@ def test_a_learner_that_lags_is_not_promoted():
 
 
 def test_a_learner_that_fell_behind_is_not_promoted():
-    """a learner's promotion while it lags: it had caught up earlier"""
+    """a learner's promotion while it lags: it had caught up earlier, but is now an election timeout behind"""
     server = leader(learners=("n4",))
     for _ in range(4):
         server.propose(b"x")
         server.acknowledge("n2")
-        server.wait(HEARTBEAT_INTERVAL_S)
+        server.wait(ELECTION_TIMEOUT_S[1] / 3)
     server.acknowledge("n4", 2)
     assert server.raft.state.progress["n4"].state is ProgressState.REPLICATE
     change(server, members("n1", "n2", "n3", "n4"))

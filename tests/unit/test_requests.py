@@ -117,16 +117,6 @@ def test_writes_get_responses_after_they_are_applied(world):
     assert (expired.request_id, expired.kind) == (2, "session_expired")
 
 
-def test_writes_wait_for_credit_while_a_follower_catches_up(world):
-    proposed = []
-    world.receive(*(Write(number, COMMAND) for number in range(1, 6)))
-    for credit_bytes in (0, 1, len(COMMAND) + 1, -1, None):
-        world.decide(credit_bytes=credit_bytes)
-        assert world.requests.has_work is (credit_bytes not in (0, -1))
-        proposed.append(sum(len(item.commands) for item in world.requests.begin_turn()))
-    assert proposed == [0, 1, 2, 0, 2]
-
-
 def command(operation: Operation) -> bytes:
     return msgspec.msgpack.encode(SessionCommand(5, 1, 0, msgspec.msgpack.encode(operation)))
 
@@ -272,9 +262,9 @@ def test_too_many_requests_of_one_client_are_rejected(world):
     (ticket,) = world.ask(*(Write(number, COMMAND) for number in range(1, 10)))
     assert world.take_responses() == [Busy(number, OVERLOADED_RETRY_S) for number in (7, 8, 9)]
     world.accept(ticket, 1)
-    assert world.requests.levels() == {"pending_requests": 6, "uncommitted_writes": 6}
+    assert world.requests.levels() == {"pending_requests": 6, "queued_writes": 0, "uncommitted_writes": 6}
     world.requests.leadership_lost()
-    assert world.requests.levels() == {"pending_requests": 0, "uncommitted_writes": 0}
+    assert world.requests.levels() == {"pending_requests": 0, "queued_writes": 0, "uncommitted_writes": 0}
     assert len(world.take_responses()) == 6
 
 

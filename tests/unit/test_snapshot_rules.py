@@ -6,7 +6,7 @@ from raft_zmq.core import inputs
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
-from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, MemoryLevel, SnapshotReply, TimeoutNow
+from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
 from raft_zmq.core.progress import ProgressState
 from tests.unit.raft_group import Group
 from tests.unit.raft_server import (
@@ -232,72 +232,112 @@ def test_deleted_snapshot_is_replaced_by_the_newer_one():
 
 def receiving(**options: object) -> Server:
     """A leader that has sent n3 a part of the snapshot up to entry 8."""
-    server = leader(entries=20, snapshot_log_bytes=1_000, **options)
+    server = leader(entries=20, **options)
     behind(server)
     server.receive("n3", wants(300, last=(8, 1), term=2))
     server.take_sent()
     return server
 
 
-def write_and_compact(server: Server, log_bytes: int) -> int:
+def needs_from(server: Server) -> int:
+    return next(follower.needs_from for follower in server.raft.status().followers if follower.node_id == "n3")
+
+
+def write_and_compact(server: Server, keeps_log: bool = True) -> int:
     """n2 acknowledges one more entry, and a snapshot covers it; returns its index."""
     server.propose(b"x")
     server.acknowledge("n2")
     index = server.commit_index
-    server.step(inputs.SnapshotWritten(index, 2, log_bytes))
+    server.step(inputs.LogKept(needs_from(server) if keeps_log else 0))
+    server.step(inputs.SnapshotWritten(index, 2, 0))
+    server.take_sent()
     return index
 
 
+def chunks(server: Server) -> list[tuple[int, int]]:
+    """The snapshot and offset of each chunk to n3 since the last call."""
+    sent = [(chunk.last_index, chunk.offset) for chunk in server.sent_to("n3", InstallSnapshot)]
+    server.take_sent()
+    return sent
+
+
+def reply_to_heartbeats(server: Server, seconds: float, read_token: int | None = None) -> None:
+    """n3 replies to each heartbeat, or to old ones that had this token."""
+    for _ in range(round(seconds / HEARTBEAT_INTERVAL_S)):
+        server.wait(HEARTBEAT_INTERVAL_S)
+        server.acknowledge("n3", 0, read_token=server.raft.state.read_token if read_token is None else read_token)
+
+
 def test_failed_snapshot_is_replaced_by_a_newer_one():
-    """§7: what spoilt it, be it a damaged file or a want of room, would spoil it again"""
+    """§7: a damaged file or a lack of space would spoil it again"""
     server = receiving()
-    for _ in range(20):
-        index = write_and_compact(server, log_bytes=100)
-        server.take_sent()
-        sent_index = server.raft.state.progress["n3"].snapshot_index
-        server.receive("n3", wants(0, last=(sent_index, server.raft.state.progress["n3"].snapshot_term), term=2))
-        assert [(sent.last_index, sent.offset) for sent in server.sent_to("n3", InstallSnapshot)] == [(index, 0)]
-        server.receive("n3", wants(300, last=(index, 2), term=2))
-        assert server.raft.state.log.last_index - server.raft.state.log.first_index < 20
+    index = write_and_compact(server)
+    server.receive("n3", wants(0, last=(8, 1), term=2))
+    assert chunks(server) == [(index, 0)]
+    assert needs_from(server) == index + 1
 
 
-@pytest.mark.parametrize(("is_reachable", "kept_bytes"), [(True, 90 << 20), (False, 3_000)])
-def test_what_is_kept_for_a_receiver_is_bounded(is_reachable, kept_bytes):
-    """§7: beyond that its snapshot leads nowhere, and the newest is begun; one it has nothing of yet keeps nothing"""
+def test_window_of_chunks_grows_with_each_reply():
+    server = leader(sent_chunk_bytes=100, inflight_bytes_max=600)
+    behind(server)
+    sent = [chunks(server)]
+    for offset in (100, 200, 200, 400):
+        server.receive("n3", wants(offset, last=(8, 1), term=2))
+        sent.append(chunks(server))
+    assert [[offset for _, offset in each] for each in sent] == [[0], [100, 200], [300, 400], [], [500, 600]]
+
+
+def test_chunk_is_sent_again_only_after_a_reply_to_a_later_message():
+    """On a slow link, the replies to earlier heartbeats arrive while the chunk is still on its way."""
     server = receiving()
-    if not is_reachable:
-        server.step(inputs.ReportUnreachable("n3"))
-        server.take_sent()
-    write_and_compact(server, log_bytes=kept_bytes)
-    assert server.raft.state.log.first_index == 9
-    assert server.sent_to("n3", InstallSnapshot) == []
-    index = write_and_compact(server, log_bytes=kept_bytes + 1)
-    assert server.raft.state.log.first_index == index + 1
-    assert [(sent.last_index, sent.offset) for sent in server.sent_to("n3", InstallSnapshot)] == [(index, 0)]
-    index = write_and_compact(server, log_bytes=100)
-    assert server.raft.state.log.first_index == index + 1, "n3 may be gone for good"
+    reply_to_heartbeats(server, 5 * ELECTION_TIMEOUT_S[1], read_token=0)
+    assert chunks(server) == []
+    reply_to_heartbeats(server, 2 * HEARTBEAT_INTERVAL_S)
+    assert chunks(server) == [(8, 300)]
 
 
-def test_full_leader_keeps_no_entries_for_receivers():
-    """§7: it takes no commands as long as its disk is full"""
+def test_transfer_that_makes_progress_is_not_restarted():
+    """§7: not even if the entries after its snapshot are gone, so that another one must follow"""
     server = receiving()
-    server.propose(b"x")
-    server.acknowledge("n2")
-    server.step(inputs.DiskChanged(True))
-    server.step(inputs.SnapshotWritten(server.commit_index, 2, 100))
-    assert server.raft.state.log.first_index == server.commit_index + 1
+    index = write_and_compact(server, keeps_log=False)
+    assert needs_from(server) == 0
+    server.receive("n3", wants(600, last=(8, 1), term=2))
+    assert chunks(server) == [(8, 600)]
+    server.receive("n3", wants(0, last=(8, 1), term=2, installed=True))
+    assert chunks(server) == [(index, 0)]
+
+
+@pytest.mark.parametrize("keeps_log", [True, False])
+def test_interrupted_transfer_is_resumed_if_the_log_was_kept(keeps_log):
+    server = receiving()
+    index = write_and_compact(server, keeps_log)
+    server.step(inputs.ReportUnreachable("n3"))
+    assert chunks(server) == [(8, 300) if keeps_log else (index, 0)]
+
+
+def test_silent_follower_gets_no_snapshot():
+    """The leader would keep its log for a follower that may be gone for good."""
+    server = leader()
+    server.wait(2 * ELECTION_TIMEOUT_S[1])
+    index = write_and_compact(server)
+    server.step(inputs.ReportUnreachable("n3"))
+    server.wait(2 * ELECTION_TIMEOUT_S[1])
+    assert (chunks(server), needs_from(server)) == ([], 0)
+    reply_to_heartbeats(server, HEARTBEAT_INTERVAL_S)
+    assert chunks(server) == [(index, 0)]
 
 
 def test_receiver_gets_entries_after_a_long_installation():
-    """§7: to check a snapshot and restore the state takes a while, and a snapshot of the leader's own may end in it"""
+    """§7: they come from the disk, because the leader has written snapshots of its own in the meantime"""
     server = receiving()
     server.wait(2 * ELECTION_TIMEOUT_S[1])
-    index = write_and_compact(server, log_bytes=100)
-    server.take_sent()
+    write_and_compact(server)
+    index = write_and_compact(server)
+    assert server.raft.log.first_index == index + 1
     server.receive("n3", wants(0, last=(8, 1), term=2, installed=True))
-    assert server.sent_to("n3", InstallSnapshot) == []
-    (message,) = server.sent_to("n3", AppendEntries)
-    assert (message.prev_log_index, message.entries[-1].index) == (8, index)
+    sent = [(each.prev_log_index, each.prev_log_term, each.entries[-1]) for each in server.sent_to("n3", AppendEntries)]
+    assert [(*before, last.index, last.term) for *before, last in sent] == [(8, 1, 20, 1), (20, 1, index, 2)]
+    assert chunks(server) == []
 
 
 def test_log_is_kept_for_a_follower_catching_up():
@@ -306,35 +346,12 @@ def test_log_is_kept_for_a_follower_catching_up():
     server.wait(3 * HEARTBEAT_INTERVAL_S)
     server.receive("n3", wants(0, last=(8, 1), term=2, installed=True))
     server.acknowledge("n3", 10)
-    write_and_compact(server, log_bytes=100)
-    assert server.raft.state.log.first_index == 11
+    write_and_compact(server)
     server.step(inputs.ReportUnreachable("n3"))
-    write_and_compact(server, log_bytes=100)
-    assert server.raft.state.log.first_index == 11
+    assert [message.prev_log_index for message in server.sent_to("n3", AppendEntries)] == [10]
+    assert needs_from(server) == 11
     server.acknowledge("n3")
-    server.wait(HEARTBEAT_INTERVAL_S)
-    index = write_and_compact(server, log_bytes=100)
-    assert server.raft.state.log.first_index == index + 1
-
-
-def test_late_reply_on_a_slow_link_keeps_the_next_snapshot():
-    """Otherwise, each snapshot would be replaced before the reply to its first chunk."""
-    server = leader(entries=20)
-    behind(server)
-    index = write_and_compact(server, log_bytes=100)
-    server.receive("n3", wants(300, last=(8, 1), term=2))
-    write_and_compact(server, log_bytes=100)
-    assert server.raft.state.progress["n3"].snapshot_index == index == server.raft.log.first_index - 1
-
-
-def test_full_memory_frees_the_entries_of_a_follower_that_makes_no_progress():
-    server = receiving()
-    index = write_and_compact(server, log_bytes=100)
-    server.step(inputs.MemoryChanged(MemoryLevel.FULL))
-    server.wait(ELECTION_TIMEOUT_S[1])
-    assert server.raft.log.first_index == 9
-    server.wait(2 * ELECTION_TIMEOUT_S[1])
-    assert server.raft.log.first_index == index + 1
+    assert needs_from(server) == 0
 
 
 def test_trailing_entries_avoid_a_snapshot():

@@ -198,8 +198,9 @@ def test_sent_snapshot_is_deleted_after_a_newer_one(tmp_path, leader, follower):
     send_all(leader, follower, 7)
     put(leader, entries=log(10, 12))
     take(leader, 9)
-    leader.compact(1, sending=True)
-    assert leader.fill_chunk(request(7)) is not None, "another follower still gets it"
+    leader.compact(1, sending=[""])
+    assert leader.fill_chunk(request(7)) is not None, "the transfer continues"
+    assert leader.fill_chunk(request(7), "another follower") is None
     leader.compact(1)
     assert leader.fill_chunk(request(7)) is None
     held = []

@@ -106,6 +106,14 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
     cluster.stop_workloads()
     monitor.expect()
 
+    cluster.set_bandwidth(follower, 512 << 10)
+    for _ in range(32):
+        cluster.put(b"key", bytes(128 << 10))
+    cluster.run_until(lambda: cluster[cluster.leader()].status.lagging)
+    monitor.expect("RaftFollowerLagging", minutes=4)
+    cluster.set_bandwidth(follower, None)
+    monitor.expect()
+
     for _ in range(6):
         cluster.transfer(cluster.followers()[0])
     monitor.expect("RaftFrequentElections", minutes=1)

@@ -1,4 +1,4 @@
-"""A follower that needs a snapshot catches up, however fast the clients write."""
+"""A follower that lags never holds back the majority. It catches up if it can, and is reported if it cannot."""
 
 import pytest
 
@@ -7,6 +7,7 @@ from raft_zmq.client import lock as locking
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
+from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import Workload, Writes
 
@@ -20,140 +21,201 @@ def fill(cluster, count: int, keys: int = 32) -> None:
             client.put(b"%d" % (number % keys), bytes(256 * KIB))
 
 
+def steady(bytes_per_s: float, value_bytes: int = 256 * KIB) -> Writes:
+    return Writes(clients=1, value_bytes=value_bytes, keys=1, pause_s=value_bytes / bytes_per_s)
+
+
+class SmallWrites(Workload):
+    """Records the latency of its slowest write."""
+
+    clients, pause_s, slowest_s = 1, 0.1, 0.0
+
+    def step(self, client, name, rng):
+        begun_s = client.host.now_s()
+        try:
+            client.put(b"small", bytes(100))
+        finally:
+            self.slowest_s = max(self.slowest_s, client.host.now_s() - begun_s)
+
+    def check(self, client):
+        assert client.get(b"small") == bytes(100)
+
+
 @pytest.fixture
 def returning(simulate):
-    """A cluster with 256 KiB per key, and a follower with an empty disk that is about to start."""
+    """A cluster with 256 KiB per key, its leader, and a follower with an empty disk that is about to start."""
 
-    def new(keys=32, **options):
+    def new(keys=16, **options):
         cluster = simulate(**SMALL_LOG, **options)
         follower = cluster[cluster.followers()[0]]
         follower.wipe()
-        fill(cluster, 32, keys)
+        fill(cluster, max(keys, 8), keys)
         cluster.run_for(1.0)
-        return cluster, follower
+        return cluster, cluster[cluster.leader()], follower
 
     return new
 
 
-def test_follower_catches_up_although_clients_write_faster_than_it_can(returning):
-    cluster, follower = returning()
-    follower.disk.bytes_per_s = 16 * MIB
-    writes = cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4))
-    cluster.wait_for_steps(writes)
+def begin_transfer(cluster, leader, follower) -> None:
     cluster.start(follower.name)
-    steps = writes.steps
-    cluster.wait_for_voters()
-    assert len(follower.logged(events.SnapshotInstalled)) == 1
-    assert writes.steps > steps + 10, "the clients are slowed, not stopped"
+    cluster.run_until(lambda: leader.core.state.progress[follower.name].snapshot_offset)
 
 
-@pytest.mark.parametrize("log_bytes", [8 * MIB, MIB], ids=["from the log", "compacted while entries are in flight"])
-def test_learner_catches_up_although_it_is_only_as_fast_as_the_clients(simulate, log_bytes):
-    cluster = simulate(network_bytes_per_s=4 * MIB, snapshot_log_bytes=log_bytes)
-    follower = cluster[cluster.followers()[0]]
-    follower.wipe()
-    cluster.wait_for_steps(cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4)), 12)
+def transfers(leader, follower) -> int:
+    return sum(started.to == follower.name for started in leader.logged(events.SnapshotSendStarted))
+
+
+# -- what can hold a follower back, and how the leader names it --------------------------------------------------------
+
+
+def flapping(cluster, follower):
+    def script():
+        while True:
+            follower.pause()
+            yield 7.0
+            follower.resume()
+            yield 0.05
+
+    cluster.scheduler.play(script())
+
+
+def slow_disk(cluster, follower):
+    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
+    follower.disk.bytes_per_s = 512 * KIB
+
+
+def slow_link(cluster, follower):
+    cluster.set_bandwidth(follower.name, 256 * KIB)
+
+
+def hung_install(cluster, follower):
+    def hang(call, path):
+        follower.disk.is_hung |= call == "fdatasync" and follower.core.state.is_installing
+
+    follower.disk.before_call.append(hang)
+
+
+@pytest.mark.parametrize(
+    ("fault", "bottleneck", "reason"),
+    [
+        (flapping, "no_reply", "it does not reply"),
+        (slow_disk, "disk", "its disk is slow"),
+        (slow_link, "link", "its network link or its CPU is slow"),
+        (hung_install, "install", "it is installing a snapshot"),
+    ],
+)
+def test_majority_keeps_its_pace_and_reports_the_follower(returning, fault, bottleneck, reason):
+    cluster, leader, follower = returning()
+    bulk, small = cluster.start_workload(steady(2 * MIB, 128 * KIB)), cluster.start_workload(SmallWrites())
+    cluster.set_bandwidth(follower.name, 8 * MIB)
+    begin_transfer(cluster, leader, follower)
+    fault(cluster, follower)
+    term = leader.status.term
+    for _ in range(6):
+        cluster.wait_for_steps(bulk, 24, within_s=2.0)  # it offers 32
+    cluster.run_until(lambda: [lag.bottleneck for lag in leader.status.lagging] == [bottleneck])
+    assert (leader.status.role, leader.status.term) == ("leader", term)
+    assert small.slowest_s < 0.1
+    assert not cluster.client_errors
+    assert [lag.peer for lag in leader.logged(events.FollowerLagging)] == [follower.name]
+    assert leader.status.lagging[0].backlog_bytes > 8 * MIB
+    status = cluster.succeed("status", knows=(leader.name,))
+    assert f"{follower.name} lags by " in status
+    assert f" MiB), because {reason}." in status
+
+
+def test_end_of_the_lag_is_reported(returning):
+    cluster, leader, follower = returning()
+    slow_link(cluster, follower)
     cluster.start(follower.name)
+    cluster.run_until(lambda: leader.status.lagging)
+    cluster.run_until(lambda: leader.logged(events.FollowerCaughtUp), within_s=20)
+    assert len(leader.logged(events.FollowerLagging)) == 1
+    assert "lags" not in cluster.succeed("status")
+
+
+# -- a follower that is faster than the clients catches up -------------------------------------------------------------
+
+
+def test_slow_link_carries_everything_once(returning):
+    """For much longer than the transport's timeout, its queue is never empty."""
+    cluster, leader, follower = returning(keys=32)
+    slow_link(cluster, follower)
+    link, connections = (leader.name, follower.name), len(leader.logged(events.PeerLost))
+    sent_bytes = cluster.network.sent_bytes[link]
+    writes = cluster.start_workload(steady(64 * KIB, 64 * KIB))
+    cluster.start(follower.name)
+    cluster.wait_for_voters(within_s=1.2 * (8 * MIB + 2 * MIB) / (192 * KIB))
+    (installed,) = follower.logged(events.SnapshotInstalled)
+    needed_bytes = 8 * MIB + writes.steps * 64 * KIB
+    assert needed_bytes <= cluster.network.sent_bytes[link] - sent_bytes < 1.03 * needed_bytes, installed
+    assert (transfers(leader, follower), len(leader.logged(events.PeerLost))) == (1, connections)
+
+
+def test_value_that_takes_longer_than_the_transport_timeout_arrives(simulate):
+    cluster = simulate()
+    slow_link(cluster, cluster[cluster.followers()[0]])
+    cluster.put(b"large", bytes(10 * MIB))
+    cluster.wait_until_equal(within_s=1.1 * 10 * MIB / (256 * KIB))
+
+
+def test_two_followers_receive_different_snapshots(simulate):
+    cluster = simulate(5, **SMALL_LOG)
+    leader, followers = cluster[cluster.leader()], [cluster[name] for name in cluster.followers()[:2]]
+    for follower in followers:
+        follower.wipe()
+        cluster.set_bandwidth(follower.name, MIB)
+    fill(cluster, 12)
+    for follower in followers:
+        cluster.run_for(0.5)
+        begin_transfer(cluster, leader, follower)
+        fill(cluster, 4)
     cluster.wait_for_voters()
+    assert len({follower.logged(events.SnapshotInstalled)[0].index for follower in followers}) == 2
+    assert [transfers(leader, follower) for follower in followers] == [1, 1]
 
 
-@pytest.mark.parametrize("value_bytes", [128 * KIB, 512 * KIB])
-def test_learner_with_a_slow_disk_catches_up(simulate, value_bytes):
-    """It syncs everything that it has received at once, so its acknowledgements come in bursts."""
+def test_follower_with_a_slow_disk_catches_up_from_the_log_on_disk(returning):
+    cluster, leader, follower = returning()
+    follower.disk.bytes_per_s = 8 * MIB
+    cluster.start_workload(steady(MIB))
+    begin_transfer(cluster, leader, follower)
+    fill(cluster, 12)
+    cluster.run_until(lambda: leader.status.first_log_index > leader.core.log.oldest_index)
+    cluster.wait_for_voters()
+    cluster.check()
+    assert transfers(leader, follower) == 1
+    cluster.run_for(0.5)
+    assert leader.core.log.oldest_index == leader.status.first_log_index
+    assert leader.status.wal_bytes < 3 * MIB
+
+
+def test_learner_with_slow_syncs_is_promoted(simulate):
+    """It is always hundreds of kilobytes behind, but it keeps up."""
     cluster = simulate()
     learner = cluster[cluster.followers()[0]]
     learner.wipe()
-    learner.disk.bytes_per_s = 2 * MIB
-    fill(cluster, 8)
-    writes = cluster.start_workload(Writes(clients=1, value_bytes=value_bytes, keys=1, pause_s=value_bytes / (3 * MIB)))
-    cluster.start(learner.name)
-    cluster.wait_for_voters(within_s=45)
-    cluster.wait_for_steps(writes, 2, within_s=1.0)
-    assert not cluster.client_errors
-
-
-def test_learner_with_slow_syncs_catches_up_without_stalling_writes(simulate):
-    """Lock commands are not throttled, so the log never pauses long enough for this learner to reach its end."""
-
-    class Locker(Workload):
-        clients, pause_s = 1, 0.02
-
-        def step(self, client, name, rng):
-            run(client.engine, locking.release(Lock(b"job", 1.0, client.host), Store(client.engine), 1.0))
-
-    cluster = simulate(snapshot_log_bytes=MIB)
-    learner = cluster[cluster.followers()[0]]
-    learner.wipe()
     learner.disk.extra_sync_s = 0.3
-    cluster.start_workload(Locker())
-    writes = cluster.start_workload(Writes(clients=1, value_bytes=16 * KIB, keys=1, pause_s=0.1))
+    cluster.start_workload(steady(MIB, 16 * KIB))
     cluster.start(learner.name)
-    cluster.wait_for_steps(writes, 20, within_s=3.0)
     cluster.wait_for_voters()
 
 
-def test_follower_that_stops_catching_up_no_longer_slows_the_clients(returning):
-    cluster, follower = returning()
-    follower.disk.bytes_per_s = 2 * MIB
+def test_corrupt_snapshot_of_one_chunk_is_replaced_by_a_newer_one(simulate):
+    cluster = simulate(trailing_entries=0)
+    leader, follower = cluster[cluster.leader()], cluster[cluster.followers()[0]]
+    follower.wipe()
+    cluster.put(b"key", bytes(KIB))
+    cluster.succeed("snapshot", leader.name)
+    for path, file in leader.disk.files.items():
+        if "snapshot" in path.name:
+            file.cached[len(file.cached) // 2] ^= 1
     cluster.start(follower.name)
     cluster.run_for(1.0)
-    writes = cluster.start_workload(Writes(clients=4, value_bytes=256 * KIB, keys=4))
-    cluster.run_for(1.0)
-    assert 0 < writes.steps < 20
-    follower.kill()
-    cluster.wait_for_steps(writes, 40, within_s=3.0)
-
-
-@pytest.fixture
-def throttled(returning):
-    """A cluster that accepts 512 KiB/s, and clients that each have 256 KiB in flight."""
-
-    def new(clients):
-        cluster, follower = returning()
-        follower.disk.bytes_per_s = 2 * MIB
-        cluster.start(follower.name)
-        cluster.run_for(1.1)
-        writes = cluster.start_workload(Writes(clients=clients, value_bytes=256 * KIB, keys=clients))
-        cluster.run_for(0.5)
-        return cluster, writes
-
-    return new
-
-
-def test_throttling_does_not_delay_lock_renewals(throttled):
-    cluster, writes = throttled(clients=32)
-    with cluster.client() as client:
-        store, lock = Store(client.engine), Lock(b"job", 1.0, client.host)
-        run(store.engine, locking.acquire(lock, store, 0.0, 1.0))
-        for _ in range(6):
-            run(store.engine, locking.renew(lock, store))
-            assert lock.held
-    assert writes.steps < 32, "some clients have been waiting all the time"
-
-
-def test_throttled_writes_keep_succeeding(throttled):
-    """With a long queue, the leader would spend all credit on writes whose clients have timed out."""
-    cluster, writes = throttled(clients=32)
-    cluster.run_for(5.0)
-    cluster.wait_for_steps(writes, 4, within_s=3.0)
-    assert not cluster.are_voters(), "the follower is still catching up"
-
-
-def test_throttled_write_may_be_larger_than_the_queue(throttled):
-    cluster, writes = throttled(clients=4)
-    cluster.wait_for_steps(writes, 4)
-    cluster.put(b"large", bytes(3 * MIB))
-    assert not cluster.are_voters()
-
-
-def test_throttled_writes_take_little_memory(throttled):
-    """They are applied all at once when the throttling ends, without another check of the memory."""
-    cluster, writes = throttled(clients=32)
-    leader = cluster[cluster.leader()]
-    leader.memory_limit_bytes = 256 * MIB  # only then is the usage measured
-    cluster.run_for(1.2)
-    stored_bytes = 8 * MIB + 2 * writes.steps * 256 * KIB  # new values are also in the log
-    assert 8 * MIB < leader.status.memory_bytes < stored_bytes + 4 * MIB
+    assert not follower.logged(events.SnapshotInstalled)
+    cluster.put(b"key", b"value")
+    cluster.succeed("snapshot", leader.name)
+    cluster.wait_for_voters()
 
 
 class SlowStore(KeyValueStore):
@@ -176,40 +238,37 @@ class CustomStore(SlowStore):
 
 @pytest.fixture
 def installing(returning):
-    """A follower that has begun a slow restore, and clients that could write more than the leader keeps meanwhile."""
+    """A follower that has begun a slow restore, while the leader writes several snapshots."""
 
-    def new(machine, keys=32, restore_s=8.0):
+    def new(machine, keys=16, restore_s=4.0, **options):
         def wait():
             restoring.append(True)
             follower.host.sleep(restore_s)
 
         restoring = []
-        cluster, follower = returning(keys, machine=machine)
+        cluster, leader, follower = returning(keys, machine=machine, **options)
         cluster.start(follower.name)
         cluster.run_until(lambda: follower.is_up)
         follower.state_machine.before_restore = wait
         cluster.run_until(lambda: restoring)
-        return cluster, follower, cluster.start_workload(Writes(clients=2, value_bytes=256 * KIB, keys=2, pause_s=0.1))
+        return cluster, leader, follower, cluster.start_workload(steady(4 * MIB))
 
     return new
 
 
-@pytest.mark.parametrize("machine", [SlowStore, CustomStore])
-@pytest.mark.parametrize("keys", [2, 32], ids=["one chunk", "several chunks"])
+@pytest.mark.parametrize(("machine", "keys"), [(SlowStore, 16), (CustomStore, 1)])
 def test_clients_write_during_a_slow_restore_and_one_snapshot_is_enough(installing, machine, keys):
-    cluster, follower, writes = installing(machine, keys)
-    cluster.run_for(3.0)
-    cluster.wait_for_steps(writes, 4, within_s=2.0)
+    cluster, leader, follower, writes = installing(machine, keys)
+    cluster.wait_for_steps(writes, 40, within_s=3.5)
     cluster.wait_for_voters()
     cluster.check()
-    assert len(follower.logged(events.SnapshotInstalled)) == 1
+    assert transfers(leader, follower) == 1
 
 
 def test_node_responds_while_it_restores_the_store(installing):
-    cluster, follower, _ = installing(SlowStore)
-    leader = cluster[cluster.leader()]
+    cluster, leader, follower, _ = installing(SlowStore)
     term = leader.status.term
-    cluster.run_for(3.0)
+    cluster.run_for(2.0)
     with cluster.client(timeout_s=1.0) as client:
         assert not client.status(follower.address).ready
     assert all(peer.active for peer in leader.status.peers)
@@ -217,66 +276,93 @@ def test_node_responds_while_it_restores_the_store(installing):
     assert follower.status.term == term
 
 
-def test_follower_that_is_killed_during_a_restore_no_longer_slows_the_clients(installing):
-    cluster, follower, writes = installing(CustomStore)
-    cluster.run_for(1.0)
-    follower.kill()
-    cluster.wait_for_steps(writes, 30, within_s=3.0)
+# -- the leader limits what it keeps -----------------------------------------------------------------------------------
 
 
-def test_paused_follower_slows_the_clients_for_a_limited_time(returning):
-    cluster, follower = returning()
-    cluster.start(follower.name)
-    cluster.run_until(lambda: cluster[cluster.leader()].core.state.progress[follower.name].snapshot_offset)
-    follower.pause()
-    writes = cluster.start_workload(Writes(clients=1, value_bytes=256 * KIB, keys=1, pause_s=0.05))
-    cluster.run_for(3.0)
-    steps = writes.steps
-    cluster.run_for(3.0)
-    assert writes.steps - steps in (11, 12, 13), "1 MiB/s"
-    cluster.stop_workloads()
-    cluster.run_for(24.0)
-    writes = cluster.start_workload(Writes(clients=1, value_bytes=256 * KIB, keys=1, pause_s=0.05))
-    cluster.wait_for_steps(writes, 12, within_s=1.5)
+def peak_wal_bytes(cluster, leader, seconds: float) -> int:
+    sizes = []
+    for _ in range(round(seconds / 0.05)):
+        cluster.run_for(0.05)
+        sizes.append(leader.status.wal_bytes)
+    return max(sizes)
 
 
-def test_long_restore_does_not_stall_writes_during_a_later_pause(installing):
-    cluster, follower, writes = installing(CustomStore, keys=2, restore_s=5.0)
-    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
-    follower.disk.bytes_per_s = 2 * MIB
-    cluster.run_for(0.2)
-    follower.pause()
-    cluster.run_for(2.0)
-    cluster.wait_for_steps(writes, 6, within_s=2.0)
-
-
-def test_light_load_is_not_slowed_during_a_restore(installing):
-    cluster, _, _ = installing(SlowStore, keys=2, restore_s=20.0)
-    cluster.stop_workloads()
-    writes = cluster.start_workload(Writes(clients=1, value_bytes=8 * KIB, keys=1, pause_s=0.007))
-    cluster.run_for(1.0)
-    cluster.wait_for_steps(writes, 180, within_s=2.0)  # it writes 0.8 MiB/s
-
-
-def test_corrupt_snapshot_of_one_chunk_is_replaced_by_a_newer_one(returning):
-    cluster, follower = returning(keys=1)
-    for path, file in cluster[cluster.leader()].disk.files.items():
-        if "snapshot" in path.name:
-            file.cached[len(file.cached) // 2] ^= 1
-    cluster.start(follower.name)
-    cluster.run_for(1.0)
-    assert not follower.logged(events.SnapshotInstalled)
-    cluster.start_workload(Writes(clients=1, value_bytes=64 * KIB, keys=1, pause_s=0.05))
+def test_kept_log_stays_within_its_budget(installing, monkeypatch):
+    monkeypatch.setattr(kept_log, "KEPT_BYTES", 6 * MIB)
+    cluster, leader, follower, _ = installing(SlowStore, keys=1)
+    assert 5 * MIB < peak_wal_bytes(cluster, leader, 3.5) < 8 * MIB
+    follower.state_machine.before_restore = lambda: None
     cluster.wait_for_voters()
+    assert transfers(leader, follower) == 2
 
 
-def test_long_first_sync_needs_no_second_snapshot(installing):
-    """The follower is silent for longer than the leader has ever seen."""
-    cluster, follower, _ = installing(SlowStore, keys=2, restore_s=3.0)
-    cluster.run_until(lambda: follower.logged(events.SnapshotInstalled))
-    follower.disk.bytes_per_s = 512 * KIB
-    cluster.wait_for_voters(within_s=60)
-    assert len(follower.logged(events.SnapshotInstalled)) == 1
+def test_kept_log_never_fills_the_disk(installing):
+    cluster, leader, _, _ = installing(SlowStore, keys=1, disk_bytes=12 * MIB)
+    assert 4 * MIB < peak_wal_bytes(cluster, leader, 3.5) < 8 * MIB
+    assert not leader.logged(events.DiskFull)
+    assert not cluster.client_errors
+
+
+def test_kept_log_takes_no_memory(installing):
+    """The simulator stops a node that exceeds its limit."""
+    cluster, leader, follower, _ = installing(SlowStore, keys=1, memory_limit_bytes=12 * MIB)
+    assert peak_wal_bytes(cluster, leader, 3.8) > 12 * MIB
+    cluster.wait_for_voters()
+    assert (transfers(leader, follower), dict(cluster.client_errors)) == (1, {})
+
+
+def test_follower_that_loses_ground_gets_a_new_snapshot(simulate):
+    """Otherwise it would have to replay up to a gigabyte of log for a few keys."""
+    cluster = simulate(**SMALL_LOG)
+    leader, follower = cluster[cluster.leader()], cluster[cluster.followers()[0]]
+    cluster.set_bandwidth(follower.name, 2 * MIB)
+    cluster.start_workload(steady(12 * MIB))
+    cluster.run_until(lambda: transfers(leader, follower), within_s=6)
+    assert leader.status.wal_bytes < 4 * MIB
+
+
+def test_corrupt_kept_log_is_replaced_by_a_snapshot(installing):
+    cluster, leader, follower, _ = installing(SlowStore, keys=1, restore_s=2.0)
+    cluster.run_for(1.5)
+    segments = sorted(path for path in leader.disk.files if path.suffix == ".log")
+    for path in segments[2:6]:
+        leader.disk.files[path].cached[100 * KIB] ^= 1
+    follower.state_machine.before_restore = lambda: None
+    cluster.wait_for_voters()
+    cluster.check()
+    assert transfers(leader, follower) == 2
+    assert any("is corrupt" in message.text for message in leader.logged(events.Message))
+
+
+# -- bulk writes -------------------------------------------------------------------------------------------------------
+
+
+def test_small_writes_and_locks_overtake_bulk_writes(simulate):
+    """The bulk writes need two seconds on the links between the nodes, which they still keep busy."""
+    cluster = simulate()
+    for name in cluster.followers():
+        cluster.set_bandwidth(name, 4 * MIB)
+    term = cluster[cluster.leader()].status.term
+    bulk = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
+    small = cluster.start_workload(SmallWrites())
+    with cluster.client() as client:
+        store, lock = Store(client.engine), Lock(b"job", 1.5, client.host)
+        run(store.engine, locking.acquire(lock, store, 0.0, 1.0))
+        while bulk.steps < 64:
+            run(store.engine, locking.renew(lock, store))
+            assert lock.held
+    assert small.steps > 5
+    assert small.slowest_s < 0.7
+    cluster.wait_for_steps(bulk, 30, within_s=2.1)
+    assert cluster[cluster.leader()].status.term == term
+
+
+def test_slow_syncs_do_not_limit_bulk_writes_to_the_smallest_window(simulate):
+    cluster = simulate(1)
+    cluster["n1"].disk.extra_sync_s = 0.2
+    bulk = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
+    cluster.run_for(1.5)
+    cluster.wait_for_steps(bulk, 64, within_s=2.0)  # the smallest window would allow 40
 
 
 def test_write_amplification_does_not_grow_with_the_data(simulate):

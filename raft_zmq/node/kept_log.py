@@ -1,0 +1,103 @@
+"""Keep compacted entries on disk for followers that are catching up, and delete the rest.
+
+A follower that receives a snapshot also needs every entry written in the meantime. Clients never wait for it, so only
+disk space limits how far it can fall behind (docs/storage.md).
+"""
+
+import math
+from collections.abc import Sequence
+from typing import Final
+
+import msgspec
+
+from raft_zmq.core import inputs
+from raft_zmq.core.config import KEPT_LOGS, Config
+from raft_zmq.core.interface import Follower, RaftCore
+from raft_zmq.core.messages import Entry, data_bytes
+from raft_zmq.core.ready import LogRead
+from raft_zmq.errors import StorageError
+from raft_zmq.host import Host
+from raft_zmq.observability.log import EventLog
+from raft_zmq.storage.errors import CorruptionError
+from raft_zmq.storage.storage import Storage
+
+KEPT_BYTES: Final = 1 << 30  # the budget, unless KEPT_LOGS snapshots are larger or the disk is smaller
+RESERVED_SEGMENTS: Final = 3
+
+
+class KeptLog(msgspec.Struct, eq=False):
+    """The part of one node's log on disk that its snapshot covers."""
+
+    raft: RaftCore
+    config: Config
+    storage: Storage
+    log: EventLog
+    host: Host
+    _first_index: int = 0  # as reported to the core
+    _least_bytes: dict[str, float] = {}  # the smallest backlog of each follower since it last got a snapshot
+
+    def update(self) -> None:
+        """Tell the core which entries remain on disk. Call this before it compacts its log."""
+        followers = [follower for follower in self.raft.status().followers if follower.needs_from]
+        backlogs = {follower.node_id: self.storage.wal.bytes_from(follower.needs_from) for follower in followers}
+        self._least_bytes = {follower.node_id: self._least(follower, backlogs) for follower in followers}
+        kept = [follower.needs_from for follower in followers if self._is_kept(follower, backlogs[follower.node_id])]
+        self._keep_from(min(kept, default=0))
+
+    def trim(self) -> int:
+        """Delete the entries that nobody needs, and return their size. Call this several times per second."""
+        self.update()
+        sending = [follower.node_id for follower in self.raft.status().followers if self._is_sending_to(follower)]
+        first_index = self.raft.log.first_index
+        return self.storage.compact(min(self._first_index or first_index, first_index), sending=sending)
+
+    def read(self, wanted: LogRead, appended: Sequence[Entry]) -> None:
+        """Pass entries from the disk to the core. If they are unreadable, the follower gets a snapshot instead.
+
+        A round reads one message, so that clients hardly wait, plus twice what it has `appended`, so that the follower
+        gains on them even if the leader is never idle.
+        """
+        free_bytes = min(wanted.bytes_max, 1 + 2 * data_bytes(appended))
+        try:
+            while free_bytes > 0 and wanted.first_index <= wanted.last_index:
+                if entries := self.storage.read_entries(wanted, self.config.append_bytes_max):
+                    self.raft.step(self.host.now_s(), inputs.EntriesRead(wanted.node_id, entries))
+                    wanted = msgspec.structs.replace(wanted, first_index=entries[-1].index + 1)
+                free_bytes -= data_bytes(entries) or self.config.append_bytes_max
+        except StorageError as error:
+            reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
+            self.log.message("warning", f"{wanted.node_id} gets a snapshot instead of the old log: {reason}")
+            self._keep_from(0)
+
+    def _keep_from(self, first_index: int) -> None:
+        if first_index != self._first_index:
+            self._first_index = first_index
+            self.raft.step(self.host.now_s(), inputs.LogKept(first_index))
+
+    def _least(self, follower: Follower, backlogs: dict[str, int]) -> float:
+        if follower.state == "snapshot":
+            return math.inf
+        return min(self._least_bytes.get(follower.node_id, math.inf), backlogs[follower.node_id])
+
+    def _is_kept(self, follower: Follower, backlog_bytes: int) -> bool:
+        """A follower that keeps losing ground is better served by a new snapshot, even if the disk has space."""
+        snapshots_bytes = KEPT_LOGS * self._snapshot_bytes()
+        lost_bytes = backlog_bytes - self._least_bytes[follower.node_id]
+        if lost_bytes > max(snapshots_bytes, self.config.inflight_bytes_max):
+            return False
+        free_bytes, used_bytes = self.storage.free_bytes(), self.storage.wal.used_bytes
+        space_bytes = min((free_bytes + used_bytes) // 2, free_bytes + used_bytes - self._reserved_bytes())
+        return backlog_bytes <= min(max(snapshots_bytes, KEPT_BYTES), space_bytes)
+
+    def _is_sending_to(self, follower: Follower) -> bool:
+        """A transfer continues without the log. Its snapshot is given up only if the node needs the space."""
+        if follower.state == "snapshot":
+            return self.storage.free_bytes() >= self._reserved_bytes()
+        return 0 < follower.next_index < self.raft.log.first_index
+
+    def _snapshot_bytes(self) -> int:
+        return max(self.storage.snapshots.newest_bytes, self.config.snapshot_log_bytes)
+
+    def _reserved_bytes(self) -> int:
+        """Free space that the node needs for itself: for the next snapshot, and for the log until the next `trim`."""
+        return self._snapshot_bytes() + RESERVED_SEGMENTS * self.storage.wal.segment_bytes

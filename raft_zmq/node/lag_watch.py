@@ -1,0 +1,45 @@
+"""Report the followers that lag behind this leader: in its status, and with one log event at the start and the end."""
+
+import msgspec
+
+from raft_zmq import events
+from raft_zmq.core.interface import Follower, Status
+from raft_zmq.observability.log import EventLog
+from raft_zmq.storage.storage import Storage
+from raft_zmq.wire.client_messages import LaggingFollower
+
+SILENT_BYTES_MIN = 1 << 20  # a silent follower with a smaller backlog is reported only as not responding
+
+
+class LagWatch(msgspec.Struct, eq=False):
+    """Adds the backlog to what the core knows about each lagging follower."""
+
+    storage: Storage
+    log: EventLog
+    _reported: set[str] = set()
+
+    def lagging(self, core: Status) -> tuple[LaggingFollower, ...]:
+        found = [self._describe(follower, core) for follower in core.followers if follower.bottleneck]
+        return tuple(lag for lag in found if lag.bottleneck != "no_reply" or lag.backlog_bytes >= SILENT_BYTES_MIN)
+
+    def check(self, core: Status) -> None:
+        """Log the changes. Call this several times per second."""
+        for lag in self.lagging(core):
+            if lag.peer not in self._reported:
+                self._reported.add(lag.peer)
+                self.log.emit(msgspec.convert(lag, events.FollowerLagging, from_attributes=True))
+        if self._reported:
+            for follower in core.followers:
+                if follower.node_id in self._reported and not follower.bottleneck:
+                    self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
+            self._reported &= {follower.node_id for follower in core.followers if follower.bottleneck}
+
+    def _describe(self, follower: Follower, core: Status) -> LaggingFollower:
+        """A follower that needs a snapshot lacks that snapshot, and the log after it."""
+        wal, snapshots = self.storage.wal, self.storage.snapshots
+        if follower.state != "snapshot" and follower.match_index >= wal.segments[0].start_index:
+            backlog_bytes = wal.bytes_from(follower.match_index + 1)
+        else:
+            backlog_bytes = snapshots.newest_bytes + wal.bytes_from(follower.needs_from or snapshots.newest.index + 1)
+        entries = max(0, core.commit_index - follower.match_index)
+        return LaggingFollower(follower.node_id, entries, backlog_bytes, follower.bottleneck)
