@@ -28,11 +28,11 @@ class LagWatch(msgspec.Struct, eq=False):
             if lag.peer not in self._reported:
                 self._reported.add(lag.peer)
                 self.log.emit(msgspec.convert(lag, events.FollowerLagging, from_attributes=True))
-        if self._reported:
-            for follower in core.followers:
-                if follower.node_id in self._reported and not follower.bottleneck:
-                    self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
-            self._reported &= {follower.node_id for follower in core.followers if follower.bottleneck}
+        self._reported &= {follower.node_id for follower in core.followers}
+        for follower in core.followers:
+            if follower.node_id in self._reported and _has_caught_up(follower):
+                self._reported.remove(follower.node_id)
+                self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
 
     def _describe(self, follower: Follower, core: Status) -> LaggingFollower:
         """A follower that needs a snapshot lacks that snapshot, and the log after it."""
@@ -43,3 +43,8 @@ class LagWatch(msgspec.Struct, eq=False):
             backlog_bytes = snapshots.newest_bytes + wal.bytes_from(follower.needs_from or snapshots.newest.index + 1)
         entries = max(0, core.commit_index - follower.match_index)
         return LaggingFollower(follower.node_id, entries, backlog_bytes, follower.bottleneck)
+
+
+def _has_caught_up(follower: Follower) -> bool:
+    """A follower that returns with an empty disk has no bottleneck at first, because its lag is measured again."""
+    return not follower.bottleneck and follower.state == "replicate" and not follower.needs_from

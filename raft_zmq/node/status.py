@@ -28,9 +28,12 @@ class Lag:
 
     def check(self, now_s: float, core: Status) -> None:
         """Update `lasting`. Call this several times per second."""
+        is_late = now_s - self._since_s > LAG_S
         if core.last_applied >= self._target:
             self._target, self._since_s = _committed(core), now_s
-        self.lasting = now_s - self._since_s > LAG_S
+            self.lasting = is_late and core.last_applied < self._target  # until it reaches a target in time
+        else:
+            self.lasting |= is_late
 
 
 def _committed(core: Status) -> int:

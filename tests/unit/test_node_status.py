@@ -67,6 +67,17 @@ def test_busy_node_that_keeps_up_is_ready():
         assert not lag.lasting
 
 
+def test_node_that_stays_behind_is_never_ready():
+    """It is as fast as the clients, so it reaches each entry eight seconds late."""
+    server = Server(term=1, entries=log(1, 1))
+    state = server.raft.state
+    lag = Lag()
+    for second in range(30):
+        state.commit_index, state.last_applied = second + 8, second
+        lag.check(float(second), server.raft.status())
+        assert lag.lasting is (second > LAG_S)
+
+
 def test_follower_with_an_empty_disk_is_not_ready():
     """A few entries may contain much data, and a snapshot may follow."""
     server = Server()

@@ -124,12 +124,13 @@ def test_majority_keeps_its_pace_and_reports_the_follower(returning, fault, bott
     assert f" MiB), because {reason}." in status
 
 
-def test_end_of_the_lag_is_reported(returning):
+def test_lag_is_reported_once_from_the_crash_until_the_follower_has_caught_up(returning):
     cluster, leader, follower = returning()
+    cluster.run_until(lambda: leader.logged(events.FollowerLagging))
     slow_link(cluster, follower)
     cluster.start(follower.name)
-    cluster.run_until(lambda: leader.status.lagging)
     cluster.run_until(lambda: leader.logged(events.FollowerCaughtUp), within_s=20)
+    assert follower.status.last_log_index >= leader.status.commit_index - 2  # its promotion
     assert len(leader.logged(events.FollowerLagging)) == 1
     assert "lags" not in cluster.succeed("status")
 
