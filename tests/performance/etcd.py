@@ -56,6 +56,7 @@ class Etcd:
         self.version = ""
         ports = free_ports(2 * MEMBERS)
         self.ports, self._peer_ports = ports[:MEMBERS], ports[MEMBERS:]
+        self._state = "new"
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
 
     def start(self, member: int) -> None:
@@ -69,6 +70,7 @@ class Etcd:
             "listen-peer-urls": peer,
             "initial-advertise-peer-urls": peer,
             "initial-cluster": ",".join(f"n{n}=http://{HOST}:{port}" for n, port in enumerate(self._peer_ports)),
+            "initial-cluster-state": self._state,
         }
         environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
         with (self.folder / f"n{member}.log").open("ab") as log:
@@ -78,6 +80,22 @@ class Etcd:
     def kill(self, member: int) -> None:
         self.processes[member].kill()
         self.processes[member].wait()
+
+    def replace(self, member: int) -> None:
+        """Give a stopped member an empty disk. etcd accepts it only as a new member."""
+        other, peer = (member + 1) % MEMBERS, [f"http://{HOST}:{self._peer_ports[member]}"]
+        members = self._post(other, "cluster/member/list", {}, 5.0)["members"]
+        old = {"ID": next(found["ID"] for found in members if found["peerURLs"] == peer)}
+        wait_until(lambda: self._post(other, "cluster/member/remove", old, 5.0), "etcd to remove the member")
+        wait_until(lambda: self._post(other, "cluster/member/add", {"peerURLs": peer}, 5.0), "etcd to add the member")
+        shutil.rmtree(self.folder / f"n{member}")
+        self._state = "existing"
+
+    def compact(self) -> None:
+        """Delete the old values of all keys."""
+        leader = self.leader()
+        revision = self.status(leader)["header"]["revision"]
+        self._post(leader, "kv/compaction", {"revision": revision, "physical": True}, 60.0)
 
     def status(self, member: int) -> dict[str, Any]:
         return self._post(member, "maintenance/status", {}, 1.0)
@@ -93,8 +111,8 @@ class Etcd:
         wait_until(has_leader, f"a leader of etcd, whose logs are in {self.folder}")
         return leaders[0]
 
-    def put(self, member: int, size: int, timeout_s: float = ATTEMPT_S) -> bool:
-        pair = {"key": base64.b64encode(KEY).decode(), "value": base64.b64encode(bytes(size)).decode()}
+    def put(self, member: int, size: int, timeout_s: float = ATTEMPT_S, key: bytes = KEY) -> bool:
+        pair = {"key": base64.b64encode(key).decode(), "value": base64.b64encode(bytes(size)).decode()}
         return bool(self._post(member, "kv/put", pair, timeout_s))
 
     def load(self, load: Load) -> dict[str, Any]:
@@ -128,7 +146,7 @@ class Etcd:
         rows = map(str.split, log.read_text().splitlines())
         return [int(microseconds) / 1e6 for _, status, microseconds in rows if status == "200"], int(received[1])
 
-    def _post(self, member: int, path: str, body: dict[str, str], timeout_s: float) -> dict[str, Any]:
+    def _post(self, member: int, path: str, body: dict[str, Any], timeout_s: float) -> dict[str, Any]:
         """Send a request to the JSON gateway. Returns {} if it fails."""
         connection = http.client.HTTPConnection(HOST, self.ports[member], timeout=timeout_s)
         with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
