@@ -13,7 +13,7 @@ from typing import cast
 from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.config import Config
-from raft_zmq.core.interface import Role, Uniform
+from raft_zmq.core.interface import Role, Status, Uniform
 from raft_zmq.core.messages import AppendEntries, InstallSnapshot, VoteReply, VoteRequest
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.ready import Ready
@@ -51,9 +51,18 @@ class Checker:
             durable.read_on()
         return self.disks[node.name, incarnation]
 
-    def compare_states(self) -> None:
+    def check_end(self) -> None:
+        """The clients have stopped. A request that is never answered would count against the limits forever."""
         for node in self.cluster:
             self.model.compare(node.name, node.replica, with_values=True)
+
+        def are_idle() -> bool:
+            return all(
+                node.node and not node.node._admission.pending and not cast(Raft, node.core).state.uncommitted_bytes
+                for node in self.cluster
+            )
+
+        self.cluster.run_until(are_idle, "all requests to be answered, and no uncommitted bytes")
 
     def _check_snapshot(self, name: str, meta: SnapshotMeta) -> None:
         term, membership = (
@@ -86,6 +95,7 @@ class CheckedRaft(Raft):
         self._checker, self._rules, self._node = checker, checker.rules, node
         self._server = cast(CheckedServer, self)
         self._round: Ready | None = None  # the current Ready, if it changes anything
+        self._status: Status | None = None  # while the invariants run, which ask for it repeatedly
         self._checked: tuple[object, ...] = ()  # role, term and commit index in the last checked round
         self._lease_until_s = self._heard_s = -math.inf  # on this node's clock
         self._reads_s: dict[int, float] = {}  # when each read without a lease arrived, by ticket
@@ -122,7 +132,9 @@ class CheckedRaft(Raft):
         has_writes = ready.hard_state or ready.entries or ready.reset_log_to
         if has_writes or ready.committed or ready.events or ready.reads or view != self._checked:
             self._round, self._checked = ready, view
+            self._status = super().status()
             self._rules.round(self._server, ready)
+            self._status = None
             self._rules.written(self._server, ready)
         for read in ready.reads:
             self._check_heard(self._reads_s.pop(read.ticket, -math.inf), 0.0, "served a read without confirmation")
@@ -139,6 +151,9 @@ class CheckedRaft(Raft):
             if ready.committed and self.state.role is Role.LEADER:
                 self._checker.model.compare(self.node_id, self._node.replica, with_values=False)
         super().advance(sync_s)
+
+    def status(self) -> Status:
+        return self._status or super().status()
 
     def check_lease_has_ended(self, successor: str) -> None:
         if self._true_s(self.state.lease_until_s) > self._checker.cluster.now_s:

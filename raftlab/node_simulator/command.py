@@ -8,6 +8,7 @@ from multiprocessing import Pool
 import click
 
 from raftlab.node_simulator.faults import KINDS
+from raftlab.node_simulator.minority import LASTING_KINDS
 from raftlab.node_simulator.run import Result, draw, run_plan, run_seed
 from raftlab.node_simulator.situations import SITUATIONS
 from raftlab.simulator import command as core_command
@@ -72,6 +73,7 @@ def _show_counts(counts: Counter[str]) -> list[str]:
     """Print the counts, and return the faults and situations that never occurred."""
     tables = {
         "Faults": {kind: counts[f"fault {kind}"] for kind in KINDS},
+        "Lasting faults of a minority": {kind: counts[f"fault {kind}"] for kind in LASTING_KINDS},
         "Situations": {situation: counts[situation] for situation in SITUATIONS},
     }
     for title, table in tables.items():

@@ -29,6 +29,7 @@ class Durable:
         self._name, self._disk, self._directory = node.name, node.disk, Path(node.settings["data_dir"])
         self._on_snapshot = on_snapshot
         self._segment, self._path, self._offset = 1, segment_path(self._directory, 1), 0
+        self._next_path = segment_path(self._directory, 2)
         self._starts: dict[Path, int] = {}  # the last entry before each segment
 
     @property
@@ -45,15 +46,16 @@ class Durable:
                     with frame.body:
                         self._add(records.decode(frame.body))
                     self._offset = frame.end
-            if (path := segment_path(self._directory, self._segment + 1)) not in files:
+            if self._next_path not in files:
                 return
-            self._segment, self._path, self._offset = self._segment + 1, path, 0
+            self._segment, self._path, self._offset = self._segment + 1, self._next_path, 0
+            self._next_path = segment_path(self._directory, self._segment + 1)
 
     def before_unlink(self, path: Path) -> None:
         """The log must continue the snapshot, whichever file is deleted (rule 28 in docs/raft.md)."""
         if path.suffix in (".log", ".snap"):
             left = {other: file for other, file in self._disk.files.items() if other != path}
-            first = min((start for other, start in self._starts.items() if other in left), default=0)
+            first = min((self._starts[other] for other in left if other in self._starts), default=0)
             if first > (covered := _newest_snapshot(left).index):
                 raise InvariantError(f"{self._name} deletes {path.name}, and so entries {covered + 1} to {first}")
 

@@ -27,13 +27,14 @@ from raftlab.simulator.simulation import Steps, TooSlowError
 
 KIB, MIB = 1 << 10, 1 << 20
 GAP_S_MAX = 1.0
-BASELINE_S = 2.0
-WINDOW_S = 3.0  # throughput is the average over this time
+BASELINE_S = 1.5
+LAG_S_MAX = 2.0  # for a node that has caught up, plus the time that it needs for one write of each client
+WINDOW_S = 2.5  # throughput is the average over this time
 WINDOWS = 2
 CATCH_UP_S = 2 * WAIT_S  # at full speed; a node backs off up to 10 s when a snapshot runs out of space
-SLOW_BYTES_PER_S = (256 * KIB, MIB, 3 * MIB)
+SLOW_BYTES_PER_S = (256 * KIB, MIB, 2 * MIB, 3 * MIB)
 AMPLIFICATION = 6  # a node writes each byte to its log, with zeros ahead of it, and to snapshots (SNAPSHOT_RATIO)
-KEYS = 16
+KEYS = 8
 SLOW = ("slow_link", "throttled_disk")
 SILENT = ("hung_disk", "one_way_link")
 FLAPPING = ("repeated_pauses", "repeated_crashes", "repeated_resets")
@@ -49,6 +50,22 @@ class _Transfer(msgspec.Struct):
     chunks: int = 0
     end_bytes: int = 0
     is_complete: bool = True
+    has_entries: bool = True  # whether entries have arrived since
+
+    def add(self, name: str, chunk: InstallSnapshot) -> None:
+        """The leader may repeat or replace the first chunk once, as only the reply shows that the disk is new."""
+        is_same = chunk.last_index == self.index
+        if is_same and chunk.offset < self.end_bytes and self.chunks > 1:
+            raise TooSlowError(f"{name} is only slow, but received the chunk at {chunk.offset} twice")
+        if chunk.offset not in (0, self.end_bytes if is_same else 0):
+            return  # from a transfer to its previous disk
+        if not is_same and not self.is_complete and self.chunks > 1:
+            raise TooSlowError(f"{name} is only slow, but its transfer was restarted after {self.end_bytes} bytes")
+        if not is_same and self.is_complete and not self.has_entries:
+            raise TooSlowError(f"{name} is only slow, but gets another snapshot instead of the entries after the first")
+        self.has_entries = False
+        self.index, self.chunks = chunk.last_index, 1 if self.is_complete else self.chunks + 1
+        self.end_bytes, self.is_complete = chunk.offset + len(chunk.data), chunk.done
 
 
 class Minority:
@@ -61,7 +78,10 @@ class Minority:
         self._majority = [node.name for node in cluster if node not in self._nodes]
         self._kinds = {node: rng.sample(LASTING_KINDS + SLOW, rng.choice((1, 1, 2))) for node in self._nodes}
         self._slow = [node for node, kinds in self._kinds.items() if {*kinds} <= {*SLOW}]
-        self._bulk = Writes(clients=4, value_bytes=rng.choice((64, 256)) * KIB, keys=KEYS, pause_s=0.02)
+        self._link_bytes_per_s = rng.choice(SLOW_BYTES_PER_S)
+        self._bulk = Writes(clients=4, value_bytes=rng.choice((128, 256)) * KIB, keys=KEYS, pause_s=0.02)
+        if self._link_bytes_per_s < MIB and any("slow_link" in kinds for kinds in self._kinds.values()):
+            self._bulk.value_bytes, self._bulk.pause_s = 64 * KIB, 0.25  # a larger backlog would take minutes
         self._loads: dict[str, Workload] = {
             "bulk writes": self._bulk,
             "small writes": Writes(clients=1, value_bytes=100, keys=1, pause_s=0.1),
@@ -158,36 +178,33 @@ class Minority:
             for node in self._slow
         ]
         bytes_per_s = min(speeds, default=MIB)
+        for workload in self._loads.values():
+            workload.pause_s = 1.0  # saves CPU time
         bulk.pause_s = 4 * bulk.clients * bulk.value_bytes / bytes_per_s
         within_s = CATCH_UP_S + 2 * (KEYS + bulk.steps) * bulk.value_bytes / bytes_per_s
-        committed = leader.status.commit_index
-        for workload in self._loads.values():
-            workload.pause_s = max(workload.pause_s, 0.5)  # saves CPU time
+        goal, since_s = leader.replica.last_applied, cluster.now_s
 
         def have_caught_up() -> bool:
-            return all(node.core and node.core.status().last_applied >= committed for node in self._slow)
+            """A node that is steadily behind also reaches any fixed entry, so it must reach a recent one."""
+            nonlocal goal, since_s
+            if not all(node.node and node.replica.last_applied >= goal for node in self._slow):
+                return False
+            lag_s, goal, since_s = cluster.now_s - since_s, leader.replica.last_applied, cluster.now_s
+            return lag_s < LAG_S_MAX + bulk.clients * bulk.value_bytes / bytes_per_s
 
         names = ", ".join(node.name for node in self._slow)
         self._watch_gaps(have_caught_up, f"{names} to catch up at {bytes_per_s / KIB:.0f} KiB/s", within_s)
 
     def _check_message(self, node: SimulatedNode, received: Received) -> None:
-        """The leader may replace a snapshot until it has a reply to the first chunk."""
         transfer, message = self._transfers.get(node), received.message
         if transfer is None or node.core is None or message.term != self._term:
             return
         if isinstance(message, AppendEntries) and message.entries:
-            first, last = message.entries[0].index, message.entries[-1]
+            first, last, transfer.has_entries = message.entries[0].index, message.entries[-1], True
             if last.term == self._term and node.core.log.term_at(last.index) == last.term:
                 raise TooSlowError(f"{node.name} is only slow, but received entries {first} to {last.index} twice")
         elif isinstance(message, InstallSnapshot) and message.data:
-            if message.last_index != transfer.index:
-                if not transfer.is_complete and transfer.chunks > 1:
-                    raise TooSlowError(f"{node.name}'s transfer was restarted after {transfer.end_bytes} bytes")
-                transfer = self._transfers[node] = _Transfer(message.last_index)
-            elif message.offset < transfer.end_bytes:
-                raise TooSlowError(f"{node.name} is only slow, but received the chunk at {message.offset} twice")
-            transfer.chunks += 1
-            transfer.end_bytes, transfer.is_complete = message.offset + len(message.data), message.done
+            transfer.add(node.name, message)
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
@@ -249,11 +266,11 @@ class Minority:
         self._cluster.heal()
         healthy = self._cluster[self._majority[0]].disk
         for node in self._nodes:
-            self._cluster.set_bandwidth(node.name, None)
+            self._cluster.set_bandwidth(node.name, healthy.bytes_per_s)  # saves CPU time
             node.disk.bytes_per_s, node.disk.is_hung = healthy.bytes_per_s, False
 
     def _slow_link(self, node: SimulatedNode) -> Steps:
-        self._cluster.set_bandwidth(node.name, self._rng.choice(SLOW_BYTES_PER_S))
+        self._cluster.set_bandwidth(node.name, self._link_bytes_per_s)
         yield 0.0
 
     def _throttled_disk(self, node: SimulatedNode) -> Steps:

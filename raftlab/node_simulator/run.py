@@ -12,6 +12,7 @@ import msgspec
 from raft_zmq.errors import InvariantError
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.cluster import SimulatedCluster
+from raftlab.node_simulator.corruption import check_damage_is_detected
 from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.minority import CATCH_UP_S, Minority
 from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
@@ -24,12 +25,13 @@ from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
 KIB, MIB = 1 << 10, 1 << 20
-FAULTS_S = 4.0  # duration of the faults
-MINORITY_FAULTS_S = 1.0  # the same before liveness mode
+FAULTS_S = 3.0  # duration of the faults
+OTHER_FAULTS_S = {"filling": 5.5, "minority": 1.0}  # by load; filling the memory takes 4 s
 CALM_PAUSE_S = 1.0  # after the faults, no client saturates the network, or a node could never catch up
 PREEMPTED_SHARE = 0.1
+DAMAGES = 4  # per seed with small files
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
-LOADS = (*["light"] * 6, *["large"] * 4, "heavy", "filling", "store", "store")
+LOADS = (*["light"] * 10, *["large"] * 5, *["store"] * 4, *["minority"] * 3, "heavy", "filling")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB
 WATCHED = {"light": b"random/t", "large": b""}  # prefixes, by load
@@ -92,13 +94,17 @@ def draw(seed: int, load: str = "") -> Plan:
     }
     faults = tuple(rng.sample(sorted(KINDS), rng.randint(2, 8)))
     nodes = rng.choice((3, 3, 5) if load == "minority" else (1, 3, 3, 3, 3, 3, 3, 5))
-    return Plan(seed, nodes, load, faults, rng.choice((0.3, 0.6)), rng.choice((0.5, 5.0)), settings)
+    return Plan(seed, nodes, load, faults, rng.choice((0.2, 0.4)), rng.choice((0.5, 5.0)), settings)
 
 
 def run_seed(seed: int) -> Result:
-    result = run_plan(draw(seed))[0]
-    gc.collect()  # a cluster has reference cycles, and holds many megabytes in too few objects to trigger a collection
-    return result
+    """A cluster has reference cycles and holds many megabytes. One collection at the end is cheapest."""
+    gc.disable()
+    try:
+        return run_plan(draw(seed))[0]
+    finally:
+        gc.collect(0)
+        gc.enable()
 
 
 def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
@@ -130,7 +136,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     cluster.form()
     for workload in _workloads(plan, checker.model):
         cluster.start_workload(workload)
-    until_s = cluster.now_s + (MINORITY_FAULTS_S if plan.load == "minority" else FAULTS_S)
+    until_s = cluster.now_s + OTHER_FAULTS_S.get(plan.load, FAULTS_S)
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
         cluster.wake_clients(BURST_S)
@@ -143,10 +149,12 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
         cluster.stop_workloads()
         Minority(checker).run()
         _check_catch_up(cluster)
-    if plan.load not in ("filling", "minority"):  # a node that is out of memory may reject all writes
-        cluster.stop_workloads(after_steps=2)
+    elif plan.load != "filling":  # a node that is out of memory may reject all writes
+        cluster.stop_workloads(after_steps=1)
     cluster.check()
-    checker.compare_states()
+    checker.check_end()
+    for _ in range(DAMAGES if plan.load in ("light", "store") else 0):
+        check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
 
 
 def _workloads(plan: Plan, model: Model) -> list[Workload]:
@@ -166,7 +174,6 @@ def _check_catch_up(cluster: SimulatedCluster) -> None:
     committed = cluster[cluster.leader(CATCH_UP_S)].status.commit_index
 
     def have_caught_up() -> bool:
-        cores = [node.core for node in cluster]
-        return all(core and core.status().last_applied >= committed for core in cores) and cluster.are_voters()
+        return all(node.node and node.replica.last_applied >= committed for node in cluster) and cluster.are_voters()
 
     cluster.run_until(have_caught_up, "all nodes to catch up while clients write", CATCH_UP_S)

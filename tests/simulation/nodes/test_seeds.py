@@ -27,7 +27,7 @@ print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 
 
-@pytest.mark.parametrize("load", ["light", "large", "heavy", "filling", "store"])
+@pytest.mark.parametrize("load", ["light", "large", "heavy", "filling", "store", "minority"])
 def test_cluster_survives_random_faults(load):
     result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
     print(*as_text(trace[-80:]), sep="\n")
@@ -41,7 +41,9 @@ def failure_without_bug(encoded_plan):
     return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
 
 
-@pytest.mark.parametrize("bug", [slow(bug) if bug.load == "heavy" else bug for bug in BUGS], ids=lambda bug: bug.name)
+@pytest.mark.parametrize(
+    "bug", [slow(bug) if bug.load == "minority" else bug for bug in BUGS], ids=lambda bug: bug.name
+)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find()
     print(f"seed {seed}: {failure}")

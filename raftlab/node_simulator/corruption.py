@@ -1,0 +1,59 @@
+"""Damage a copy of a node's data. Its storage must refuse to open it, and change nothing (rule 26 in docs/raft.md)."""
+
+from pathlib import Path
+from random import Random
+
+from raft_zmq.errors import InvariantError, StorageError
+from raft_zmq.state_machine.kv import KeyValueStore
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.record import HEADER, read_frame
+from raft_zmq.storage.storage import Storage
+from raftlab.node_simulator.disk import File, Mount, SimulatedDisk
+from raftlab.node_simulator.node import SimulatedNode
+from raftlab.node_simulator.processes import Process, Scheduler
+
+
+def check_damage_is_detected(node: SimulatedNode, rng: Random) -> None:
+    """The node must be running, so that its log does not end with a torn record."""
+    disk = SimulatedDisk(rng)
+    disk.replace_files(node.disk.copy_files())
+    damage = _damage(disk.files, rng)
+    names = [*disk.files]
+    try:
+        Storage(
+            node.settings["data_dir"],
+            cluster_id=node.status.cluster_id,
+            node_id=node.name,
+            disk=Mount(disk, Process(Scheduler()), lambda: None),
+            replica=Replica(KeyValueStore()),
+        ).close()
+    except StorageError:
+        if not disk.written_bytes and names == [*disk.files]:
+            return
+    raise InvariantError(f"{node.name} would use or change its data directory, although {damage}")
+
+
+def _damage(files: dict[Path, File], rng: Random) -> str:
+    segments = sorted(path for path in files if path.suffix == ".log")
+    snapshots = [path for path in files if path.suffix == ".snap"]
+    path = rng.choice([rng.choice(segments), segments[-1], *snapshots])
+    file, kind = files[path], rng.random()
+    if kind < 0.2 and path in segments[1:-1]:
+        del files[path]
+        return f"{path.name} is missing"
+    offsets = _checked_bytes(file, int(path.stem[4:]), rng) if path in segments else range(file.size_bytes)
+    offset = rng.choice(rng.choice((offsets[: HEADER.size], offsets)))
+    if kind < 0.4:
+        file.size_bytes = offset
+        return f"{path.name} ends at offset {offset}"
+    file.cached[offset] ^= 1 << rng.randrange(8)
+    return f"a bit of {path.name} is flipped at offset {offset}"
+
+
+def _checked_bytes(file: File, segment: int, rng: Random) -> range:
+    """The header and body of a random record, often the last one."""
+    data, offset, records = memoryview(bytes(file.cached)), 0, []
+    while frame := read_frame(data, offset, segment):
+        records.append(range(offset, offset + HEADER.size + len(frame.body)))
+        offset = frame.end
+    return rng.choice((rng.choice(records), records[-1]))
