@@ -229,7 +229,7 @@ class FollowerLagging(NodeEvent, frozen=True, kw_only=True):
     peer: str  # ID of the follower
     backlog_entries: int  # committed entries that it lacks
     backlog_bytes: int  # estimated size of the log and snapshot that it needs
-    bottleneck: str  # no_reply, disk_full, memory_full, install, disk or link
+    bottleneck: str  # no_reply, disk_full, memory_full, install, disk, link or leader_disk
 
 
 class FollowerCaughtUp(NodeEvent, frozen=True, kw_only=True):

@@ -26,8 +26,8 @@ def keeps_up(state: State, progress: Progress) -> bool:
 
 
 def bottleneck(state: State, progress: Progress) -> str:
-    """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not."""
-    if _lag_s(progress) <= LAG_S:
+    """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not, or has never replied."""
+    if _lag_s(progress) <= LAG_S or not progress.incarnation:
         return ""
     applies = {
         "no_reply": state.now_s - progress.last_heard_s > max(LAG_S, rules.reply_timeout_s(state, progress)),

@@ -40,6 +40,7 @@ class Progress:
         self.snapshot_membership = b""  # the encoded configuration at snapshot_index
         self.snapshot_offset = 0  # the follower has the bytes before it
         self.next_offset = 0  # of the next chunk to send
+        self.resumed_offset = 0  # no chunk has been lost since this one
         self.catching_up = False  # whether its last acknowledgement showed that it is behind
         self.goal_index = next_index - 1  # the commit index when the current round began (lag.py) …
         self.goal_since_s = now_s  # … and the time
@@ -102,14 +103,21 @@ class Progress:
         """Send the snapshot that ends at (index, term)."""
         self.become_probe(self.next_index)
         self.state = ProgressState.SNAPSHOT
-        self.snapshot_index, self.snapshot_term, self.snapshot_offset = index, term, 0
-        self.snapshot_membership, self.next_offset = membership, 0
+        self.snapshot_index, self.snapshot_term, self.snapshot_membership = index, term, membership
+        self.resume_at(0)
 
     def chunks_arrived(self, next_offset: int) -> None:
         """Record where the follower continues. It starts again from 0 if it has lost or rejected its chunks."""
-        is_ahead = next_offset > self.snapshot_offset
-        self.next_offset = max(self.next_offset, next_offset) if is_ahead else next_offset
-        self.snapshot_offset, self.waiting = next_offset, False
+        if next_offset < self.snapshot_offset:
+            self.resume_at(next_offset)
+        else:
+            self.snapshot_offset, self.waiting = next_offset, False
+            self.next_offset = max(self.next_offset, next_offset)
+
+    def resume_at(self, offset: int) -> None:
+        """Treat the chunks from this offset on as not sent."""
+        self.snapshot_offset = self.next_offset = self.resumed_offset = offset
+        self.waiting = False
 
     def first_index_needed(self) -> int:
         """The first entry to keep for this follower; 0 unless it is catching up."""

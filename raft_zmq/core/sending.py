@@ -4,7 +4,7 @@
 
 - PROBE: one message with entries, until the follower's reply shows where the logs match.
 - REPLICATE: up to `inflight_messages_max` messages and `inflight_bytes_max` bytes, or the follower's window if smaller.
-- SNAPSHOT: one chunk at first, then as many bytes as the follower has acknowledged, up to half that limit.
+- SNAPSHOT: one chunk at first and after a loss, then as many bytes as were acknowledged, up to half that limit.
 
 Heartbeats do not count. A connection preserves the order of messages, so the reply to a later heartbeat shows that a
 message was lost. Only then does the leader retransmit it, however slow the link is.
@@ -53,7 +53,7 @@ def can_send(state: State) -> bool:
 
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
     has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
-    return has_window and backpressure.may_send_to(state, node_id, progress)
+    return has_window and not progress.installing and backpressure.may_send_to(state, node_id, progress)
 
 
 def confirm_reads(state: State) -> None:
@@ -95,7 +95,7 @@ def _check_for_lost_chunks(state: State, progress: Progress) -> None:
 
 def retransmit(state: State, progress: Progress) -> None:
     """Send a lost probe or chunk again. A transfer is not resumed if the entries after its snapshot are gone."""
-    progress.waiting, progress.next_offset = False, progress.snapshot_offset
+    progress.resume_at(progress.snapshot_offset)
     if progress.state is ProgressState.SNAPSHOT and progress.first_index_needed() < state.log.oldest_index:
         progress.become_probe(progress.match_index + 1)
 
@@ -183,9 +183,10 @@ def begin_snapshot(state: State, node_id: str, progress: Progress) -> None:
 
 def _send_chunks(state: State, node_id: str, progress: Progress) -> None:
     """Fill the window. Only the caller knows where the snapshot ends, and it drops the chunks beyond that."""
-    chunk_bytes, acknowledged = state.config.sent_chunk_bytes, progress.snapshot_offset
+    chunk_bytes = state.config.sent_chunk_bytes
     window_bytes = progress.window(state.config.inflight_bytes_max) // 2  # a follower replies before it writes chunks
-    last_offset = acknowledged + max(0, min(acknowledged, window_bytes - chunk_bytes)) if chunk_bytes else acknowledged
+    ahead_bytes = min(progress.snapshot_offset - progress.resumed_offset, window_bytes - chunk_bytes)
+    last_offset = progress.snapshot_offset + (max(0, ahead_bytes) if chunk_bytes else 0)
     for offset in range(progress.next_offset, last_offset + 1, chunk_bytes or 1):
         chunk = InstallSnapshot(
             term=state.current_term,
@@ -205,7 +206,8 @@ def followers(state: State) -> Iterator[Follower]:
     active_ids = rules.active(state)
     voters = {(member.node_id, member.incarnation) for member in state.membership.voters}
     for node_id, progress in state.progress.items():
-        needs_from = progress.first_index_needed()
+        is_member = state.membership.member(node_id) is not None
+        needs_from = progress.first_index_needed() if is_member else 0
         yield Follower(
             node_id=node_id,
             state=progress.state.value,
@@ -216,5 +218,5 @@ def followers(state: State) -> Iterator[Follower]:
             disk_full=progress.disk_full,
             sync_s=progress.sync_s,
             needs_from=needs_from if needs_from >= state.log.oldest_index else 0,
-            bottleneck=lag.bottleneck(state, progress),
+            bottleneck=lag.bottleneck(state, progress) if is_member else "",
         )

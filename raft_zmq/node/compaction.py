@@ -65,7 +65,7 @@ class Compaction(msgspec.Struct, eq=False):
 
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
-        self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim())
+        self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim(is_writing=self._writing))
         if self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
@@ -84,7 +84,7 @@ class Compaction(msgspec.Struct, eq=False):
 
     def remove_old_entries(self) -> None:
         """After a snapshot, delete the entries that neither the core nor a follower needs."""
-        self.kept_log.trim()
+        self.kept_log.trim(is_writing=self._writing)
         self._log_bytes_before = self.storage.wal.used_bytes
 
     def _is_due(self) -> bool:

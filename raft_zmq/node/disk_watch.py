@@ -44,6 +44,8 @@ class DiskWatch:
         self._retry_at_s = 0.0
         self._deleted = False
         self._snapshot_at_s = 0.0
+        self._receive_at_s = 0.0
+        self._reported_full = False  # to the core
         self._transfer_at_s = 0.0
 
     def synced(self, seconds: float) -> None:
@@ -75,7 +77,9 @@ class DiskWatch:
         if state != self.state:
             self.state = state
             self._log.emit(_EVENTS[state](free_bytes=self._wal.free_bytes))
-            self._raft.step(now_s, inputs.DiskChanged(self.full))
+        if (full := self.full or now_s < self._receive_at_s) != self._reported_full:
+            self._reported_full = full
+            self._raft.step(now_s, inputs.DiskChanged(full))
         if now_s >= self._transfer_at_s and (state != "usable" or self._is_slow()):
             self._transfer_leadership(now_s)
 
@@ -87,9 +91,11 @@ class DiskWatch:
         """Whether the log cannot grow."""
         return self.state != "usable"
 
-    def snapshot_found_no_space(self, now_s: float) -> None:
-        """Stop receiving and writing snapshots for a while."""
+    def snapshot_found_no_space(self, now_s: float, *, received: bool = False) -> None:
+        """Stop receiving and writing snapshots for a while. The sender of a `received` one learns why."""
         self._snapshot_at_s = now_s + SNAPSHOT_RETRY_S
+        if received:
+            self._receive_at_s = self._snapshot_at_s
 
     def may_snapshot(self, now_s: float) -> bool:
         """Whether the data directory exists and no snapshot has failed recently because the disk was full."""

@@ -83,7 +83,7 @@ class Installation(msgspec.Struct, eq=False):
         """Nothing has changed, and the leader must send the snapshot again."""
         self.running = False
         if isinstance(error, DiskFullError):
-            self.disk.snapshot_found_no_space(self.host.now_s())
+            self.disk.snapshot_found_no_space(self.host.now_s(), received=True)
         self.log.message("warning", str(error))
         self._step(inputs.SnapshotFailed(chunk.last_index))
 

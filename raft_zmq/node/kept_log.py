@@ -26,13 +26,18 @@ RESERVED_SEGMENTS: Final = 3
 
 
 class KeptLog(msgspec.Struct, eq=False):
-    """The part of one node's log on disk that its snapshot covers."""
+    """The part of one node's log on disk that its snapshot covers.
+
+    `short_of_space` names the followers whose current catch-up has been set back by this node's disk.
+    """
 
     raft: RaftCore
     config: Config
     storage: Storage
     log: EventLog
     host: Host
+    short_of_space: set[str] = set()
+    _is_writing: bool = False
     _first_index: int = 0  # as reported to the core
     _least_bytes: dict[str, float] = {}  # the smallest backlog of each follower since it last got a snapshot
 
@@ -44,10 +49,16 @@ class KeptLog(msgspec.Struct, eq=False):
         kept = [follower.needs_from for follower in followers if self._is_kept(follower, backlogs[follower.node_id])]
         self._keep_from(min(kept, default=0))
 
-    def trim(self) -> int:
-        """Delete the entries that nobody needs, and return their size. Call this several times per second."""
+    def trim(self, *, is_writing: bool) -> int:
+        """Delete the entries that nobody needs, and return their size. Call this several times per second.
+
+        A snapshot that the node `is_writing` already takes the space that is reserved for it.
+        """
+        self._is_writing = is_writing
         self.update()
-        sending = [follower.node_id for follower in self.raft.status().followers if self._is_sending_to(follower)]
+        followers = self.raft.status().followers
+        sending = [follower.node_id for follower in followers if self._is_sending_to(follower)]
+        self.short_of_space &= {follower.node_id for follower in followers if not has_caught_up(follower)}
         first_index = self.raft.log.first_index
         return self.storage.compact(min(self._first_index or first_index, first_index), sending=sending)
 
@@ -87,17 +98,26 @@ class KeptLog(msgspec.Struct, eq=False):
             return False
         free_bytes, used_bytes = self.storage.free_bytes(), self.storage.wal.used_bytes
         space_bytes = min((free_bytes + used_bytes) // 2, free_bytes + used_bytes - self._reserved_bytes())
+        if space_bytes < backlog_bytes <= snapshots_bytes:
+            self.short_of_space.add(follower.node_id)
         return backlog_bytes <= min(max(snapshots_bytes, KEPT_BYTES), space_bytes)
 
     def _is_sending_to(self, follower: Follower) -> bool:
         """A transfer continues without the log. Its snapshot is given up only if the node needs the space."""
-        if follower.state == "snapshot":
-            return self.storage.free_bytes() >= self._reserved_bytes()
-        return 0 < follower.next_index < self.raft.log.first_index
+        if follower.state != "snapshot":
+            return 0 < follower.next_index < self.raft.log.first_index
+        if not (has_space := self.storage.free_bytes() >= self._reserved_bytes()):
+            self.short_of_space.add(follower.node_id)
+        return has_space
 
     def _snapshot_bytes(self) -> int:
         return max(self.storage.snapshots.newest_bytes, self.config.snapshot_log_bytes)
 
     def _reserved_bytes(self) -> int:
         """Free space that the node needs for itself: for the next snapshot, and for the log until the next `trim`."""
-        return self._snapshot_bytes() + RESERVED_SEGMENTS * self.storage.wal.segment_bytes
+        return (0 if self._is_writing else self._snapshot_bytes()) + RESERVED_SEGMENTS * self.storage.wal.segment_bytes
+
+
+def has_caught_up(follower: Follower) -> bool:
+    """A follower that returns with an empty disk has no bottleneck at first, because its lag is measured again."""
+    return not follower.bottleneck and follower.state == "replicate" and not follower.needs_from

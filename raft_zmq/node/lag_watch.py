@@ -4,23 +4,26 @@ import msgspec
 
 from raft_zmq import events
 from raft_zmq.core.interface import Follower, Status
+from raft_zmq.node.kept_log import KeptLog, has_caught_up
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import LaggingFollower
 
-SILENT_BYTES_MIN = 1 << 20  # a silent follower with a smaller backlog is reported only as not responding
+BACKLOG_BYTES_MIN = 1 << 20  # after a restart or a short outage, a follower lacks less and catches up at once
+_BLOCKED = ("disk_full", "memory_full", "install")  # reported with any backlog
 
 
 class LagWatch(msgspec.Struct, eq=False):
     """Adds the backlog to what the core knows about each lagging follower."""
 
     storage: Storage
+    kept_log: KeptLog
     log: EventLog
     _reported: set[str] = set()
 
     def lagging(self, core: Status) -> tuple[LaggingFollower, ...]:
         found = [self._describe(follower, core) for follower in core.followers if follower.bottleneck]
-        return tuple(lag for lag in found if lag.bottleneck != "no_reply" or lag.backlog_bytes >= SILENT_BYTES_MIN)
+        return tuple(lag for lag in found if lag.bottleneck in _BLOCKED or lag.backlog_bytes >= BACKLOG_BYTES_MIN)
 
     def check(self, core: Status) -> None:
         """Log the changes. Call this several times per second."""
@@ -30,7 +33,7 @@ class LagWatch(msgspec.Struct, eq=False):
                 self.log.emit(msgspec.convert(lag, events.FollowerLagging, from_attributes=True))
         self._reported &= {follower.node_id for follower in core.followers}
         for follower in core.followers:
-            if follower.node_id in self._reported and _has_caught_up(follower):
+            if follower.node_id in self._reported and has_caught_up(follower):
                 self._reported.remove(follower.node_id)
                 self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
 
@@ -42,9 +45,6 @@ class LagWatch(msgspec.Struct, eq=False):
         else:
             backlog_bytes = snapshots.newest_bytes + wal.bytes_from(follower.needs_from or snapshots.newest.index + 1)
         entries = max(0, core.commit_index - follower.match_index)
-        return LaggingFollower(follower.node_id, entries, backlog_bytes, follower.bottleneck)
-
-
-def _has_caught_up(follower: Follower) -> bool:
-    """A follower that returns with an empty disk has no bottleneck at first, because its lag is measured again."""
-    return not follower.bottleneck and follower.state == "replicate" and not follower.needs_from
+        is_own = follower.bottleneck in ("disk", "link") and follower.node_id in self.kept_log.short_of_space
+        bottleneck = "leader_disk" if is_own else follower.bottleneck
+        return LaggingFollower(follower.node_id, entries, backlog_bytes, bottleneck)

@@ -135,8 +135,8 @@ class Node:
         self._faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
         self._lag = status.Lag()
-        self._lag_watch = LagWatch(self._storage, self._log)
         self._kept_log = KeptLog(self._raft, self._config, self._storage, self._log, host)
+        self._lag_watch = LagWatch(self._storage, self._kept_log, self._log)
         self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
         self._clock_term = 0  # the last term in which this node started the clock

@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from raft_zmq.requests.responses import Pending
 
-BULK_BYTES = 16 << 10  # larger commands are bulk writes
-WINDOW_BYTES_MIN = 1 << 20
+BULK_BYTES = 1 << 10  # larger commands are bulk writes
+WINDOW_BYTES_MIN = 256 << 10  # one message to a follower
 QUEUED_S = 0.1  # a larger window may add this much to the commit latency, or double it
 
 

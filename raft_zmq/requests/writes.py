@@ -95,7 +95,7 @@ class Writes:
 
     def take(self, count: int) -> list[Pending]:
         """Remove the next writes, at most `count`. Bulk writes get their turn even if there are enough others."""
-        bulk = self.bulk.take(count // 2)
+        bulk = self.bulk.take(max(count // 2, count - len(self._urgent) - len(self._waiting)))
         count -= len(bulk)
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))] if self._urgent else []
         small = [self._waiting.popleft() for _ in range(min(count - len(urgent), len(self._waiting)))]

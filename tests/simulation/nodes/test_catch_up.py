@@ -90,7 +90,7 @@ def slow_link(cluster, follower):
 
 def hung_install(cluster, follower):
     def hang(call, path):
-        follower.disk.is_hung |= call == "fdatasync" and follower.core.state.is_installing
+        follower.disk.is_hung |= call == "rename" and path.name.startswith("snapshot")
 
     follower.disk.before_call.append(hang)
 
@@ -133,6 +133,55 @@ def test_lag_is_reported_once_from_the_crash_until_the_follower_has_caught_up(re
     assert follower.status.last_log_index >= leader.status.commit_index - 2  # its promotion
     assert len(leader.logged(events.FollowerLagging)) == 1
     assert "lags" not in cluster.succeed("status")
+
+
+def test_follower_without_space_for_the_snapshot_is_reported_and_left_alone(returning):
+    cluster, leader, follower = returning()
+    follower.disk.capacity_bytes = 3 * MIB
+    cluster.start(follower.name)
+    cluster.run_for(2.0)
+    sent_bytes = cluster.network.sent_bytes[leader.name, follower.name]
+    cluster.run_for(6.0)
+    assert [lag.bottleneck for lag in leader.status.lagging] == ["disk_full"]
+    assert cluster.network.sent_bytes[leader.name, follower.name] - sent_bytes < 256 * KIB
+    follower.disk.capacity_bytes = 100 * MIB
+    cluster.wait_for_voters()
+
+
+def test_leader_without_space_for_a_transfer_names_its_own_disk(returning):
+    cluster, leader, follower = returning(disk_bytes=12 * MIB)
+    cluster.set_bandwidth(follower.name, MIB)
+    cluster.start_workload(steady(MIB // 2))
+    cluster.start(follower.name)
+    cluster.run_until(lambda: leader.status.lagging)
+    assert [lag.bottleneck for lag in leader.status.lagging] == ["leader_disk"]
+    assert not cluster.client_errors
+
+
+def test_restart_and_failover_report_no_lag(returning):
+    """The next leader does not know how much a silent node has."""
+    cluster, leader, follower = returning()
+    cluster.start(follower.name)
+    cluster.wait_for_voters()
+    cluster.start_workload(SmallWrites())
+    for node in (follower, leader):
+        node.kill()
+        cluster.run_for(6.0)
+        cluster.start(node.name)
+        cluster.wait_for_voters()
+    assert not [lag for node in cluster for lag in node.logged(events.FollowerLagging)]
+
+
+def test_nothing_is_kept_or_reported_for_a_removed_member(returning):
+    cluster, leader, follower = returning()
+    hung_install(cluster, follower)
+    cluster.start_workload(steady(MIB))
+    cluster.start(follower.name)
+    cluster.run_until(lambda: leader.status.lagging)
+    cluster.succeed("members", "remove", follower.name)
+    cluster.run_for(0.5)
+    assert not leader.status.lagging
+    assert leader.status.wal_bytes < 3 * MIB
 
 
 # -- a follower that is faster than the clients catches up -------------------------------------------------------------
@@ -266,6 +315,21 @@ def test_clients_write_during_a_slow_restore_and_one_snapshot_is_enough(installi
     assert transfers(leader, follower) == 1
 
 
+def test_next_leader_sends_no_entries_during_an_installation(installing):
+    cluster, leader, follower, _ = installing(SlowStore)
+    (successor,) = {*cluster.nodes} - {leader.name, follower.name}
+    cluster.stop_workloads()
+    cluster.run_for(0.5)
+    cluster.succeed("transfer", successor)
+    cluster.put(b"key", bytes(100 * KIB))
+    cluster.run_for(0.2)
+    sent_bytes = cluster.network.sent_bytes[successor, follower.name]
+    cluster.run_for(2.0)
+    assert cluster.network.sent_bytes[successor, follower.name] - sent_bytes < 16 * KIB
+    follower.state_machine.before_restore = lambda: None
+    cluster.wait_for_voters()
+
+
 def test_node_responds_while_it_restores_the_store(installing):
     cluster, leader, follower, _ = installing(SlowStore)
     term = leader.status.term
@@ -338,23 +402,27 @@ def test_corrupt_kept_log_is_replaced_by_a_snapshot(installing):
 # -- bulk writes -------------------------------------------------------------------------------------------------------
 
 
-def test_small_writes_and_locks_overtake_bulk_writes(simulate):
-    """The bulk writes need two seconds on the links between the nodes, which they still keep busy."""
+@pytest.mark.parametrize(("clients", "value_bytes"), [(12, 256 * KIB), (130, 15 * KIB)])
+def test_small_writes_and_locks_overtake_bulk_writes(simulate, clients, value_bytes):
+    """The bulk writes need over a second on the links between the nodes, which they still keep busy."""
     cluster = simulate()
     for name in cluster.followers():
-        cluster.set_bandwidth(name, 4 * MIB)
+        cluster.set_bandwidth(name, 1.5 * MIB)
     term = cluster[cluster.leader()].status.term
-    bulk = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
+    bulk = cluster.start_workload(Writes(clients=clients, value_bytes=value_bytes, keys=clients))
     small = cluster.start_workload(SmallWrites())
     with cluster.client() as client:
         store, lock = Store(client.engine), Lock(b"job", 1.5, client.host)
         run(store.engine, locking.acquire(lock, store, 0.0, 1.0))
-        while bulk.steps < 64:
+        while bulk.steps < clients:
             run(store.engine, locking.renew(lock, store))
             assert lock.held
-    assert small.steps > 5
+    assert small.steps > 2
     assert small.slowest_s < 0.7
-    cluster.wait_for_steps(bulk, 30, within_s=2.1)
+    link = cluster.leader(), cluster.followers()[0]
+    sent_bytes = cluster.network.sent_bytes[link]
+    cluster.run_for(2.0)
+    assert cluster.network.sent_bytes[link] - sent_bytes > 2.6 * MIB
     assert cluster[cluster.leader()].status.term == term
 
 
@@ -363,7 +431,7 @@ def test_slow_syncs_do_not_limit_bulk_writes_to_the_smallest_window(simulate):
     cluster["n1"].disk.extra_sync_s = 0.2
     bulk = cluster.start_workload(Writes(clients=32, value_bytes=256 * KIB, keys=32))
     cluster.run_for(1.5)
-    cluster.wait_for_steps(bulk, 64, within_s=2.0)  # the smallest window would allow 40
+    cluster.wait_for_steps(bulk, 64, within_s=2.0)  # the smallest window would allow 10
 
 
 def test_write_amplification_does_not_grow_with_the_data(simulate):
