@@ -10,7 +10,14 @@ import pytest
 
 from tests.servers.foreign import MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
 
-LIMIT_S = 600  # for a test that runs all experiments, which take up to five minutes
+LIMIT_S = 600  # for a test that runs all experiments, which take about six minutes
+
+
+def assert_passes_all(folder):
+    """With the default time limit of five minutes, the last experiments would not run."""
+    code, output = raftlab(folder, "experiment", "run", "all", "--server=server.yaml", f"--time-limit={LIMIT_S}s")
+    assert code == 0, output
+    assert " 0 not run" in output, output
 
 
 @pytest.mark.parametrize("mistake", MISTAKES)
@@ -37,8 +44,7 @@ def test_output_of_a_node_that_does_not_start_again_is_shown(tmp_path):
 @pytest.mark.timeout(LIMIT_S)
 def test_good_server_passes_all_experiments(tmp_path):
     write_server(tmp_path)
-    code, output = run_experiment(tmp_path, "all")
-    assert code == 0, output
+    assert_passes_all(tmp_path)
 
 
 def test_long_run_prints_the_command_that_repeats_its_faults(tmp_path):
@@ -61,8 +67,7 @@ def test_nodes_of_this_project_pass_all_experiments(tmp_path):
         'peer: "{name}/{peer}/{client}"\n'
         "snapshot_writes: 500\n"
     )
-    code, output = run_experiment(tmp_path, "all")
-    assert code == 0, output
+    assert_passes_all(tmp_path)
 
 
 @pytest.fixture
@@ -76,8 +81,7 @@ def etcd(tmp_path):
 
 @pytest.mark.timeout(LIMIT_S)
 def test_etcd_passes_all_experiments(tmp_path, etcd):
-    code, output = run_experiment(tmp_path, "all")
-    assert code == 0, output
+    assert_passes_all(tmp_path)
 
 
 def test_missing_syncs_of_etcd_are_found(tmp_path, etcd):
