@@ -1,5 +1,7 @@
 """The settings file that the chart writes, read by the node's own code."""
 
+import re
+
 import pytest
 
 from raft_zmq import settings
@@ -49,7 +51,9 @@ def test_custom_state_machine_gets_no_operations_of_the_store(render, tmp_path):
     """Its `apply` may raise an exception for them, which stops every node."""
     manifests = render({"raft": {"state_machine": "/app/counter.py:Counter"}, "client": {"enabled": False}})
     assert load(manifests, tmp_path).state_machine == "/app/counter.py:Counter"
-    assert [name for kind, name in manifests if kind == "Pod"] == []
+    assert [name for kind, name in manifests if kind == "Pod"] == ["raft-test"]
+    script = manifests["Pod", "raft-test"]["spec"]["containers"][0]["command"][-1]
+    assert set(re.findall(r"raftctl (?:--timeout-s \d+ )?(\w+)", script)) == {"members", "status"}
 
 
 def test_members_and_ports_match_the_resources(render, tmp_path):

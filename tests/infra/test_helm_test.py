@@ -1,0 +1,35 @@
+"""`helm test` on kind, and what remains of it after the documented uninstallation."""
+
+import re
+
+import pytest
+
+from tests.infra.named_tests import ROOT
+from tests.infra.test_gitops import SMALL, home  # noqa: F401  (a fixture)
+from tests.infra.test_install import CHART
+
+pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
+
+COUNTER = """
+raft: {state_machine: /app/counter.py:Counter}
+extraVolumes: [{name: machine, configMap: {name: machine}}]
+extraVolumeMounts: [{name: machine, mountPath: /app}]
+"""
+
+
+def test_custom_state_machine_passes_only_with_a_leader(home, tmp_path):  # noqa: F811
+    (tmp_path / "values.yaml").write_text(COUNTER)
+    home.kubectl("create", "configmap", "machine", f"--from-file={ROOT}/examples/counter.py")
+    values = (f"--values={tmp_path}/values.yaml", f"--set={SMALL},replicas=1,client.enabled=false")
+    home.helm("install", "raft", CHART, *values, "--wait")
+    assert "The cluster has a leader." in home.helm("test", "raft", "--logs")
+
+    home.kubectl("scale", "statefulset/raft", "--replicas=0")
+    home.kubectl("wait", "pod/raft-0", "--for=delete", "--timeout=120s")
+    with pytest.raises(AssertionError, match="pod raft-test failed"):
+        home.helm("test", "raft")
+
+    page = (ROOT / "docs" / "operations.md").read_text().partition("### Uninstall\n")[2]
+    home.helm("uninstall", "raft", "--wait")
+    home.kubectl(*re.search(r"kubectl (delete pod \S+) -n raft", page)[1].split())
+    assert "raft-test" not in home.kubectl("get", "pods")
