@@ -19,7 +19,9 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.ready import Ready
 from raft_zmq.core.stored import Stored
 from raft_zmq.errors import InvariantError
-from raft_zmq.storage.snapshot_file import SnapshotMeta
+from raft_zmq.state_machine.interface import StateMachine
+from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.durable import Durable
 from raftlab.node_simulator.model import Model
@@ -27,6 +29,12 @@ from raftlab.node_simulator.node import SimulatedNode
 from raftlab.simulator.checker import CheckedServer, InvariantChecker
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.invariants import won_by_a_majority
+
+
+class _NoValues:
+    """A state machine that ignores its part of a snapshot."""
+
+    apply = restore = staticmethod(lambda _: None)
 
 
 class Checker:
@@ -64,7 +72,11 @@ class Checker:
 
         self.cluster.run_until(are_idle, "all requests to be answered, and no uncommitted bytes")
 
-    def _check_snapshot(self, name: str, meta: SnapshotMeta) -> None:
+    def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
+        """Its values are compared only when a node loads them, because that is slow."""
+        meta, replica = snapshot.meta, Replica(cast(StateMachine, _NoValues()))
+        replica.restore(snapshot.chunks(), meta.membership)
+        self.model.compare(f"{name}'s snapshot", replica, with_values=False)
         term, membership = (
             self.rules.seen.committed[meta.index - 1].entry_term,
             self.model.states[meta.index].membership,
@@ -97,7 +109,8 @@ class CheckedRaft(Raft):
         self._round: Ready | None = None  # the current Ready, if it changes anything
         self._status: Status | None = None  # while the invariants run, which ask for it repeatedly
         self._checked: tuple[object, ...] = ()  # role, term and commit index in the last checked round
-        self._lease_until_s = self._heard_s = -math.inf  # on this node's clock
+        self._lease_until_s = -math.inf  # on this node's clock, as is the next
+        self._heard_s = now_s if config.lease_reads else -math.inf  # it may have extended a lease before it restarted
         self._reads_s: dict[int, float] = {}  # when each read without a lease arrived, by ticket
         found, synced = (
             (stored.hard_state, (self.log.last_index, self.log.last_term)),
@@ -125,6 +138,8 @@ class CheckedRaft(Raft):
             # Until the lease ends, a majority must ignore candidates (thesis 6.4.1).
             since_s = self._true_s(state.lease_until_s)
             self._check_heard(since_s, state.config.election_timeout_s_min, "has a lease that is too long")
+        if state.transfer is not None:
+            self.check_lease_has_ended(state.transfer.target)
 
     def ready(self) -> Ready:
         ready, state = super().ready(), self.state
@@ -157,7 +172,7 @@ class CheckedRaft(Raft):
 
     def check_lease_has_ended(self, successor: str) -> None:
         if self._true_s(self.state.lease_until_s) > self._checker.cluster.now_s:
-            raise InvariantError(f"{successor} became leader while {self.node_id} has a lease")
+            raise InvariantError(f"{successor} can become leader while {self.node_id} has a lease")
 
     def _step_message(self, now_s: float, item: inputs.Received) -> None:
         checker, message = self._checker, item.message

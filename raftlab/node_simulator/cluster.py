@@ -229,6 +229,8 @@ class SimulatedCluster:
         self._stopped.add(workload)
         hosts = self.workloads[workload]
         for host in hosts:
+            if workload.only_reads:
+                host.kill()  # instead of waiting for its long poll
             if host in self._wakeups:
                 host.process.wake(self._wakeups[host])
         self.run_until(lambda: not any(host.process.threads for host in hosts), "idle clients", 6 * WAIT_S)

@@ -8,27 +8,25 @@ from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.record import HEADER, read_frame
 from raft_zmq.storage.storage import Storage
-from raftlab.node_simulator.disk import File, Mount, SimulatedDisk
+from raftlab.node_simulator.disk import File, offline
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.node_simulator.processes import Process, Scheduler
 
 
 def check_damage_is_detected(node: SimulatedNode, rng: Random) -> None:
     """The node must be running, so that its log does not end with a torn record."""
-    disk = SimulatedDisk(rng)
-    disk.replace_files(node.disk.copy_files())
-    damage = _damage(disk.files, rng)
-    names = [*disk.files]
+    files = node.disk.copy_files()
+    damage = _damage(files, rng)
+    before = {path: bytes(file.cached) for path, file in files.items()}
     try:
         Storage(
             node.settings["data_dir"],
             cluster_id=node.status.cluster_id,
             node_id=node.name,
-            disk=Mount(disk, Process(Scheduler()), lambda: None),
+            disk=offline(files),
             replica=Replica(KeyValueStore()),
         ).close()
     except StorageError:
-        if not disk.written_bytes and names == [*disk.files]:
+        if before == {path: file.cached for path, file in files.items()}:
             return
     raise InvariantError(f"{node.name} would use or change its data directory, although {damage}")
 
@@ -41,7 +39,12 @@ def _damage(files: dict[Path, File], rng: Random) -> str:
     if kind < 0.2 and path in segments[1:-1]:
         del files[path]
         return f"{path.name} is missing"
-    offsets = _checked_bytes(file, int(path.stem[4:]), rng) if path in segments else range(file.size_bytes)
+    parts = _records(file, int(path.stem[4:])) if path in segments else [range(file.size_bytes)]
+    if kind > 0.7 and len(parts) > 1:
+        lost = max(parts[:-1], key=len)
+        file.cached[lost.start : lost.stop] = bytes(len(lost))
+        return f"the record at offset {lost.start} of {path.name} is zeroed, and others follow"
+    offsets = rng.choice((rng.choice(parts), parts[-1]))
     offset = rng.choice(rng.choice((offsets[: HEADER.size], offsets)))
     if kind < 0.4:
         file.size_bytes = offset
@@ -50,10 +53,10 @@ def _damage(files: dict[Path, File], rng: Random) -> str:
     return f"a bit of {path.name} is flipped at offset {offset}"
 
 
-def _checked_bytes(file: File, segment: int, rng: Random) -> range:
-    """The header and body of a random record, often the last one."""
+def _records(file: File, segment: int) -> list[range]:
+    """The offsets of each record's header and body, which its checksum covers."""
     data, offset, records = memoryview(bytes(file.cached)), 0, []
     while frame := read_frame(data, offset, segment):
         records.append(range(offset, offset + HEADER.size + len(frame.body)))
         offset = frame.end
-    return rng.choice((rng.choice(records), records[-1]))
+    return records

@@ -18,7 +18,7 @@ from typing import Protocol
 
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.record import SECTOR_BYTES
-from raftlab.node_simulator.processes import Process
+from raftlab.node_simulator.processes import Process, Scheduler
 
 # Shorter reads and directory syncs take no time, because storage/snapshots.py holds a real lock during them.
 TIMED_READ_BYTES = 16 << 10
@@ -296,3 +296,11 @@ class Mount(Disk):
         disk, now_s = self._disk, self._process.scheduler.now_s
         disk.busy_until_s = max(now_s, disk.busy_until_s) + size_bytes / disk.bytes_per_s
         self._process.sleep(disk.busy_until_s - now_s + latency_s)
+
+
+def offline(files: dict[Path, File]) -> Mount:
+    """Access these files outside the simulation, whose time does not pass meanwhile."""
+    disk = SimulatedDisk(Random(0))
+    disk.has_directory = True
+    disk.replace_files(files)
+    return Mount(disk, Process(Scheduler()), lambda: None)

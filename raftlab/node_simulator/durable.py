@@ -7,9 +7,9 @@ from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.errors import InvariantError
 from raft_zmq.storage import record as records
 from raft_zmq.storage.replay import segment_path
-from raft_zmq.storage.snapshot_file import SnapshotMeta, meta_in
+from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader, meta_in
 from raft_zmq.storage.snapshots import SNAPSHOT_NAME
-from raftlab.node_simulator.disk import File
+from raftlab.node_simulator.disk import File, offline
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.simulator.disk import Log
 
@@ -22,7 +22,7 @@ class Durable:
     `log` has the entries without their data, and is never compacted. `on_snapshot` is called for each new snapshot.
     """
 
-    def __init__(self, node: SimulatedNode, incarnation: str, on_snapshot: Callable[[SnapshotMeta], None]) -> None:
+    def __init__(self, node: SimulatedNode, incarnation: str, on_snapshot: Callable[[SnapshotReader], None]) -> None:
         self.incarnation = incarnation
         self.hard_state = HardState()
         self.log = Log()
@@ -64,7 +64,8 @@ class Durable:
         if file.dirty:
             raise InvariantError(f"{self._name} renamed a file to {path.name} before it was synced")
         if path.suffix == ".snap":
-            self._on_snapshot(meta_in(file.read(META_BYTES_MAX, 0)))
+            with SnapshotReader(path, offline({path: file})) as snapshot:
+                self._on_snapshot(snapshot)
 
     def _add(self, record: records.Record) -> None:
         log = self.log

@@ -20,15 +20,19 @@ class Observer(Workload):
 
     clients = 1
     pause_s = 0.3
+    only_reads = True
 
     def __init__(self, model: Model, prefix: bytes) -> None:
         self._model = model
-        self._prefix = prefix
+        self._prefix = self._watched = prefix
         self._cursor = WatchCursor(prefix, 0)
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         if rng.random() < 0.15:
             client.host.sleep(rng.uniform(0, 2))
+        elif rng.random() < 0.25:  # a new watch, which starts in the past
+            self._watched = rng.choice((self._prefix, SMALL, SMALL + b"t0", SMALL + b"n"))
+            self._cursor = WatchCursor(self._watched, rng.randint(0, self._model.revision))
         self._follow(client)
         first = self._model.revision
         if rng.random() < 0.5:
@@ -41,19 +45,22 @@ class Observer(Workload):
             raise InvariantError(f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong")
 
     def check(self, client: RaftClient) -> None:
-        """Each response was checked when it arrived."""
+        """Watch from far behind once more, now that the history is long."""
+        for revision in (0, self._model.revision // 2):
+            self._watched, self._cursor = self._prefix, WatchCursor(self._prefix, revision)
+            self._follow(client)
 
     def _follow(self, client: RaftClient) -> None:
         after, first = self._cursor.revision or 0, self._model.revision
         try:
             changes = run(client.engine, self._cursor.next_changes(Store(client.engine), self.timeout_s))
         except CompactedError as error:
-            self._check_values(error.values, self._prefix, first)
-            self._cursor = WatchCursor(self._prefix, error.values.revision)
+            self._check_values(error.values, self._watched, first)
+            self._cursor = WatchCursor(self._watched, error.values.revision)
             return
         until = self._cursor.revision or 0
         later = [
-            change for change in self._model.changes if change.revision > after and change.key.startswith(self._prefix)
+            change for change in self._model.changes if change.revision > after and change.key.startswith(self._watched)
         ]
         if until < after or changes != [change for change in later if change.revision <= until]:
             revisions = sorted({change.revision for change in changes})

@@ -34,7 +34,7 @@ BURST_S = 0.005  # about the duration of a write: all clients start a step withi
 LOADS = (*["light"] * 10, *["large"] * 5, *["store"] * 4, *["minority"] * 3, "heavy", "filling")
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB
-WATCHED = {"light": b"random/t", "large": b""}  # prefixes, by load
+WATCHED = {"light": b"random/t", "large": b"", "filling": b"random/t"}  # prefixes, by load
 WRITES = {
     "light": partial(Writes, clients=1, value_bytes=2 * KIB, keys=4, pause_s=0.1),  # records of several sectors
     "large": partial(Writes, clients=1, value_bytes=64 * KIB, keys=12, pause_s=0.05),

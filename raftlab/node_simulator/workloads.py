@@ -37,6 +37,7 @@ class Workload:
     clients = 3
     pause_s = 0.1  # average time between two steps of a client
     timeout_s = 5.0
+    only_reads = False
     steps = 0  # successful steps, across all clients
     stepped_s = 0.0  # when the last of them ended
 
