@@ -233,7 +233,7 @@ def snapshot_omits_locks(original: Any, locks: Any) -> Any:
     return original(locks)[:1]
 
 
-@_bug("requests.waits.Watches._respond", "kill", load="large")
+@_bug("requests.waits.Watches._respond", "transfer", load="large")
 def watch_skips_the_rest(original: Any, watches: Any, pending: Any, changes: Any, _revision: int, **named: Any) -> None:
     """A watch that is far behind skips the changes that do not fit in one response."""
     original(watches, pending, changes, watches._history.revision, **named)

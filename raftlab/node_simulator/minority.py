@@ -34,7 +34,7 @@ WINDOWS = 2
 CATCH_UP_S = 2 * WAIT_S  # at full speed; a node backs off up to 10 s when a snapshot runs out of space
 SLOW_BYTES_PER_S = (256 * KIB, MIB, 2 * MIB, 3 * MIB)
 AMPLIFICATION = 6  # a node writes each byte to its log, with zeros ahead of it, and to snapshots (SNAPSHOT_RATIO)
-KEYS = 8
+BULK_CLIENTS = 7  # each has one key; together, their writes take longer than an election timeout to send
 SLOW = ("slow_link", "throttled_disk")
 SILENT = ("hung_disk", "one_way_link")
 FLAPPING = ("repeated_pauses", "repeated_crashes", "repeated_resets")
@@ -74,14 +74,17 @@ class Minority:
     def __init__(self, checker: Checker) -> None:
         self._cluster = cluster = checker.cluster
         self._rng = rng = cluster.random("minority")
-        self._nodes = rng.sample(list(cluster), len(cluster.nodes) // 2)
+        # With a minority of one in five, the healthy followers can depose their leader without any other vote.
+        self._nodes = rng.sample(list(cluster), cluster.random("minority size").randint(1, len(cluster.nodes) // 2))
         self._majority = [node.name for node in cluster if node not in self._nodes]
         self._kinds = {node: rng.sample(LASTING_KINDS + SLOW, rng.choice((1, 1, 2))) for node in self._nodes}
         self._slow = [node for node, kinds in self._kinds.items() if {*kinds} <= {*SLOW}]
         self._link_bytes_per_s = rng.choice(SLOW_BYTES_PER_S)
-        self._bulk = Writes(clients=4, value_bytes=rng.choice((128, 256)) * KIB, keys=KEYS, pause_s=0.02)
+        self._bulk = Writes(
+            clients=BULK_CLIENTS, value_bytes=rng.choice((128, 256)) * KIB, keys=BULK_CLIENTS, pause_s=0.02
+        )
         if self._link_bytes_per_s < MIB and any("slow_link" in kinds for kinds in self._kinds.values()):
-            self._bulk.value_bytes, self._bulk.pause_s = 64 * KIB, 0.25  # a larger backlog would take minutes
+            self._bulk.value_bytes, self._bulk.pause_s = 64 * KIB, 0.4  # a larger backlog would take minutes
         self._loads: dict[str, Workload] = {
             "bulk writes": self._bulk,
             "small writes": Writes(clients=1, value_bytes=100, keys=1, pause_s=0.1),
@@ -130,6 +133,8 @@ class Minority:
         def own_term() -> int:
             terms = {node.name: node.core.status().term for node in cluster if node.core is not None}
             leader = cluster.current_leader()
+            if leader and leader not in self._majority and not {*self._kinds[cluster[leader]]} & {*SILENT}:
+                cluster[leader].pause()
             return terms[leader] if leader in self._majority and terms[leader] == max(terms.values()) else 0
 
         self._term = cluster.run_until(own_term, "the healthy majority to elect one of its nodes")
@@ -181,7 +186,7 @@ class Minority:
         for workload in self._loads.values():
             workload.pause_s = 1.0  # saves CPU time
         bulk.pause_s = 4 * bulk.clients * bulk.value_bytes / bytes_per_s
-        within_s = CATCH_UP_S + 2 * (KEYS + bulk.steps) * bulk.value_bytes / bytes_per_s
+        within_s = CATCH_UP_S + 2 * (bulk.clients + bulk.steps) * bulk.value_bytes / bytes_per_s
         goal, since_s = leader.replica.last_applied, cluster.now_s
 
         def have_caught_up() -> bool:
@@ -224,10 +229,8 @@ class Minority:
             if node in self._transfers:
                 self._transfers[node] = _Transfer()
             cluster.scheduler.play(self._begin_at(moment, node))
-        if leads and not {*self._kinds[first]} & {*SILENT}:
+        if leads:
             cluster.run_for(1.0)
-            if cluster.current_leader() == first.name:
-                first.pause()
 
     def _make_leader(self, node: SimulatedNode) -> None:
         cluster = self._cluster

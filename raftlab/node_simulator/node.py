@@ -145,7 +145,7 @@ class SimulatedNode:
         self.disk.delete_directory()
 
     def pause(self) -> None:
-        if self.host is not None:
+        if self.host is not None and not self.host.process.paused:
             self._note("is paused")
             self.host.process.paused = True
 
