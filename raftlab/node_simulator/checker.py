@@ -151,6 +151,9 @@ class CheckedRaft(Raft):
             self._rules.round(self._server, ready)
             self._status = None
             self._rules.written(self._server, ready)
+        for event in ready.events:
+            if isinstance(event, events.BecamePreCandidate | events.BecameCandidate):
+                self._check_voters_are_asked(ready)
         for read in ready.reads:
             self._check_heard(self._reads_s.pop(read.ticket, -math.inf), 0.0, "served a read without confirmation")
         model = self._checker.model
@@ -206,6 +209,14 @@ class CheckedRaft(Raft):
         has_leader = before.role is Role.LEADER or now_s < self._heard_s + self.state.config.election_timeout_s_min
         if granted and is_newer and has_leader and not request.transfer:
             raise InvariantError(f"{self.node_id} granted {item.sender}'s {request}, although it has a leader")
+
+    def _check_voters_are_asked(self, ready: Ready) -> None:
+        """A joint configuration needs a majority of the old voters too (§6)."""
+        state, messages = self.state, (*ready.messages, *ready.messages_after_sync)
+        asked = {self.node_id, *(to for to, message in messages if isinstance(message, VoteRequest))}
+        omitted = {member.node_id for member in (*state.membership.voters, *state.membership.outgoing)} - asked
+        if omitted and state.role in (Role.PRE_CANDIDATE, Role.CANDIDATE):
+            raise InvariantError(f"{self.node_id} started an election without asking {', '.join(sorted(omitted))}")
 
     def _check_heard(self, moment_s: float, before_s: float, problem: str) -> None:
         """A majority must have heard this leader at most `before_s`, on their clocks, before that moment."""

@@ -8,6 +8,7 @@ import contextlib
 import errno
 import itertools
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 from raft_zmq import events
@@ -45,8 +46,10 @@ class Faults:
         self._waiting: list[str] = []  # faults waiting for a trigger
         self._failed_syncs: set[str] = set()  # nodes that are expected to exit after a failed sync
         self._removing = False
+        self._joint: object = None  # the latest joint configuration of a leader
         for node in cluster:
             node.observers.append(self._observe)
+            node.disk.before_call.append(partial(self._interrupt_change, node))
         cluster.scheduler.play(self._supervise())
 
     def inject(self, kind: str) -> None:
@@ -79,6 +82,17 @@ class Faults:
             self.cluster.scheduler.at(self.rng.choice((0.0, 0.003, 0.05)), self.begin, self._waiting.pop(), node)
         if self.active and isinstance(event, events.MembershipChanged) and event.outgoing and self.rng.random() < 0.3:
             self.begin("snapshot", node)  # of a state that is older than the configuration
+
+    def _interrupt_change(self, node: SimulatedNode, _call: str, _path: Path) -> None:
+        """Isolate some leaders while they write a joint configuration, so that it reaches only some nodes, or none."""
+        if not (self._removing and node.core and node.name == self.cluster.current_leader()):
+            return
+        membership = node.core.status().membership
+        if membership.joint and membership != self._joint:
+            self._joint = membership
+            if self.rng.random() < 0.5:
+                self.begin("isolate", node)
+                self.cluster.network.reset_connections(node.name, *self.cluster.nodes)
 
     def _supervise(self) -> Steps:
         while True:
