@@ -210,7 +210,7 @@ finally:
         assert float(slow.stdout.read()) > 0.2
     disk.delay_s, disk.fails = 0.0, True
     with start(disk, tmp_path, program) as failing:
-        pass
+        failing.communicate()  # it prints even after the error, so the pipe must stay open
     assert (slow.returncode, failing.returncode) == (0, 1)
 
 

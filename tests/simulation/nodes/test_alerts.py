@@ -107,7 +107,7 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
     monitor.expect()
 
     cluster.set_bandwidth(follower, 512 << 10)
-    for _ in range(32):
+    for _ in range(64):  # 16 s on that link
         cluster.put(b"key", bytes(128 << 10))
     cluster.run_until(lambda: cluster[cluster.leader()].status.lagging)
     monitor.expect("RaftFollowerLagging", minutes=4)
