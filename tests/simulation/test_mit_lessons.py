@@ -15,6 +15,7 @@ from raftlab.learning.lessons.grade import LESSONS, run_all
 from raftlab.learning.lessons.mit import examine as examine_module
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
+from raftlab.learning.lessons.mit.simulation import FRAME
 from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES
 from raftlab.mit.build import build
@@ -110,6 +111,11 @@ def test_busy_loop_is_named_and_not_run_again(program, monkeypatch):
     assert "for {}" in first.code
     monkeypatch.delenv(BUG_VARIABLE)
     assert all(each.failure for each in results)
+
+
+def test_frame_without_a_line_is_skipped():
+    stack = "lab/raft.Make.func1()\n\t/raft.go:0 +0x1\ncreated by lab/raft.Make in goroutine 11\n\t/raft.go:50 +0x2a5"
+    assert FRAME.findall(stack) == [("/raft.go", "50")]
 
 
 def test_failure_names_the_line_in_the_original_file(program, monkeypatch):

@@ -29,7 +29,8 @@ from raftlab.texts import Text
 GO_ENVIRONMENT = {"GOMAXPROCS": "1", "GODEBUG": "asynctimerchan=0,randseednop=0", "GOTRACEBACK": "single"}
 RESPONSE_S_MAX = 2 * PROCESS_S_MAX  # for a wait that uses no CPU time; the process itself detects a busy loop
 TAIL_BYTES = 16 << 10  # of the solution's output
-FRAME = re.compile(r"^\t(/.+\.go):(\d+)", re.MULTILINE)  # only the solution's files have absolute paths
+# Only the solution's files have absolute paths. Go reports line 0 for the jump in an empty loop.
+FRAME = re.compile(r"^\t(/.+\.go):([1-9]\d*)", re.MULTILINE)
 EXIT_NO_JSON = 97
 WATCHDOG = "panic: the simulated clock stopped"
 RUNNABLE = re.compile(r"goroutine .*\[runn")
