@@ -582,7 +582,7 @@ class Node:
                 self._backups.recover(pending)
             case wire.InjectFault() as fault:
                 self._inject_fault(pending, fault)
-            case wire.Write() | wire.Read() | wire.Watch() | wire.AwaitLock() | wire.Forward():
+            case wire.Write() | wire.Read() | wire.Watch() | wire.AwaitLock() | wire.GetHolder() | wire.Forward():
                 pass  # Requests and Forwarding take these
             case wire.BootstrapCluster() | wire.ChangeMembers() | wire.Transfer():
                 pass  # these go through the core

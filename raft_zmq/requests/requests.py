@@ -87,7 +87,7 @@ class Requests:
                     self._writes.add(pending, request.command, memory_full)
                 elif type(request) is wire.Read:
                     self._reads.add(pending, request.query)
-                elif isinstance(request, (wire.Watch, wire.AwaitLock)):
+                elif isinstance(request, (wire.Watch, wire.AwaitLock, wire.GetHolder)):
                     self._add_long_poll(pending)
                 elif isinstance(request, wire.AdminRequest):
                     self._administration.append(pending)
@@ -114,6 +114,8 @@ class Requests:
             self._responses.not_upgraded(pending, type(request).__name__)
         elif isinstance(request, wire.AwaitLock):
             self._lock_waits.add(pending, request)
+        elif isinstance(request, wire.GetHolder):
+            self._lock_waits.report_holder(pending, request.name)
         elif isinstance(request, wire.Watch) and self._is_store:
             self._watches.add(pending, request)
         else:

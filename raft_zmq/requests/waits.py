@@ -13,8 +13,8 @@ import msgspec
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.history import CHANGE_BYTES
 from raft_zmq.state_machine.replica import Replica
-from raft_zmq.wire.client_messages import AwaitLock, Changes, Watch
-from raft_zmq.wire.commands import Change
+from raft_zmq.wire.client_messages import AwaitLock, Changes, Holder, Watch
+from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change
 
 RESPONSES_PER_S: Final = 1000  # across all watchers; also the burst size
 RESPONSE_UNIT_BYTES: Final = 64 << 10  # a larger response counts as several
@@ -42,6 +42,11 @@ class LockWaits:
             self._held.setdefault(request.name, []).append((pending, request))
         else:
             self._responses.done(pending, None)
+
+    def report_holder(self, pending: Pending, name: bytes) -> None:
+        """Omit the secret part of the owner, with which any client could release the lock."""
+        claim = self._replica.locks.holder(name)
+        self._responses.done(pending, claim and Holder(claim.token, claim.owner[OWNER_SECRET_BYTES:]))
 
     def applied(self) -> None:
         """Wake the waiters whose turn has come."""

@@ -43,7 +43,7 @@ class Locks:
             self._add(claim := Claim(name, owner, index, ttl_ms))
         else:
             return None
-        return claim.token if self._holder(name) is claim else 0
+        return claim.token if self.holder(name) is claim else 0
 
     def release(self, name: bytes, owner: bytes) -> None:
         """Remove a claim, if it exists."""
@@ -55,8 +55,11 @@ class Locks:
         if not queue:
             del self._queues[name]
 
+    def holder(self, name: bytes) -> Claim | None:
+        return next(iter(self._queues.get(name, {}).values()), None)
+
     def is_held(self, name: bytes, token: int) -> bool:
-        holder = self._holder(name)
+        holder = self.holder(name)
         return holder is not None and holder.token == token
 
     def is_waiting(self, name: bytes, owner: bytes) -> bool:
@@ -71,6 +74,11 @@ class Locks:
             elif claim.expires_ms <= cluster_time_ms:
                 self.release(claim.name, claim.owner)
 
+    def renumber_waiters(self, first_token: int) -> None:
+        for token, claim in enumerate(self._claims(), first_token):
+            if claim is not self.holder(claim.name):
+                claim.token = token
+
     def shortest_ttl_ms(self) -> int | None:
         return min((claim.ttl_ms for claim in self._claims()), default=None)
 
@@ -80,9 +88,6 @@ class Locks:
 
     def _claims(self) -> list[Claim]:
         return [claim for queue in self._queues.values() for claim in queue.values()]
-
-    def _holder(self, name: bytes) -> Claim | None:
-        return next(iter(self._queues.get(name, {}).values()), None)
 
     def _add(self, claim: Claim) -> None:
         self._queues.setdefault(claim.name, {})[claim.owner] = claim

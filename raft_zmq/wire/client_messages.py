@@ -60,6 +60,12 @@ class AwaitLock(_Request, frozen=True, gc=False):
     wait_s: _WaitSeconds
 
 
+class GetHolder(_Request, frozen=True, gc=False):
+    """Linearizable read of a lock's holder. Response: Done with an encoded Holder, or nil if the lock is free."""
+
+    name: Key
+
+
 class Status(_Request, frozen=True, gc=False):
     """Get the state of the connected node, leader or not. Response: Done with an encoded NodeStatus."""
 
@@ -166,6 +172,7 @@ DirectRequest = (
     | Read
     | Watch
     | AwaitLock
+    | GetHolder
     | Status
     | LogRange
     | BootstrapCluster
@@ -260,6 +267,13 @@ class Changes(msgspec.Struct, frozen=True, array_like=True, gc=False):
     changes: list[Change]
     compacted: bool
     bootstrap_id: str
+
+
+class Holder(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """The holder of a lock: its fencing token, and the identity that it gave."""
+
+    token: int
+    identity: bytes
 
 
 class SnapshotPart(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -16,6 +16,7 @@ KEY_BYTES_MAX = 4096
 VALUE_BYTES_MAX = 16 << 20  # never lower it: nodes replay committed entries after a restart
 KEYS_MAX = 1000  # per list in a transaction or query
 LOCK_TTL_MS_MIN, LOCK_TTL_MS_MAX = 1000, 3_600_000
+OWNER_SECRET_BYTES = 16  # the random start of a claim's owner; the rest is its public identity
 EXCEPTION_MARK = b"\xc1exception: "  # prefix of the outcome when a custom state machine raises
 
 Key = Annotated[bytes, msgspec.Meta(min_length=1, max_length=KEY_BYTES_MAX)]
