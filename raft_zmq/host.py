@@ -15,6 +15,9 @@ class Host:
         """Seconds on a monotonic clock."""
         return time.monotonic()
 
+    def unix_time_s(self) -> float:
+        return time.time()
+
     def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 

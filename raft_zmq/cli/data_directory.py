@@ -22,6 +22,9 @@ from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.storage import DISCARDED_FILE, OUTDATED_FILE, Storage, check_complete
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
+ENTRIES_PER_S_MAX = 1_000_000  # far more than any cluster appends; indexes stay below 2**53 until the year 2255
+LOST_ENTRIES_MAX = 1 << 40
+
 
 def new_replica(settings: Settings) -> Replica:
     """Create an empty replica with the configured state machine. Raises SettingsError."""
@@ -76,7 +79,7 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
         )
         replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])  # uncommitted
         last_index = replica.last_applied
-        _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new)
+        _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new, host)
     disk.unlink(directory / OUTDATED_FILE)
     names = ", ".join(member.node_id for member in new.learners) or "no other node"
     return (
@@ -99,12 +102,8 @@ def use_backup(
     with Storage(directory, cluster_id=settings.cluster_id, node_id=settings.node_id, disk=disk) as storage:
         if not storage.snapshots.newest.index:  # otherwise, only the last step was interrupted
             replica, last_term = read_backup(backup, disk, replica or new_replica(settings))
-            _write_snapshot(
-                storage,
-                replica,
-                last_term + 1,
-                _membership_with_sole_voter(storage.identity, parse_members(settings.members), host),
-            )
+            members = _membership_with_sole_voter(storage.identity, parse_members(settings.members), host)
+            _write_snapshot(storage, replica, last_term + 1, members, host)
     disk.unlink(backup)
 
 
@@ -116,8 +115,19 @@ def read_backup(file: Path, disk: Disk = REAL_DISK, replica: Replica | None = No
         return replica, reader.meta.term
 
 
-def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Membership) -> None:
+def _unused_index(last_index: int, unix_time_s: float) -> int:
+    """Return an index that no earlier cluster with this data has reached.
+
+    The data says nothing about lost entries or earlier restores of the same backup, but no log grows as fast as the
+    clock. A clock that is behind the data is wrong, which must not prevent a recovery.
+    """
+    index = int(unix_time_s * ENTRIES_PER_S_MAX)
+    return index if index > last_index else last_index + LOST_ENTRIES_MAX
+
+
+def _write_snapshot(storage: Storage, replica: Replica, term: int, members: Membership, host: Host) -> None:
     """Add a configuration to the state, make it the newest snapshot, and restart the log after it."""
+    replica.skip_past(_unused_index(replica.last_applied, host.unix_time_s()))
     index = replica.last_applied + 1
     replica.apply([Entry(index, term, EntryKind.CONFIGURATION, encode(members))])
     with storage.snapshot_writer(index, term, members) as writer:

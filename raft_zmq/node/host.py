@@ -4,7 +4,6 @@ import os
 import random
 import socket
 import threading
-import time
 from collections.abc import Callable
 
 from raft_zmq.host import Host
@@ -25,9 +24,6 @@ class NodeHost(Host):
 
     def __init__(self) -> None:
         self._random = random.Random()  # seeding the shared generator would give all nodes identical timeouts
-
-    def unix_time_s(self) -> float:
-        return time.time()
 
     def uniform(self, low: float, high: float) -> float:
         return self._random.uniform(low, high)

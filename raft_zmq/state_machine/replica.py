@@ -207,6 +207,11 @@ class Replica:
         self.apply(later)
         self.checkpoints.clear()
 
+    def skip_past(self, index: int) -> None:
+        """Issue only tokens and revisions above `index` from now on. A waiter's token has not been issued yet."""
+        self.locks.renumber_waiters(index + 1)
+        self.last_applied = index + len(self.locks)
+
     def _configure(self, membership: Membership, index: int) -> None:
         """The meaning of an entry depends on the configuration before it, never on the version of the node."""
         if membership.protocol_version > NODE_PROTOCOL_VERSION:

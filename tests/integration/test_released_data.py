@@ -42,17 +42,24 @@ def check_whole(client: RaftClient, folder: Path) -> None:
     session = json.loads((folder / "session.json").read_text())
     for each in (session, *session.get("more", ())):
         assert client.send_command(bytes.fromhex(each["cmd"])) == each.get("output"), "the old response"
+    if (locks := folder / "locks.json").exists():
+        for claim in json.loads(locks.read_text())["claims"]:
+            assert client.send_command(bytes.fromhex(claim["cmd"])) == claim["token"]
     assert different_keys(client, folder) == [], f"with the leader {client.status().node_id}"
     assert client.get(b"deleted/0") is None
 
 
-def test_released_backup_is_restored(tmp_path):
-    files, folder = extract("23e9ff46-files", tmp_path), tmp_path / "cluster"
+@pytest.mark.parametrize(
+    ("archive", "contents"),
+    [
+        ("23e9ff46-files", "310 keys and 4 client sessions, up to entry 389"),
+        ("a38d18e7-files", "312 keys and 5 client sessions, up to entry 395"),
+    ],
+)
+def test_released_backup_is_restored(tmp_path, archive, contents):
+    files, folder = extract(archive, tmp_path), tmp_path / "cluster"
     backup = str(files / "monday.backup")
-    assert (
-        "310 keys and 4 client sessions, up to entry 389"
-        in CliRunner().invoke(raftctl, ["backup", "check", backup]).output
-    )
+    assert contents in CliRunner().invoke(raftctl, ["backup", "check", backup]).output
     try:
         done = CliRunner().invoke(raftctl, ["local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}"])
         assert done.exit_code == 0, done

@@ -5,6 +5,7 @@ Each archive is the folder of a `raftctl local` cluster:
 - `want.json` maps each key in hex to its value in hex, or to its length and SHA-256.
 - `session.json` has the last command of a client session, in hex. Repeating it must return its old response and change
   nothing. `more` has those of other sessions, with their responses.
+- `locks.json` has claims on locks. Repeating one must return its old token.
 
 The archives of runs and of other files are beside them. Those of 23e9ff46 say in `want.md` what must be read.
 """
@@ -35,6 +36,7 @@ from raft_zmq.wire.commands import Get
 
 HERE = Path(__file__).parent
 CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
+CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster")
 
 
 class OldVersion:
