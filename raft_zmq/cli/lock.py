@@ -3,19 +3,22 @@
 import contextlib
 import math
 import os
-import signal
+import select
 import subprocess
 import sys
 import time
+from functools import partial
 
 import click
 
+from raft_zmq.cli import supervisor
 from raft_zmq.cli.context import Control, pass_control
 from raft_zmq.client.lock import DEFAULT_TTL_S, VALID_SHARE, Lock
-from raft_zmq.errors import SettingsError
+from raft_zmq.errors import LockBusyError, LockLostError, SettingsError
 
 CHECK_S = 0.1  # polling interval
-_ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
+
+_exit_code_option = partial(click.option, type=click.IntRange(0, 255), default=1)
 
 
 @click.command()
@@ -33,18 +36,32 @@ _ENDING_SIGNALS = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
     show_default="no limit",
     help="Maximum time in seconds to wait for the lock.",
 )
+@_exit_code_option("--busy-exit-code", help="Exit code if another client still holds the lock after --wait-s.")
+@_exit_code_option("--lost-exit-code", help="Exit code if the lock may have been lost.")
 @pass_control
-def lock(control: Control, name: str, command: tuple[str, ...], ttl_s: float, wait_s: float | None) -> None:
+def lock(
+    control: Control,
+    name: str,
+    command: tuple[str, ...],
+    ttl_s: float,
+    wait_s: float | None,
+    busy_exit_code: int,
+    lost_exit_code: int,
+) -> None:
     """Run COMMAND while holding the lock NAME.
 
-    COMMAND receives the fencing token in RAFTCTL_LOCK_TOKEN, and raftctl exits with COMMAND's exit code. If the lock
-    may have been lost, COMMAND is killed and the exit code is 1. The exit code is also 1 if --wait-s expires. Without
+    COMMAND receives the fencing token in RAFTCTL_LOCK_TOKEN. raftctl forwards signals to COMMAND, and exits with its
+    exit code. If the lock may have been lost, or raftctl is killed, COMMAND and its child processes are killed. Without
     COMMAND, raftctl prints the token and holds the lock until interrupted.
     """
-    for number in _ENDING_SIGNALS:
-        signal.signal(number, lambda number, _: sys.exit(128 + number))  # an exception releases the lock
-    with control.client().lock(os.fsencode(name), ttl_s=ttl_s, wait_s=math.inf if wait_s is None else wait_s) as held:
-        exit_code = _run(command, held) if command else _hold(held)
+    supervisor.handle_signals(lambda number: sys.exit(128 + number))  # an exception releases the lock
+    wait_s = math.inf if wait_s is None else wait_s
+    try:
+        with control.client().lock(os.fsencode(name), ttl_s=ttl_s, wait_s=wait_s) as held:
+            exit_code = _run(command, held) if command else _hold(held)
+    except (LockBusyError, LockLostError) as error:
+        error.exit_code = busy_exit_code if isinstance(error, LockBusyError) else lost_exit_code
+        raise
     sys.exit(exit_code)
 
 
@@ -56,31 +73,41 @@ def _hold(held: Lock) -> int:
 
 
 def _run(command: tuple[str, ...], held: Lock) -> int:
-    """Run the command and return its exit code. It gets its own process group unless it needs the terminal."""
-    in_terminal = os.isatty(0)
-    environment = {**os.environ, "RAFTCTL_LOCK_TOKEN": str(held.token)}
-    try:
-        process = subprocess.Popen(command, env=environment, process_group=None if in_terminal else 0)
-    except OSError as error:
-        raise SettingsError(f"Cannot run {command[0]}: {error.strerror}. Check its name and permissions.") from error
+    """Run the command and return its exit code."""
+    inherited = supervisor.descendants()  # from a shell that ran `exec raftctl`
+    supervisor.adopt_orphans()
+    process, updates, results = _start_supervisor(command, held)
 
-    def send(number: int, _frame: object = None) -> None:
-        with contextlib.suppress(ProcessLookupError):
-            (os.kill if in_terminal else os.killpg)(process.pid, number)
+    def update(signal_number: int = 0) -> None:
+        with contextlib.suppress(BrokenPipeError):
+            os.write(updates, f"{time.monotonic() + held.left_s} {signal_number}\n".encode())
 
-    for number in _ENDING_SIGNALS:  # the terminal itself sends Ctrl-C to the command
-        signal.signal(number, signal.SIG_IGN if in_terminal and number == signal.SIGINT else send)
-    while held.held and process.returncode is None:
-        _wait(process, min(CHECK_S, held.left_s))
-    if process.returncode is None:
-        send(signal.SIGTERM)
-        _wait(process, (1 - VALID_SHARE) / 2 * held.ttl_s)
-        if process.returncode is None or not in_terminal:
-            send(signal.SIGKILL)
-    exit_code = process.wait()
-    return 128 - exit_code if exit_code < 0 else exit_code
+    supervisor.handle_signals(update)
+    update()
+    while not select.select([results], [], [], CHECK_S)[0]:
+        update()
+    result = os.read(results, 4096).decode()
+    process.wait()
+    if not result:  # the supervisor was killed
+        supervisor.kill_all(lambda: supervisor.descendants() - inherited)
+        return 128 + abs(process.wait())
+    if result == supervisor.LOST:
+        raise LockLostError(held.name)
+    if not result.isdigit():
+        raise SettingsError(f"Cannot run {command[0]}: {result}. Check its name and permissions.")
+    return int(result)
 
 
-def _wait(process: "subprocess.Popen[bytes]", timeout_s: float) -> None:
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(timeout_s)
+def _start_supervisor(command: tuple[str, ...], held: Lock) -> "tuple[subprocess.Popen[bytes], int, int]":
+    """Return the process and its two pipes. In its own process group, it survives a SIGKILL for that of raftctl."""
+    (its_updates, updates), (results, its_results) = os.pipe(), os.pipe()
+    arguments = (its_updates, its_results, os.getpgrp() if os.isatty(0) else 0, (1 - VALID_SHARE) / 2 * held.ttl_s)
+    process = subprocess.Popen(
+        [sys.executable, "-IS", supervisor.__file__, *map(str, arguments), *command],
+        env={**os.environ, "RAFTCTL_LOCK_TOKEN": str(held.token)},
+        pass_fds=(its_updates, its_results),
+        process_group=0,
+    )
+    os.close(its_updates)
+    os.close(its_results)
+    return process, updates, results
