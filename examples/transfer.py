@@ -7,13 +7,13 @@ from raft_zmq import AsyncClient
 
 
 async def transfer(raft: AsyncClient, source: bytes, target: bytes, amount: int) -> bool:
-    """Return False if the source has insufficient funds. Both keys must exist and differ."""
+    """Return False if the source has insufficient funds. The keys must differ, and an absent one counts as 0."""
     while True:
         old = await raft.get_many([source, target])
-        if int(old[source]) < amount:
+        new = {source: int(old.get(source, 0)) - amount, target: int(old.get(target, 0)) + amount}
+        if new[source] < 0:
             return False
-        new = {source: b"%d" % (int(old[source]) - amount), target: b"%d" % (int(old[target]) + amount)}
-        if await raft.transact(expect=old, put=new):
+        if await raft.transact(expect=old, put={key: b"%d" % balance for key, balance in new.items()}):
             return True
 
 

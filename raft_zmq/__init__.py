@@ -15,42 +15,60 @@ old_modules.install()
 _MODULES = {
     "client.async_client": ("AsyncClient",),
     "client.client": ("RaftClient",),
+    "client.config": ("ClientConfig",),
     "client.lock": ("Lock",),
-    "client.store": ("Values",),
+    "client.tasks": ("AsyncWatch",),
+    "client.threads": ("Watch",),
+    "client.values": ("Values",),
     "client.watch": ("CompactedError",),
     "errors": (
         "LockBusyError",
         "LockLostError",
         "NotDoneError",
+        "NotLeaderError",
         "OperationError",
         "OutcomeUnknownError",
+        "PeerError",
         "RaftLabError",
         "RejectedError",
+        "SettingsError",
     ),
     "local.embedded": ("embedded_node",),
     "state_machine.interface": ("StateMachine",),
     "state_machine.struct_machine": ("StructMachine",),
+    "wire.client_messages": ("Holder",),
     "wire.commands": ("Change",),
 }
 
 if TYPE_CHECKING:
     from raft_zmq.client.async_client import AsyncClient as AsyncClient
     from raft_zmq.client.client import RaftClient as RaftClient
+    from raft_zmq.client.config import ClientConfig as ClientConfig
     from raft_zmq.client.lock import Lock as Lock
-    from raft_zmq.client.store import Values as Values
+    from raft_zmq.client.tasks import AsyncWatch as AsyncWatch
+    from raft_zmq.client.threads import Watch as Watch
+    from raft_zmq.client.values import Values as Values
     from raft_zmq.client.watch import CompactedError as CompactedError
     from raft_zmq.errors import LockBusyError as LockBusyError
     from raft_zmq.errors import LockLostError as LockLostError
     from raft_zmq.errors import NotDoneError as NotDoneError
+    from raft_zmq.errors import NotLeaderError as NotLeaderError
     from raft_zmq.errors import OperationError as OperationError
     from raft_zmq.errors import OutcomeUnknownError as OutcomeUnknownError
+    from raft_zmq.errors import PeerError as PeerError
     from raft_zmq.errors import RaftLabError as RaftLabError
     from raft_zmq.errors import RejectedError as RejectedError
+    from raft_zmq.errors import SettingsError as SettingsError
     from raft_zmq.local.embedded import embedded_node as embedded_node
     from raft_zmq.state_machine.interface import StateMachine as StateMachine
     from raft_zmq.state_machine.struct_machine import StructMachine as StructMachine
+    from raft_zmq.wire.client_messages import Holder as Holder
     from raft_zmq.wire.commands import Change as Change
 else:
+    __all__ = sorted(name for names in _MODULES.values() for name in names)
+
+    def __dir__():
+        return [*globals(), *__all__]
 
     def __getattr__(name):
         for module, names in _MODULES.items():

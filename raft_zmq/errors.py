@@ -26,6 +26,14 @@ class RaftLabError(Exception):
 
     exit_code = 1
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """Unpickle without calling `__init__`, whose parameters differ from `args` in many subclasses."""
+        return _new_error, (type(self), self.args), vars(self)
+
+
+def _new_error(kind: type[RaftLabError], arguments: tuple[object, ...]) -> RaftLabError:
+    return kind.__new__(kind, *arguments)
+
 
 class SettingsError(RaftLabError):
     """A setting, argument, file or key is invalid. Nothing was started or changed."""
@@ -85,7 +93,7 @@ class LockLostError(RaftLabError):
 
     def __str__(self) -> str:
         name = self.args[0].decode(errors="backslashreplace")
-        return f"Lost the lock {name!r}: it was not renewed in time, so another client may hold it."
+        return f"Lost the lock {name!r}: it was released or not renewed in time, so another client may hold it."
 
 
 class LockBusyError(RaftLabError):

@@ -1,11 +1,40 @@
-"""The operating system services that clients and nodes depend on: time, randomness and sockets."""
+"""The operating system services that clients and nodes depend on: time, randomness, threads and sockets."""
 
+import math
 import os
 import random
+import socket
+import threading
 import time
+from collections.abc import Callable
+from contextlib import suppress
+from typing import TYPE_CHECKING
 
 from raft_zmq.transport import sockets
-from raft_zmq.transport.poller import Poller
+from raft_zmq.transport.poller import LoopPoller, Poller
+
+if TYPE_CHECKING:  # slow import
+    from asyncio import AbstractEventLoop
+
+
+class Latch:
+    """An event that stays set. Unlike `threading.Event`, it cannot deadlock in a signal handler or after a fork."""
+
+    def __init__(self) -> None:
+        self.is_set = False
+        self._gate = threading.Lock()
+        self._gate.acquire()
+
+    def set(self) -> None:
+        self.is_set = True
+        with suppress(RuntimeError):  # already open
+            self._gate.release()
+
+    def wait(self, timeout_s: float = math.inf) -> bool:
+        """Return whether it was set in time."""
+        if not self.is_set and self._gate.acquire(timeout=-1 if timeout_s == math.inf else max(0.0, timeout_s)):
+            self.set()  # for the next waiting thread
+        return self.is_set
 
 
 class Host:
@@ -36,6 +65,24 @@ class Host:
     def new_poller(self) -> Poller:
         """A poller for the sockets of `context`. Clients and nodes wait for the network only in its `poll`."""
         return Poller()
+
+    def new_loop_poller(self, loop: "AbstractEventLoop", on_signal: Callable[[], None]) -> Poller:
+        """A poller whose sockets make the event loop call `on_signal`."""
+        return LoopPoller(loop, on_signal)
+
+    def start_thread(self, name: str, work: Callable[[], object]) -> None:
+        """Run `work` in the background. It does not keep the process alive."""
+        threading.Thread(target=work, name=name, daemon=True).start()
+
+    def thread_id(self) -> int:
+        return threading.get_ident()
+
+    def new_latch(self) -> Latch:
+        return Latch()
+
+    def process_name(self) -> str:
+        """HOST:PID. In Kubernetes, the host name is that of the pod."""
+        return f"{socket.gethostname().partition('.')[0]}:{os.getpid()}"
 
 
 REAL_HOST = Host()

@@ -3,21 +3,22 @@
 import asyncio
 import math
 import os
-from collections.abc import AsyncIterator, Iterable, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from functools import partial
 
-from raft_zmq.client import lock as locking
 from raft_zmq.client.async_engine import AsyncEngine
-from raft_zmq.client.checks import Output, expect
+from raft_zmq.client.checks import Output, check_seconds, expect
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.config import ClientConfig, as_config
-from raft_zmq.client.interruption import Interruption
 from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Values
+from raft_zmq.client.tasks import AsyncClaim, AsyncWatch
+from raft_zmq.client.threads import Scope
 from raft_zmq.client.watch import WatchCursor
-from raft_zmq.errors import LockLostError, NotDoneError
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import commands
-from raft_zmq.wire.commands import Change
+from raft_zmq.wire.client_messages import Holder
 
 
 class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
@@ -26,24 +27,56 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
     A write whose task is cancelled may still take effect.
     """
 
-    def __init__(self, config: ClientConfig | str | os.PathLike[str], *, timeout_s: float = DEFAULT_TIMEOUT_S) -> None:
+    def __init__(
+        self,
+        config: ClientConfig | str | os.PathLike[str],
+        *,
+        timeout_s: float = DEFAULT_TIMEOUT_S,
+        host: Host = REAL_HOST,
+    ) -> None:
         """`config` is a configuration or the path of a client.yaml."""
         self.config = as_config(config)
-        self.timeout_s = timeout_s
+        self.host = host
+        self.timeout_s = check_seconds("timeout_s", timeout_s)
+        self._scope = Scope(host)
+        self._closing: asyncio.Task[None] | None = None
         self._open_engine: AsyncEngine | None = None
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """Recreate the client in a process started by `multiprocessing`."""
+        return partial(type(self), timeout_s=self.timeout_s), (self.config,)
+
     async def close(self) -> None:
-        """Close the sessions and connections. Pending calls and watches fail with an error."""
-        if self._open_engine is None:
+        """Release the locks, end the watches, and close the sessions and connections. A later call reconnects.
+
+        Pending calls fail with an error. If the caller is cancelled, the client still closes.
+        """
+        if self._open_engine is None or self._open_engine.is_inherited:
+            self._reset()
             return
-        engine, self._open_engine = self._engine(), None
+        engine = self._engine()
+        if self._closing is None:
+            self._scope.closed = True
+            for stop in engine.tasks.values():
+                stop()
+            self._closing = engine.loop.create_task(self._close(engine))
+        await asyncio.shield(self._closing)
+
+    async def _close(self, engine: AsyncEngine) -> None:
+        if engine.tasks:
+            await asyncio.wait(engine.tasks)  # if the loop ends now, they still need the engine
         try:
             await engine.run(engine.store.close_sessions(min(self.timeout_s, CLOSE_S)))
         finally:
+            self._reset()
             engine.close()
+
+    def _reset(self) -> None:
+        self._scope.closed = True
+        self._scope, self._open_engine, self._closing = Scope(self.host), None, None
 
     async def put(self, key: bytes, value: bytes, *, timeout_s: float | None = None) -> None:
         """Set the key."""
@@ -75,10 +108,16 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
     ) -> list[tuple[bytes, bytes]]:
         """Return the pairs with this prefix in key order. Unlike `get_prefix`, it may mix several revisions."""
-        engine, cursor, pairs = self._engine(), ScanCursor(prefix, limit, after), []
+        parts = self.scan_parts(prefix, limit=limit, after=after, timeout_s=timeout_s)
+        return [pair async for part in parts for pair in part]
+
+    async def scan_parts(
+        self, prefix: bytes = b"", *, limit: int | None = None, after: bytes = b"", timeout_s: float | None = None
+    ) -> AsyncGenerator[list[tuple[bytes, bytes]], None]:
+        """Yield the result of `scan` in parts, for results too large for memory. `timeout_s` applies per part."""
+        engine, cursor = self._engine(), ScanCursor(prefix, limit, after)
         while cursor.has_more:
-            pairs += await engine.run(cursor.next_part(engine.store, self._timeout_s(timeout_s)))
-        return pairs
+            yield await engine.run(cursor.next_part(engine.store, self._timeout_s(timeout_s)))
 
     async def get_many(self, keys: Iterable[bytes], *, timeout_s: float | None = None) -> Values:
         """Return the values of the keys that exist, read at a single revision."""
@@ -106,38 +145,30 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         engine = self._engine()
         return await engine.run(engine.store.transact(require, expect, put, delete, self._timeout_s(timeout_s)))
 
-    async def watch(self, prefix: bytes = b"", *, after: int | None = None) -> AsyncIterator[Change]:
-        """Yield each change under the prefix once, in order, starting after a revision or when iteration begins.
+    def watch(self, prefix: bytes = b"", *, after: int | None = None) -> AsyncWatch:
+        """Iterate over each change under the prefix exactly once, in order, after a revision or from the first use.
 
-        Raises CompactedError if the next changes have been compacted away.
+        The iterator raises CompactedError if the next changes have been compacted away.
         """
-        engine, cursor = self._engine(), WatchCursor(prefix, after)
-        await engine.run(cursor.start(engine.store, self.timeout_s))
-        while True:
-            for change in await engine.run(cursor.next_changes(engine.store, self.timeout_s)):
-                yield change
+        return AsyncWatch(self._scope, self._engine, self.timeout_s, WatchCursor(prefix, after))
 
     @asynccontextmanager
-    async def lock(self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf) -> AsyncIterator[Lock]:
+    async def lock(
+        self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
+    ) -> AsyncIterator[Lock]:
         """Hold a lock for the duration of the block. Raises LockBusyError after `wait_s`.
 
-        As soon as the lock may have been lost, the block is cancelled and raises LockLostError.
+        As soon as the lock may have been lost, the block is cancelled and raises LockLostError. `holder` returns the
+        `identity` (default: HOST:PID).
         """
+        engine, lock = self._engine(), Lock(name, ttl_s, self.host, identity)
+        async with AsyncClaim(self._scope, engine, self.timeout_s, lock, check_seconds("wait_s", wait_s)).hold():
+            yield lock
+
+    async def holder(self, name: bytes, *, timeout_s: float | None = None) -> Holder | None:
+        """Return the token and identity of the lock's current holder, or None if the lock is free."""
         engine = self._engine()
-        lock = Lock(name, ttl_s, engine.store.engine.host)
-        try:
-            await engine.run(locking.acquire(lock, engine.store, wait_s, self.timeout_s))
-            with Interruption() as block:
-                renewal = asyncio.create_task(_keep_renewing(lock, engine, block))
-                try:
-                    yield lock
-                finally:
-                    renewal.cancel()
-            if not lock.held:
-                raise LockLostError(lock.name)
-        finally:
-            with suppress(NotDoneError):  # the client was closed
-                await engine.run(locking.release(lock, engine.store, self.timeout_s))
+        return await engine.run(engine.store.holder(name, self._timeout_s(timeout_s)))
 
     async def execute(self, operation: bytes, *, timeout_s: float | None = None) -> bytes:
         """Apply an operation to a custom state machine exactly once, and return its outcome."""
@@ -160,25 +191,11 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         engine = self._open_engine
         if engine is not None and engine.loop is asyncio.get_running_loop():
             return engine
-        if engine is not None:
+        if engine is not None and not engine.is_inherited:
             if not engine.loop.is_closed():
                 raise RuntimeError("This AsyncClient is in use in another event loop. Create one for each loop.")
             engine.close()
-        self._open_engine = AsyncEngine(self.config)
+        if self._closing is not None:  # its loop ended first
+            self._reset()
+        self._open_engine = AsyncEngine(self.config, self.host)
         return self._open_engine
-
-
-async def _keep_renewing(lock: Lock, engine: AsyncEngine, block: Interruption) -> None:
-    """Renew the lock while it is held, then interrupt the block.
-
-    If the process was paused, a timer interrupts the block before any task resumes.
-    """
-    lost = LockLostError(lock.name)
-    with suppress(NotDoneError):  # the client was closed
-        while lock.held:
-            expiry = engine.loop.call_later(lock.left_s, block.interrupt, lost)
-            try:
-                await engine.run(locking.renew(lock, engine.store))
-            finally:
-                expiry.cancel()
-    block.interrupt(lost)

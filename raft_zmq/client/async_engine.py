@@ -2,57 +2,48 @@
 
 import asyncio
 import math
-from collections.abc import Callable
-from typing import TypeVar
+import os
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+from weakref import WeakSet
 
 from raft_zmq.client.calls import Call, State
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
-from raft_zmq.client.steps import Steps
+from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
-from raft_zmq.host import Host
-from raft_zmq.transport.poller import Polled, Poller
-from raft_zmq.transport.sockets import Socket
+from raft_zmq.host import REAL_HOST, Host
 
 _T = TypeVar("_T")
-
-
-class _LoopPoller(Poller):
-    """A poller that also registers its sockets with the event loop."""
-
-    def __init__(self, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:
-        super().__init__()
-        self._loop, self._on_signal = loop, on_signal
-
-    def register(self, socket: Polled) -> None:
-        super().register(socket)
-        self._loop.add_reader(socket.fileno(), self._on_signal)
-
-    def unregister(self, socket: Socket) -> None:
-        self._loop.remove_reader(socket.fileno())
-        super().unregister(socket)
-
-
-class _LoopHost(Host):
-    def __init__(self, poller: _LoopPoller) -> None:
-        self._poller = poller
-
-    def new_poller(self) -> Poller:
-        return self._poller
 
 
 class AsyncEngine:
     """A store whose steps are awaited. It belongs to the running event loop."""
 
-    def __init__(self, config: ClientConfig) -> None:
+    def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
         self.loop = asyncio.get_running_loop()
-        self._engine = Engine(config, _LoopHost(_LoopPoller(self.loop, self._turn)))
+        self._engine = Engine(config, host, host.new_loop_poller(self.loop, self._turn))
         self.store = Store(self._engine)
         self._turn_is_planned = False
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at_s = math.inf
         self._closed = False
+        self.is_inherited = False  # by a forked child, which must not touch the sockets or the loop of its parent
+        self.tasks: dict[asyncio.Task[None], Callable[[], object]] = {}  # each with the function that stops it
+        _engines.add(self)
+
+    def start(self, work: Coroutine[Any, Any, None], stop: Callable[[], None] | None = None) -> "asyncio.Task[None]":
+        """Run `work` in a task that is stopped and awaited when the client is closed."""
+        task = self.loop.create_task(work)
+        self.tasks[task] = stop or task.cancel
+        task.add_done_callback(self._forget)
+        return task
+
+    def _forget(self, task: "asyncio.Task[None]") -> None:
+        del self.tasks[task]
+        if not task.cancelled():
+            task.exception()  # asyncio would log an error that its caller no longer waits for
 
     async def run(self, steps: Steps[_T]) -> _T:
         """Execute the steps and return their result. If cancelled, their requests are not retried."""
@@ -61,7 +52,7 @@ class AsyncEngine:
             while True:
                 step = next(steps)
                 if self._closed:
-                    raise NotDoneError("The client was closed.")
+                    raise NotDoneError(CLOSED)
                 if not isinstance(step, Call):
                     await asyncio.sleep(step)
                 elif step.state is not State.ENDED:
@@ -114,3 +105,12 @@ class AsyncEngine:
                 self._timer.cancel()
             self._timer_at_s = self._engine.wake_at_s
             self._timer = self.loop.call_later(self._timer_at_s - self.store.now_s(), self._timed_turn)
+
+
+def _disown_engines() -> None:
+    for engine in _engines:
+        engine.is_inherited = engine._closed = True
+
+
+_engines: WeakSet[AsyncEngine] = WeakSet()
+os.register_at_fork(after_in_child=_disown_engines)

@@ -8,13 +8,13 @@ import msgspec
 from raft_zmq.client.leader import Leader
 from raft_zmq.errors import RaftLabError
 from raft_zmq.transport.sockets import SLOW_BYTES_PER_S
-from raft_zmq.wire.client_messages import AwaitLock, DirectRequest, LogRange, Read, Status, Watch, Write
+from raft_zmq.wire.client_messages import AwaitLock, DirectRequest, GetHolder, LogRange, Read, Status, Watch, Write
 from raft_zmq.wire.commands import OpenSession, decode_client_command
 
 RESEND_S = 1.0  # initial retransmission timeout; it doubles after each attempt
 LATE_S = 0.5  # how far a node may overrun a long poll's `wait_s`
 
-_READS = (Read, Watch, AwaitLock, Status, LogRange)
+_READS = (Read, Watch, AwaitLock, GetHolder, Status, LogRange)
 
 
 class State(Enum):

@@ -1,5 +1,7 @@
 """Validate a request's arguments before sending it, and decode the outcome in the response."""
 
+import math
+from numbers import Real
 from typing import TypeVar
 
 import msgspec
@@ -59,6 +61,12 @@ def check_key(key: object, name: str = "key") -> int:
     if not size_bytes:
         raise RejectedError("invalid", f"{name}: expected at least 1 byte, found none")
     return size_bytes
+
+
+def check_seconds(name: str, seconds: object) -> float:
+    if not isinstance(seconds, Real) or math.isnan(seconds):
+        raise RejectedError("invalid", f"{name}: expected a number of seconds, found {seconds!r}")
+    return float(seconds)
 
 
 def _check_fields(asked: object) -> None:

@@ -5,7 +5,6 @@ Threads do not block each other: each request takes an idle engine and its sessi
 
 import math
 import os
-import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache, partial
@@ -16,10 +15,9 @@ import msgspec
 
 from raft_zmq import old_names
 from raft_zmq.client import DEFAULT_TIMEOUT_S as DEFAULT_TIMEOUT_S
-from raft_zmq.client import lock as locking
 from raft_zmq.client.calls import Call
 from raft_zmq.client.checks import Output as Output
-from raft_zmq.client.checks import expect
+from raft_zmq.client.checks import check_seconds, expect
 from raft_zmq.client.checks import output_of as output_of
 from raft_zmq.client.config import ClientConfig, as_config, parse_endpoint
 from raft_zmq.client.engine import Engine
@@ -30,13 +28,14 @@ from raft_zmq.client.session import NONCE_BYTES, Session, opening
 from raft_zmq.client.steps import Steps, run
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Store, Values
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey
+from raft_zmq.client.threads import Claim, Scope, Watch
 from raft_zmq.client.watch import WatchCursor
 from raft_zmq.core.membership import Member
-from raft_zmq.errors import LockLostError, PeerError, SettingsError
+from raft_zmq.errors import PeerError, SettingsError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
-from raft_zmq.wire.commands import Change
+from raft_zmq.wire.client_messages import Holder
 
 _T = TypeVar("_T")
 _encode = msgspec.msgpack.Encoder().encode
@@ -64,7 +63,8 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         """`config` is a configuration or the path of a client.yaml."""
         self.config = as_config(config)
         self.host = host
-        self.timeout_s = timeout_s
+        self.timeout_s = check_seconds("timeout_s", timeout_s)
+        self._scope = Scope(host)
         self._stores: Pool[Store] = Pool()
 
     def __exit__(self, *_: object) -> None:
@@ -75,13 +75,19 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         return _unpickle, (type(self), self.config, self.timeout_s)
 
     def close(self) -> None:
-        """Close the sessions and connections. Sessions that cannot be closed within a second expire on their own."""
-        deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
-        while store := self._stores.take():
-            try:
-                run(store.engine, store.close_sessions(deadline_s - self.host.now_s()))
-            finally:
-                store.engine.close()
+        """Release the locks, end the watches, and close the sessions and connections. A later call reconnects.
+
+        Any thread or signal handler may call this. Sessions that cannot be closed within a second expire on their own.
+        """
+        scope = self._scope
+        try:
+            scope.close()
+            deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
+            while store := self._stores.take():
+                _close_store(store, deadline_s - self.host.now_s())
+        finally:
+            if self._scope is scope:
+                self._scope = Scope(self.host)
 
     @property
     def engine(self) -> Engine:
@@ -92,21 +98,32 @@ class RaftClient(AbstractContextManager["RaftClient"]):
     def _take_store(self) -> Store:
         return self._stores.take() or Store(Engine(self.config, self.host))
 
+    def _return_store(self, store: Store, scope: Scope) -> None:
+        if scope.closed:  # while the store was in use
+            _close_store(store, min(self.timeout_s, CLOSE_S))
+        else:
+            self._stores.put(store)
+
+    @contextmanager
+    def _free_store(self) -> Iterator[Store]:
+        scope, store = self._scope, self._take_store()
+        try:
+            yield store
+        finally:
+            self._return_store(store, scope)
+
     @contextmanager
     def _free_engine(self) -> Iterator[Engine]:
-        store = self._take_store()
-        try:
+        with self._free_store() as store:
             yield store.engine
-        finally:
-            self._stores.put(store)
 
     def _run(self, steps: Callable[..., Steps[_T]], *arguments: object, timeout_s: float | None) -> _T:
         """Execute `steps(store, *arguments, timeout_s)` with a store that no other thread uses."""
-        store = self._take_store()
+        scope, store = self._scope, self._take_store()
         try:
             return run(store.engine, steps(store, *arguments, self.timeout_s if timeout_s is None else timeout_s))
         finally:
-            self._stores.put(store)
+            self._return_store(store, scope)
 
     # The key-value store
 
@@ -175,37 +192,31 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         """
         return self._run(Store.transact, require, expect, put, delete, timeout_s=timeout_s)
 
-    def watch(self, prefix: bytes = b"", *, after: int | None = None) -> Iterator[Change]:
+    def watch(self, prefix: bytes = b"", *, after: int | None = None) -> Watch:
         """Iterate over each change under the prefix exactly once, in order, starting after a revision or from now.
 
         The iterator raises CompactedError if the next changes have been compacted away.
         """
-        cursor = WatchCursor(prefix, after)
+        scope, cursor = self._scope, WatchCursor(prefix, after)
         self._run(cursor.start, timeout_s=None)
-        return chain.from_iterable(iter(partial(self._run, cursor.next_changes, timeout_s=None), None))
+        return Watch(scope, self._free_store, self.timeout_s, cursor)
 
     @contextmanager
-    def lock(self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf) -> Iterator[Lock]:
+    def lock(
+        self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
+    ) -> Iterator[Lock]:
         """Hold a lock for the duration of the block, renewing it in a thread. Raises LockBusyError after `wait_s`.
 
         The block cannot be interrupted, so check `lock.held` inside it. If the lock was lost, leaving the block raises
-        LockLostError.
+        LockLostError. `holder` returns the `identity` (default: HOST:PID).
         """
-        lock, store, ended = Lock(name, ttl_s, self.host), self._take_store(), threading.Event()
-        renewal = threading.Thread(target=_keep_renewing, args=(lock, store, ended), name="lock renewal", daemon=True)
-        try:
-            run(store.engine, locking.acquire(lock, store, wait_s, self.timeout_s))
-            renewal.start()
+        lock = Lock(name, ttl_s, self.host, identity)
+        with Claim(self._scope, self._free_store, self.timeout_s, lock, check_seconds("wait_s", wait_s)).hold():
             yield lock
-            if not lock.held:
-                raise LockLostError(lock.name)
-        finally:
-            lock.lose()
-            ended.set()
-            if renewal.is_alive():
-                renewal.join()
-            run(store.engine, locking.release(lock, store, self.timeout_s))
-            self._stores.put(store)
+
+    def holder(self, name: bytes, *, timeout_s: float | None = None) -> Holder | None:
+        """Return the token and identity of the lock's current holder, or None if the lock is free."""
+        return self._run(Store.holder, name, timeout_s=timeout_s)
 
     # Any state machine
 
@@ -357,9 +368,11 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 open_engine = old_names.open_engine
 
 
-def _keep_renewing(lock: Lock, store: Store, ended: threading.Event) -> None:
-    while lock.held and not ended.is_set():
-        run(store.engine, locking.renew(lock, store), ended.wait)
+def _close_store(store: Store, timeout_s: float) -> None:
+    try:
+        run(store.engine, store.close_sessions(timeout_s))
+    finally:
+        store.engine.close()
 
 
 def _unpickle(kind: type[RaftClient], config: ClientConfig, timeout_s: float) -> RaftClient:

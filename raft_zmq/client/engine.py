@@ -38,6 +38,7 @@ from raft_zmq.errors import (
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
+from raft_zmq.transport.poller import Poller
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import batches
 
@@ -65,12 +66,12 @@ OnEnd = Callable[[Call], None]
 class Engine:
     """Sends all calls over one connection per node. Use it from one thread at a time."""
 
-    def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
+    def __init__(self, config: ClientConfig, host: Host = REAL_HOST, poller: Poller | None = None) -> None:
         """Connections are opened lazily. `host` provides the clock, randomness and sockets."""
         self.host = host
         self._now_s = host.now_s
         self.view = ClusterView(config.endpoints)
-        self._links = Links(config, host)
+        self._links = Links(config, host, poller)
         self._calls: dict[int, Call] = {}
         self._waiting: list[Call] = []
         self._request_id = 0

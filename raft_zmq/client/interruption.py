@@ -15,6 +15,10 @@ class Interruption(AbstractContextManager["Interruption"]):
         self._error: BaseException | None = None
         self._has_ended = False
 
+    @property
+    def is_cancelled(self) -> bool:
+        return self._task.cancelling() > self._cancellations
+
     def interrupt(self, error: BaseException) -> None:
         """Call this from the event loop, outside the task."""
         if self._error is None and not self._has_ended:

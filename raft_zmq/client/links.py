@@ -7,7 +7,7 @@ from raft_zmq.client.config import ClientConfig
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.transport.monitor import Change
-from raft_zmq.transport.poller import Polled
+from raft_zmq.transport.poller import Polled, Poller
 from raft_zmq.wire.client_messages import Response
 
 GIVEN_UP_S = 1.0  # replace a lost connection after this time, because libzmq may not reconnect
@@ -20,14 +20,14 @@ Changed = tuple[ClientConnection, Change]
 class Links:
     """Connections by address."""
 
-    def __init__(self, config: ClientConfig, host: Host = REAL_HOST) -> None:
+    def __init__(self, config: ClientConfig, host: Host = REAL_HOST, poller: Poller | None = None) -> None:
         self._host = host
         self._config = config
         self._links: dict[str, ClientConnection] = {}
         self.heard_at: dict[str, float] = {}  # time of the last response, by address
         self.missing_since: dict[str, float] = {}  # when the connection went missing, by address
         self._by_socket: dict[Polled, ClientConnection] = {}  # each has two sockets
-        self._poller = host.new_poller()
+        self._poller = poller or host.new_poller()
 
     def get(self, address: str, now: float) -> ClientConnection:
         """Return the link to that address, which connects in the background. Raises ZMQError if it cannot be opened."""

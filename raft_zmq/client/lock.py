@@ -4,12 +4,13 @@ The cluster keeps a claim for at least its TTL after the client sent it. The cli
 own clock, so it stops relying on the lock before anyone else can acquire it.
 """
 
+import os
 from functools import partial
 from math import inf
 
 import msgspec
 
-from raft_zmq.client.checks import check_key, expect, output_of
+from raft_zmq.client.checks import check_key, check_seconds, expect, output_of, size_of
 from raft_zmq.client.outages import pause_or_raise
 from raft_zmq.client.session import NONCE_BYTES
 from raft_zmq.client.steps import Steps, body_of
@@ -23,6 +24,8 @@ DEFAULT_TTL_S = 10.0
 RENEW_SHARE = 0.3  # fraction of the TTL after which to renew
 VALID_SHARE = 0.9  # the remainder allows for clock drift and for stopping the work
 WAIT_S_MAX = 2.0  # per long poll
+LEAVE_S = 1.0  # how long a closing client waits for a block to exit before it releases the lock anyway
+IDENTITY_BYTES_MAX = 48
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -30,31 +33,46 @@ _encode = msgspec.msgpack.Encoder().encode
 class Lock:
     """One acquisition of a lock. `token` is its fencing token, which is higher than that of every earlier holder."""
 
-    def __init__(self, name: bytes, ttl_s: float, host: Host) -> None:
+    def __init__(self, name: bytes, ttl_s: float, host: Host, identity: bytes | None = b"") -> None:
+        """With the identity None, the holder is named after its process."""
+        if identity is None:
+            identity = os.fsencode(host.process_name())[-IDENTITY_BYTES_MAX:]  # the names of pods differ at the end
+        size_of("identity", identity, IDENTITY_BYTES_MAX)
         check_key(name, "name")
-        if not LOCK_TTL_MS_MIN <= ttl_s * 1000 <= LOCK_TTL_MS_MAX:
+        if not LOCK_TTL_MS_MIN <= check_seconds("ttl_s", ttl_s) * 1000 <= LOCK_TTL_MS_MAX:
             limits = f"{LOCK_TTL_MS_MIN // 1000} to {LOCK_TTL_MS_MAX // 1000}"
             raise RejectedError("invalid", f"ttl_s: expected {limits} seconds, found {ttl_s}")
         self.name = bytes(name)
         self.ttl_s = ttl_s
         self.token = 0
         self._now_s = host.now_s
-        self.owner = host.random_bytes(NONCE_BYTES)
+        self.identity = bytes(identity)
+        self.owner = host.random_bytes(NONCE_BYTES) + self.identity
         self.renewed_s = -inf  # when the last confirmed claim was sent
+        self._is_given_up = False
+        self._process_id = os.getpid()  # of the process that renews it
+
+    def __getstate__(self) -> dict[str, object]:
+        return vars(self) | {"_process_id": 0}
 
     @property
     def left_s(self) -> float:
         """How long the lock is guaranteed to be held without another renewal."""
-        return max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
+        return 0.0 if self._is_given_up else max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
 
     @property
     def held(self) -> bool:
         """Whether the lock is guaranteed to be held. Once it is false, it stays false."""
         return self.left_s > 0
 
+    @property
+    def is_lost(self) -> bool:
+        """Whether a transaction need not be sent. A copy in another process sees no renewals, so it cannot tell."""
+        return not self.held and self._process_id == os.getpid()
+
     def lose(self) -> None:
         """Stop relying on the lock."""
-        self.renewed_s = -inf
+        self._is_given_up = True
 
 
 def acquire(lock: Lock, store: Store, wait_s: float, timeout_s: float) -> Steps[None]:

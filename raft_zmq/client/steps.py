@@ -3,18 +3,23 @@
 Each operation is a generator that yields either an engine call to wait for, or a number of seconds to sleep.
 """
 
-from collections.abc import Callable, Generator
+from collections.abc import Generator
 from typing import TypeAlias, TypeVar
 
 from raft_zmq.client.calls import Call
 from raft_zmq.client.engine import Engine
+from raft_zmq.errors import NotDoneError
+from raft_zmq.host import Latch
+
+CLOSED = "The client was closed."
+STOP_CHECK_S = 0.1  # how long a thread that waits for a response takes to notice that it was stopped
 
 _T = TypeVar("_T")
 
 Steps: TypeAlias = Generator[Call | float, None, _T]
 
 
-def run(engine: Engine, steps: Steps[_T], sleep: Callable[[float], object] | None = None) -> _T:
+def run(engine: Engine, steps: Steps[_T]) -> _T:
     """Execute the steps in the calling thread, and return their result."""
     try:
         while True:
@@ -22,12 +27,31 @@ def run(engine: Engine, steps: Steps[_T], sleep: Callable[[float], object] | Non
             if isinstance(step, Call):
                 engine.wait(step)
             else:
-                (sleep or engine.host.sleep)(step)
+                engine.host.sleep(step)
     except StopIteration as stop:
         result: _T = stop.value
         return result
     finally:
         steps.close()
+
+
+def run_until(stopped: Latch, engine: Engine, steps: Steps[_T]) -> _T:
+    """Like `run`, but abandon the steps and raise NotDoneError once another thread sets `stopped`."""
+    try:
+        while not stopped.is_set:
+            step = next(steps)
+            if not isinstance(step, Call):
+                stopped.wait(step)
+                continue
+            while not engine.has_ended(step, STOP_CHECK_S):
+                if stopped.is_set:
+                    engine.abandon(step)
+    except StopIteration as stop:
+        result: _T = stop.value
+        return result
+    finally:
+        steps.close()
+    raise NotDoneError(CLOSED)
 
 
 def body_of(call: Call) -> Steps[bytes]:

@@ -8,10 +8,21 @@ from typing import Protocol
 
 import msgspec
 
-from raft_zmq.client.checks import REQUEST_BYTES_MAX, Output, check, custom_outcome, expect, output_of, size_of
+from raft_zmq.client.checks import (
+    REQUEST_BYTES_MAX,
+    Output,
+    check,
+    check_key,
+    custom_outcome,
+    expect,
+    output_of,
+    size_of,
+)
 from raft_zmq.client.engine import Engine
 from raft_zmq.client.session import NONCE_BYTES, SharedSession, opening
 from raft_zmq.client.steps import Steps, body_of
+from raft_zmq.client.values import Values as Values
+from raft_zmq.client.values import conditions
 from raft_zmq.errors import LockLostError, NotDoneError, OperationError, PeerError, RejectedError
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
@@ -23,13 +34,8 @@ CLOSE_S = 1.0  # timeout for closing the sessions; they expire anyway
 _UNKNOWN_KIND = ("Invalid value '", "SessionCommand or OpenSession")
 
 _encode = msgspec.msgpack.Encoder().encode
+_decode_holder = msgspec.msgpack.Decoder(wire.Holder | None).decode
 _decode_changes = msgspec.msgpack.Decoder(wire.Changes).decode
-
-
-class Values(dict[bytes, bytes]):
-    """Keys and their values at one `revision`. A watch with `after=revision` continues from this state."""
-
-    revision: int = 0
 
 
 class HeldLock(Protocol):
@@ -39,7 +45,7 @@ class HeldLock(Protocol):
     token: int
 
     @property
-    def held(self) -> bool: ...
+    def is_lost(self) -> bool: ...
 
     def lose(self) -> None: ...
 
@@ -76,24 +82,27 @@ class Store:
         delete: Iterable[bytes],
         timeout_s: float,
     ) -> Steps[bool]:
-        locks = {lock.name: lock for lock in require}
+        locks = sorted(require, key=lambda lock: lock.token)  # of two with one name, the older one is lost
         for value in put.values():
             size_of("value", value, commands.VALUE_BYTES_MAX)  # None would delete the key
-        if lost := [name for name, lock in locks.items() if not lock.held]:
+        if lost := [lock.name for lock in locks if lock.is_lost]:
             raise LockLostError(lost[0])
-        tokens = tuple((name, lock.token) for name, lock in locks.items())
+        tokens = tuple((lock.name, lock.token) for lock in locks)
         writes = (*put.items(), *((key, None) for key in delete))
         with needs_upgrade("transact"):
-            output = yield from self.write(commands.Transact(tokens, tuple(expected.items()), writes), timeout_s)
+            output = yield from self.write(commands.Transact(tokens, conditions(expected), writes), timeout_s)
         if isinstance(output, bytes):
-            locks[output].lose()
+            next(lock for lock in locks if lock.name == output).lose()
             raise LockLostError(output)
         return expect(output, bool)
 
     def get_many(self, keys: Iterable[bytes], timeout_s: float) -> Steps[Values]:
+        keys = tuple(keys)
         with needs_upgrade("get_many"):
-            page = expect((yield from self.query(commands.GetMany(tuple(keys)), timeout_s)), commands.Page)
-        return _values(page.pairs, page.revision)
+            page = expect((yield from self.query(commands.GetMany(keys), timeout_s)), commands.Page)
+        values = _values(page.pairs, page.revision)
+        values.absent = frozenset(map(bytes, keys)).difference(values)
+        return values
 
     def get_prefix(self, prefix: bytes, timeout_s: float) -> Steps[Values]:
         """Read page by page. After each page, apply the changes made in the meantime to the keys read so far."""
@@ -121,6 +130,16 @@ class Store:
             return _decode_changes(body)
         except msgspec.MsgspecError as error:
             raise PeerError(f"Cannot decode the changes that the leader sent: {error}") from error
+
+    def holder(self, name: bytes, timeout_s: float) -> Steps[wire.Holder | None]:
+        check_key(name, "name")
+        with needs_upgrade("holder"):
+            body = yield from body_of(self.engine.ask(partial(wire.GetHolder, name=name), timeout_s))
+        try:
+            holder: wire.Holder | None = _decode_holder(body)
+        except msgspec.MsgspecError as error:
+            raise PeerError(f"Cannot decode the lock holder that the leader sent: {error}") from error
+        return holder
 
     def close_sessions(self, timeout_s: float) -> Steps[None]:
         """End the sessions, if the cluster responds in time."""

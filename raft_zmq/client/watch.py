@@ -8,6 +8,7 @@ from raft_zmq.errors import RaftLabError, RejectedError
 from raft_zmq.wire.commands import KEY_BYTES_MAX, Change
 
 WAIT_S = 5.0  # per long poll, and thus how long a watcher takes to notice a hung leader
+NO_CHANGE = "No change arrived within {:g} s."
 
 
 class CompactedError(RaftLabError):

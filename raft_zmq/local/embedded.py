@@ -4,11 +4,11 @@ import asyncio
 import io
 import logging
 import os
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any
+from typing import Any, TypedDict, Unpack
 
 import msgspec
 
@@ -32,8 +32,42 @@ REMINDER_S = 10.0  # interval between warnings that there is no leader yet
 _logger = logging.getLogger("raft_zmq.node")
 
 
+class NodeSettings(TypedDict, total=False):
+    """The fields of `Settings`, for type checkers."""
+
+    node_id: str
+    cluster_id: str
+    members: str
+    address: str
+    data_dir: str | os.PathLike[str]
+    bind_host: str
+    client_port: int
+    peer_port: int
+    http_port: int
+    log_level: str
+    auth: str
+    keys_dir: str | os.PathLike[str]
+    election_timeout_s_min: float
+    election_timeout_s_max: float
+    heartbeat_interval_s: float
+    lease_reads: bool
+    snapshot_log_bytes: int
+    trailing_entries: int
+    segment_bytes: int
+    session_ttl_s: float
+    requests_max: int
+    client_requests_max: int
+    slow_disk_s: float
+    state_machine: str
+    on_apply_error: str
+    implementation: str | os.PathLike[str]
+    fault_injection: bool
+
+
 @asynccontextmanager
-async def embedded_node(machine: StateMachine | None = None, **settings: Any) -> AsyncIterator[AsyncClient]:
+async def embedded_node(
+    machine: StateMachine | None = None, **settings: Unpack[NodeSettings]
+) -> AsyncIterator[AsyncClient]:
     """Run a node for the duration of the block, yielding a client as soon as the cluster has a leader.
 
     `settings` are the same as for `raft-node`. The ports default to those in `members`, a loopback address there is
@@ -48,6 +82,7 @@ async def embedded_node(machine: StateMachine | None = None, **settings: Any) ->
     threads = ThreadPoolExecutor(2, "raft-node")
     loop = asyncio.get_running_loop()
     running = loop.run_in_executor(threads, runner.run)
+    process_id = os.getpid()
     try:
         with Interruption() as block:
             running.add_done_callback(lambda _: block.interrupt(running.exception() or _StoppedError()))
@@ -55,9 +90,10 @@ async def embedded_node(machine: StateMachine | None = None, **settings: Any) ->
             async with AsyncClient(config) as client:
                 yield client
     finally:
-        runner.stop()
-        threads.shutdown(wait=False)
-        await asyncio.wait([running])
+        if os.getpid() == process_id:  # a forked child has no node to wait for
+            runner.stop()
+            threads.shutdown(wait=False)
+            await asyncio.wait([running])
 
 
 class _StoppedError(RaftLabError):
@@ -110,7 +146,7 @@ class _LoggingStream(io.RawIOBase):
         return len(lines)
 
 
-def _load(given: dict[str, Any]) -> Settings:
+def _load(given: Mapping[str, Any]) -> Settings:
     given = {name: os.fspath(value) if isinstance(value, os.PathLike) else value for name, value in given.items()}
     settings = load(given, {})
     for member in parse_members(settings.members):

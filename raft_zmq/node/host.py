@@ -3,7 +3,6 @@
 import os
 import random
 import socket
-import threading
 from collections.abc import Callable
 
 from raft_zmq.host import Host
@@ -34,10 +33,6 @@ class NodeHost(Host):
 
     def socket_pair(self) -> tuple[socket.socket, socket.socket]:
         return socket.socketpair()
-
-    def start_thread(self, name: str, work: Callable[[], object]) -> None:
-        """Run `work` in the background. It returns its result through the node's mailbox."""
-        threading.Thread(target=work, name=name, daemon=True).start()
 
     def yield_cpu(self) -> None:
         os.sched_yield()

@@ -7,22 +7,43 @@ only the first message after its socket was found empty, and any use of the sock
 
 import select
 import socket as plain
-from typing import Any, TypeAlias
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeAlias
 
 import zmq
 
 from raft_zmq.transport.sockets import Socket
+
+if TYPE_CHECKING:  # slow import
+    from asyncio import AbstractEventLoop
 
 Polled: TypeAlias = Socket | plain.socket
 
 _READABLE = int(zmq.POLLIN)
 
 
+class _Select:
+    """Stands in for `select.poll`, which eventlet removes."""
+
+    def __init__(self) -> None:
+        self._descriptors: set[int] = set()
+
+    def register(self, descriptor: int, _events: int) -> None:
+        self._descriptors.add(descriptor)
+
+    def unregister(self, descriptor: int) -> None:
+        self._descriptors.remove(descriptor)
+
+    def poll(self, timeout_ms: int | None) -> list[tuple[int, int]]:
+        readable, _, _ = select.select([*self._descriptors], [], [], None if timeout_ms is None else timeout_ms / 1000)
+        return [(descriptor, select.POLLIN) for descriptor in readable]
+
+
 class Poller:
     """After using a ZeroMQ socket, call `recheck`, unless the last operation found that the socket was empty."""
 
     def __init__(self) -> None:
-        self._kernel = select.poll()
+        self._kernel = select.poll() if hasattr(select, "poll") else _Select()
         self._by_descriptor: dict[int, Polled] = {}
         self._unchecked: dict[Any, int] = {}  # ZeroMQ sockets, with the event to query
 
@@ -50,3 +71,19 @@ class Poller:
             if (socket := self._by_descriptor[descriptor]) not in self._unchecked:
                 found.append(socket)
         return found
+
+
+class LoopPoller(Poller):
+    """A poller that also registers its sockets with the event loop."""
+
+    def __init__(self, loop: "AbstractEventLoop", on_signal: Callable[[], None]) -> None:
+        super().__init__()
+        self._loop, self._on_signal = loop, on_signal
+
+    def register(self, socket: Polled) -> None:
+        super().register(socket)
+        self._loop.add_reader(socket.fileno(), self._on_signal)
+
+    def unregister(self, socket: Socket) -> None:
+        self._loop.remove_reader(socket.fileno())
+        super().unregister(socket)

@@ -1,12 +1,17 @@
 """The host of a simulated process, for nodes and clients."""
 
+import math
 import socket
+from asyncio import AbstractEventLoop
 from collections.abc import Callable
 from random import Random
 from typing import Any, cast
 
+from greenlet import getcurrent
+
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import Event, Level, Message
+from raft_zmq.host import Latch
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.memory_gauge import MemoryGauge
 from raft_zmq.observability.log import EventLog
@@ -15,8 +20,9 @@ from raft_zmq.transport import sockets
 from raft_zmq.transport.poller import Poller
 from raft_zmq.wire.client_messages import InjectFault
 from raftlab.node_simulator import zeromq
+from raftlab.node_simulator.event_loop import EventLoop, LoopPoller
 from raftlab.node_simulator.network import Machine, Network
-from raftlab.node_simulator.processes import Process
+from raftlab.node_simulator.processes import Process, Wakeup
 from raftlab.simulator.trace import BEGIN_S
 
 THREAD_START_S_MAX = 0.01
@@ -67,6 +73,22 @@ class SimulatedHost(NodeHost):
     def new_poller(self) -> Poller:
         return cast(Poller, zeromq.Poller(self.process))
 
+    def new_loop(self) -> EventLoop:
+        """An event loop for an AsyncClient with this host."""
+        return EventLoop(self.process, self.now_s)
+
+    def new_loop_poller(self, loop: AbstractEventLoop, on_signal: Callable[[], None]) -> Poller:
+        return cast(Poller, LoopPoller(self.process, loop, on_signal))
+
+    def thread_id(self) -> int:
+        return id(getcurrent())
+
+    def new_latch(self) -> Latch:
+        return _Latch(self.process)
+
+    def process_name(self) -> str:
+        return "simulated:1"
+
     def socket_pair(self) -> tuple[socket.socket, socket.socket]:
         both_ends = cast(socket.socket, zeromq.SocketPair())
         return both_ends, both_ends
@@ -89,6 +111,24 @@ class SimulatedHost(NodeHost):
 
     def inject_process_fault(self, fault: InjectFault, *_: Any, **__: Any) -> None:
         raise SettingsError(f"fault: a simulated node cannot inject {fault.kind}. Use the methods of SimulatedNode.")
+
+
+class _Latch(Latch):
+    def __init__(self, process: Process) -> None:
+        self.is_set = False
+        self._process = process
+        self._wakeups: list[Wakeup] = []
+
+    def set(self) -> None:
+        self.is_set = True
+        while self._wakeups:
+            self._process.wake(self._wakeups.pop(0))
+
+    def wait(self, timeout_s: float = math.inf) -> bool:
+        if not self.is_set:
+            self._wakeups.append(Wakeup())
+            self._process.wait(self._wakeups[-1], max(0.0, timeout_s))
+        return self.is_set
 
 
 class _EventList(EventLog):

@@ -75,7 +75,10 @@ class Process:
         if wakeup.thread is self.scheduler.main:
             self.scheduler.run(until=lambda: wakeup.done, limit_s=math.inf)
         else:
-            self.scheduler.main.switch()
+            try:
+                self.scheduler.main.switch()
+            finally:
+                wakeup.done = True  # an exception such as Ctrl-C also ends the wait
 
     def sleep(self, seconds: float) -> None:
         self.wait(Wakeup(), seconds)

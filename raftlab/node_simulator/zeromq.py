@@ -103,13 +103,16 @@ class Poller:
             polled.needs_recheck = False
         self._rechecked.clear()
         assert not any(map(_NEEDS_RECHECK, self._polled)), "a socket was used without Poller.recheck"
+        self._wait(timeout_ms)
+        return list(filter(_INBOX, self._polled))
+
+    def _wait(self, timeout_ms: float | None) -> None:
         if timeout_ms == 0 or any(map(_INBOX, self._polled)):
             self._process.sleep(POLL_S)
         else:
             self._wakeup = Wakeup()
             self._process.wait(self._wakeup, math.inf if timeout_ms is None else timeout_ms / 1000)
             self._wakeup = None
-        return list(filter(_INBOX, self._polled))
 
     def wake(self) -> None:
         if self._wakeup is not None:

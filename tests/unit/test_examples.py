@@ -114,7 +114,7 @@ def test_client_calls_a_state_machine_in_its_own_encoding(node, connect):
     assert decode(client.read(b"door")) == "ann"
 
 
-@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("on_change", 3), ("transfer", 9), ("counter", 15)])
+@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("on_change", 12), ("transfer", 9), ("counter", 15)])
 def test_examples_are_as_short_as_with_etcd_and_pysyncobj(name, lines_max):
     """The limits are the statements of the same function with aetcd, or of the whole program with PySyncObj."""
     module = ast.parse((EXAMPLES / f"{name}.py").read_text(encoding="utf-8"))

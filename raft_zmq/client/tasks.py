@@ -1,0 +1,174 @@
+"""The locks and watches of the asyncio client. threads.py is the blocking counterpart.
+
+Their requests run in background tasks, and the caller only waits. Cancelling the caller therefore loses neither a
+change nor the release of a lock.
+"""
+
+import asyncio
+from collections import deque
+from collections.abc import AsyncIterator, Callable
+from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from typing import Self
+
+from raft_zmq.client import lock as locking
+from raft_zmq.client.async_engine import AsyncEngine
+from raft_zmq.client.checks import check_seconds
+from raft_zmq.client.interruption import Interruption
+from raft_zmq.client.lock import Lock
+from raft_zmq.client.threads import Scope
+from raft_zmq.client.watch import NO_CHANGE, WatchCursor
+from raft_zmq.errors import LockLostError, NotDoneError
+from raft_zmq.wire.commands import Change
+
+
+class AsyncClaim:
+    """Acquires, renews and releases a lock for the current task."""
+
+    def __init__(self, scope: Scope, engine: AsyncEngine, timeout_s: float, lock: Lock, wait_s: float) -> None:
+        scope.check_open()
+        self._scope, self._engine, self._timeout_s, self._lock = scope, engine, timeout_s, lock
+        self._owner = asyncio.current_task()
+        self._block: Interruption | None = None
+        self._is_stopped = False
+        self._acquired = engine.loop.create_future()
+        self._left = asyncio.Event()  # there is no block to wait for
+        self._task = engine.start(self._work(wait_s), self._stop)
+
+    @asynccontextmanager
+    async def hold(self) -> AsyncIterator[Lock]:
+        try:
+            await asyncio.wait([self._acquired, self._task], return_when=asyncio.FIRST_COMPLETED)
+            self._scope.check_open()
+            if self._task.done():
+                self._task.result()
+            if self._lock.held:  # the process may have been paused since
+                with Interruption() as self._block:
+                    yield self._lock
+            if not (self._lock.held or self._engine.is_inherited):
+                raise LockLostError(self._lock.name)
+        finally:
+            self._lock.lose()
+            if not (self._engine.is_inherited or self._engine.loop.is_closed()):
+                self._left.set()
+                self._cancel()
+                if not self._scope.closed:  # otherwise, `close` waits
+                    await asyncio.wait([self._task])
+
+    def _stop(self) -> None:
+        self._lock.lose()
+        self._cancel()
+        if self._owner is asyncio.current_task():
+            self._left.set()
+
+    def _cancel(self) -> None:
+        if not self._is_stopped:
+            self._is_stopped = True
+            self._task.cancel()
+
+    def _interrupt(self) -> None:
+        if self._block is not None and not self._left.is_set():
+            self._block.interrupt(LockLostError(self._lock.name))
+
+    async def _work(self, wait_s: float) -> None:
+        try:
+            await self._engine.run(locking.acquire(self._lock, self._engine.store, wait_s, self._timeout_s))
+            self._acquired.set_result(None)
+            await self._keep_renewing()
+            self._interrupt()
+            await self._left.wait()
+        except GeneratorExit:  # the loop was abandoned, so nothing can be awaited
+            raise
+        except BaseException:
+            await self._end()
+            raise
+        await self._end()
+
+    async def _keep_renewing(self) -> None:
+        """If the process was paused, a timer interrupts the block before any task resumes."""
+        while self._lock.held:
+            expiry = self._engine.loop.call_later(self._lock.left_s, self._interrupt)
+            try:
+                await self._engine.run(locking.renew(self._lock, self._engine.store))
+            finally:
+                expiry.cancel()
+
+    async def _end(self) -> None:
+        self._is_stopped = True
+        self._lock.lose()
+        try:
+            await self._release()
+        except asyncio.CancelledError:  # `asyncio.run` cancels every task once, and then waits for it
+            await self._release()
+            raise
+
+    async def _release(self) -> None:
+        if self._block is not None and not self._engine.is_inherited:
+            if not self._block.is_cancelled:  # a second cancellation would abort its cleanup
+                self._interrupt()
+            with suppress(TimeoutError):
+                async with asyncio.timeout(locking.LEAVE_S):
+                    await self._left.wait()
+            self._interrupt()
+        with suppress(NotDoneError):  # the engine was closed
+            await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s))
+
+
+class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"]):
+    """The changes under a prefix. Without `after`, they start at `async with`, or else at the first iteration."""
+
+    def __init__(self, scope: Scope, engine: Callable[[], AsyncEngine], timeout_s: float, cursor: WatchCursor) -> None:
+        self._scope, self._engine, self._timeout_s, self._cursor = scope, engine, timeout_s, cursor
+        self._changes: deque[Change] = deque()
+        self._poll: asyncio.Task[None] | None = None
+        self._closed = False
+
+    async def __aenter__(self) -> Self:
+        while self._cursor.revision is None and not self._closed:
+            self._scope.check_open()
+            await self._await_poll()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def __anext__(self) -> Change:
+        while not self._closed:
+            self._scope.check_open()
+            if self._changes:
+                return self._changes.popleft()
+            await self._await_poll()
+        raise StopAsyncIteration
+
+    async def next(self, timeout_s: float | None = None) -> Change:
+        """Return the next change. After a TimeoutError or a cancellation, the watch continues where it was."""
+        try:
+            async with asyncio.timeout(None if timeout_s is None else check_seconds("timeout_s", timeout_s)):
+                return await anext(self)
+        except TimeoutError:
+            raise TimeoutError(NO_CHANGE.format(timeout_s)) from None
+
+    async def close(self) -> None:
+        """End the iteration, including in a task that is waiting for a change."""
+        self._closed = True
+        if self._poll is not None:
+            self._poll.cancel()
+
+    aclose = close  # for `contextlib.aclosing`
+
+    async def _await_poll(self) -> None:
+        engine = self._engine()
+        if self._poll is None or self._poll.get_loop() is not engine.loop:
+            self._poll = engine.start(self._fetch(engine))
+        poll = self._poll
+        if not poll.done():
+            await asyncio.wait([poll])
+        if self._poll is poll:
+            self._poll = None
+        if not poll.cancelled():
+            poll.result()
+
+    async def _fetch(self, engine: AsyncEngine) -> None:
+        if self._cursor.revision is None:
+            await engine.run(self._cursor.start(engine.store, self._timeout_s))
+        else:
+            self._changes += await engine.run(self._cursor.next_changes(engine.store, self._timeout_s))

@@ -1,0 +1,205 @@
+"""The locks and watches of the blocking client. tasks.py is the counterpart for asyncio.
+
+Their requests run in background threads, and the caller only waits. A timeout, Ctrl-C or a signal handler that closes
+the client therefore never interrupts a request halfway.
+"""
+
+import atexit
+import copy
+import os
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager, suppress
+from math import inf
+
+from raft_zmq.client import lock as locking
+from raft_zmq.client.checks import check_seconds
+from raft_zmq.client.lock import Lock
+from raft_zmq.client.steps import CLOSED, run, run_until
+from raft_zmq.client.store import Store
+from raft_zmq.client.watch import NO_CHANGE, WatchCursor
+from raft_zmq.errors import LockLostError, NotDoneError
+from raft_zmq.host import REAL_HOST, Host
+from raft_zmq.wire.commands import Change
+
+Borrow = Callable[[], AbstractContextManager[Store]]
+
+
+class Scope:
+    """Everything that a client has started since it was last closed."""
+
+    def __init__(self, host: Host) -> None:
+        self.host = host
+        self.closed = False
+
+    def check_open(self) -> None:
+        if self.closed:
+            raise NotDoneError(CLOSED)
+
+    def close(self) -> None:
+        _close([self])
+
+
+class _Job:
+    """A thread with its own store. It belongs to the process that started it."""
+
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float) -> None:
+        self.scope, self._borrow, self._timeout_s = scope, borrow, timeout_s
+        self.stopped = scope.host.new_latch()
+        self.ready = scope.host.new_latch()  # the caller may continue
+        self.done = scope.host.new_latch()
+        self.error: Exception | None = None
+        self._process_id = os.getpid()
+
+    @property
+    def is_inherited(self) -> bool:
+        return self._process_id != os.getpid()
+
+    def start(self) -> None:
+        self.scope.check_open()
+        self.scope.host.start_thread("raft client", self._run)
+
+    def stop(self) -> None:
+        self.stopped.set()
+
+    def _run(self) -> None:
+        _jobs[self] = None  # before the check, so that a concurrent `close` cannot miss this job
+        try:
+            self.scope.check_open()
+            with self._borrow() as store:
+                self._work(store)
+        except Exception as error:  # noqa: BLE001  # the caller raises it
+            self.error = error
+        finally:
+            _jobs.pop(self, None)
+            self.ready.set()
+            self.done.set()
+
+    def _work(self, store: Store) -> None:
+        raise NotImplementedError
+
+
+class Claim(_Job):
+    """Acquires, renews and releases a lock over one connection, so that no renewal can overtake the release."""
+
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, lock: Lock, wait_s: float) -> None:
+        super().__init__(scope, borrow, timeout_s)
+        self._lock, self._wait_s = lock, wait_s
+        self._thread_id = scope.host.thread_id()
+        self._left = scope.host.new_latch()  # there is no block to wait for
+
+    @contextmanager
+    def hold(self) -> Iterator[Lock]:
+        try:
+            self.start()
+            self.ready.wait()
+            self.scope.check_open()
+            if self.error is not None:
+                raise self.error
+            yield self._lock
+            if not (self._lock.held or self.is_inherited):
+                raise LockLostError(self._lock.name) from self.error
+        finally:
+            self.stop()
+            self._left.set()
+            if self in _jobs and not self.scope.closed:  # otherwise, `close` waits
+                self.done.wait()
+
+    def stop(self) -> None:
+        self._lock.lose()
+        super().stop()
+        if self._thread_id == self.scope.host.thread_id():
+            self._left.set()
+
+    def _work(self, store: Store) -> None:
+        lock, engine = self._lock, store.engine
+        try:
+            run_until(self.stopped, engine, locking.acquire(lock, store, self._wait_s, self._timeout_s))
+            self.ready.set()
+            with suppress(NotDoneError):
+                while lock.held:
+                    run_until(self.stopped, engine, locking.renew(lock, store))
+            self.stopped.wait()
+            self._left.wait(locking.LEAVE_S)
+        finally:
+            run(engine, locking.release(lock, store, self._timeout_s))
+
+
+class _Poll(_Job):
+    """One request for changes. It advances a copy of the cursor, so that a forked child can repeat it."""
+
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: WatchCursor) -> None:
+        super().__init__(scope, borrow, timeout_s)
+        self.cursor = copy.copy(cursor)
+        self.changes: deque[Change] = deque()
+
+    def _work(self, store: Store) -> None:
+        self.changes += run_until(self.stopped, store.engine, self.cursor.next_changes(store, self._timeout_s))
+
+
+class Watch(Iterator[Change], AbstractContextManager["Watch"]):
+    """The changes under a prefix. One thread at a time may read them, and any thread may close the watch."""
+
+    def __init__(self, scope: Scope, borrow: Borrow, timeout_s: float, cursor: WatchCursor) -> None:
+        self._scope, self._borrow, self._timeout_s, self._cursor = scope, borrow, timeout_s, cursor
+        self._changes: deque[Change] = deque()
+        self._poll: _Poll | None = None
+        self._closed = False
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __next__(self) -> Change:
+        return self.next()
+
+    def next(self, timeout_s: float | None = None) -> Change:
+        """Return the next change. After a TimeoutError, the watch continues where it was."""
+        now_s = self._scope.host.now_s
+        deadline_s = inf if timeout_s is None else now_s() + check_seconds("timeout_s", timeout_s)
+        while not self._closed:
+            self._scope.check_open()
+            if self._changes:
+                return self._changes.popleft()
+            poll = self._pending_poll()
+            if not poll.done.wait(deadline_s - now_s()):
+                raise TimeoutError(NO_CHANGE.format(timeout_s))
+            self._poll, self._cursor, self._changes = None, poll.cursor, poll.changes
+            if poll.error is not None and not self._closed:
+                raise poll.error
+        raise StopIteration
+
+    def close(self) -> None:
+        """End the iteration, including in a thread that is waiting for a change."""
+        self._closed = True
+        if poll := self._poll:
+            poll.stop()
+
+    def _pending_poll(self) -> _Poll:
+        if self._poll is None or self._poll.is_inherited:
+            poll = _Poll(self._scope, self._borrow, self._timeout_s, self._cursor)
+            poll.start()
+            self._poll = poll
+            if self._closed:  # by another thread, which did not see this poll yet
+                poll.stop()
+        return self._poll
+
+
+def _close(scopes: Iterable[Scope]) -> None:
+    jobs = []
+    for scope in scopes:
+        scope.closed = True
+        jobs += [job for job in _jobs.copy() if job.scope is scope]
+    for job in jobs:
+        job.stop()
+    for job in jobs:
+        job.done.wait()
+
+
+@atexit.register
+def _release_locks() -> None:
+    """Daemon threads never leave their blocks."""
+    _close({job.scope for job in _jobs.copy() if isinstance(job, Claim) and job.scope.host is REAL_HOST})
+
+
+_jobs: dict[_Job, None] = {}  # running in this process, in order
+os.register_at_fork(after_in_child=_jobs.clear)

@@ -1,0 +1,246 @@
+"""What signals, child processes and the end of the interpreter do to locks and watches."""
+
+import os
+import pty
+import signal
+import subprocess
+import sys
+import textwrap
+from contextlib import ExitStack
+
+import pytest
+
+from raft_zmq import RaftClient
+from tests.ports import free_port
+from tests.waiting import TIMEOUT_S
+
+PRELUDE = """
+import asyncio, multiprocessing, os, signal, sys, threading, time
+from raft_zmq import *
+client, raft = (kind(sys.argv[1], timeout_s=60) for kind in (RaftClient, AsyncClient))
+name = sys.argv[2].encode()
+"""
+# A grandchild that ignores SIGTERM. On Linux, it also leaves the process group.
+STUBBORN = f"""{"setsid" * (sys.platform == "linux")} sh -c "trap '' TERM; echo $PPID; exec sleep 200" & wait"""
+
+
+@pytest.fixture
+def client(shared_node):
+    with RaftClient(shared_node.config_file, timeout_s=TIMEOUT_S) as client:
+        yield client
+
+
+@pytest.fixture
+def name(request):
+    return request.node.name.encode()
+
+
+@pytest.fixture
+def run(shared_node, client, name):
+    """Run a program, which must succeed silently and leave the lock free."""
+
+    def run(code, first=""):
+        program = first + PRELUDE + textwrap.dedent(code)
+        command = [sys.executable, "-Wignore", "-c", program, shared_node.config_file, name]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S)
+        assert (done.returncode, done.stderr) == (0, "")
+        assert client.holder(name) is None
+
+    return run
+
+
+def test_child_leaves_the_lock_to_its_parent(run):
+    run("""
+        with client, client.lock(name, ttl_s=3600) as lock, client.watch(name) as watch:
+            try:
+                watch.next(0)
+            except TimeoutError:
+                pass
+            if not os.fork():
+                signal.alarm(30)
+                client.transact(require=[lock], put={name: b"child"})
+                sys.exit(next(watch).value != b"child")
+            assert os.wait()[1] == 0
+            assert client.holder(name).identity.endswith(b":%d" % os.getpid())
+            assert next(watch).value == b"child"
+    """)
+
+
+def test_child_of_an_event_loop_leaves_the_lock_to_its_parent(run):
+    run("""
+        async def use(lock):
+            async with raft:
+                await raft.transact(require=[lock], put={name: b"child"})
+
+        async def main():
+            async with raft, raft.lock(name, ttl_s=3600) as lock:
+                child = multiprocessing.get_context("fork").Process(target=lambda: asyncio.run(use(lock)))
+                child.start()
+                child.join()
+                if not os.fork():
+                    signal.alarm(30)
+                    sys.exit()
+                assert os.wait()[1] == 0
+                assert await raft.transact(require=[lock], expect={name: b"child"})
+
+        asyncio.run(main())
+    """)
+
+
+def test_child_leaves_an_embedded_node_to_its_parent(run, tmp_path):
+    run(f"""
+        import logging
+        logging.disable()
+
+        async def main():
+            members = "n1=127.0.0.1:{free_port()}:{free_port()}"
+            async with embedded_node(node_id="n1", members=members, data_dir="{tmp_path}", auth="none") as raft:
+                if not os.fork():
+                    return
+                assert os.wait()[1] == 0
+                await raft.put(name, b"", timeout_s=60)
+
+        async def until_the_block_ends():
+            await main()
+            os._exit(0)
+
+        asyncio.run(until_the_block_ends())
+    """)
+
+
+def test_child_can_require_the_lock(run):
+    run("""
+        def write(passed):
+            used = passed or lock
+            used.renewed_s -= 3600  # as after a TTL, because a copy sees no renewals
+            return client.transact(require=[used])
+
+        with client.lock(name, ttl_s=3600) as lock:
+            pool = multiprocessing.get_context("fork").Pool(1)
+            assert pool.map(write, [None, lock]) == [True, True]
+        with pool:
+            try:
+                sys.exit(f"a released lock gave {pool.apply(write, [None])}")
+            except LockLostError:
+                pass
+    """)
+
+
+def test_exit_releases_the_lock(run):
+    run("""
+        def hold():
+            with client.lock(name, ttl_s=3600):
+                held.set()
+                time.sleep(200)
+
+        held = threading.Event()
+        threading.Thread(target=hold, daemon=True).start()
+        held.wait()
+    """)
+
+
+def test_signal_handler_closes_the_client(run):
+    run("""
+        signal.signal(signal.SIGALRM, lambda *_: client.close())
+        try:
+            with client.lock(name, ttl_s=3600), client.watch(name) as watch:
+                signal.setitimer(signal.ITIMER_REAL, 0.1)
+                next(watch)
+        except NotDoneError:
+            os._exit(0)
+    """)
+
+
+def test_eventlet(run):
+    code = """
+        with client, client.lock(name, ttl_s=3600) as lock:
+            reader = eventlet.spawn(next, client.watch(name))
+            eventlet.sleep(0.1)
+            client.transact(require=[lock], put={name: b"green"})
+            assert reader.wait().value == b"green"
+    """
+    run(code, first="import eventlet; eventlet.monkey_patch()")
+
+
+@pytest.fixture
+def locked(shared_node, name, tmp_path):
+    """Start `raftctl lock` with a shell script, and wait for its first line."""
+
+    def start(script, *options, before=(), stdin=subprocess.DEVNULL):
+        raftctl = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={shared_node.config_file}"]
+        command = [*before, *raftctl, f"--timeout-s={TIMEOUT_S}", "lock", name, *options, "--", "sh", "-c", script]
+        process = subprocess.Popen(command, stdin=stdin, stdout=subprocess.PIPE, cwd=tmp_path, start_new_session=True)
+        stack.enter_context(process)
+        stack.callback(process.kill)
+        process.first_line = process.stdout.readline()
+        return process
+
+    with ExitStack() as stack:
+        yield start
+
+
+@pytest.mark.parametrize("ending", ["SIGKILL", "SIGSTOP", "SIGTERM", "supervisor"])
+def test_command_never_outlives_its_lock(locked, client, name, tmp_path, ending):
+    if ending == "supervisor" and sys.platform != "linux":
+        pytest.skip("only Linux lets raftctl adopt the command")
+    os.mkfifo(tmp_path / "alive")
+    with os.fdopen(os.open(tmp_path / "alive", os.O_RDONLY | os.O_NONBLOCK), "rb", 0) as alive:
+        process = locked(f"exec 3>alive; {STUBBORN}", "--ttl-s=3", "--lost-exit-code=76")
+        assert alive.read() is None, "every process of the command keeps the pipe open"
+        if ending == "supervisor":
+            os.kill(int(process.first_line), signal.SIGKILL)
+        else:
+            os.killpg(process.pid, getattr(signal, ending))
+        with client.lock(name, ttl_s=3600):
+            assert alive.read() == b""
+    process.send_signal(signal.SIGCONT)
+    assert process.wait(TIMEOUT_S) == {"SIGKILL": -9, "SIGSTOP": 76, "SIGTERM": 143, "supervisor": 137}[ending]
+
+
+def test_signals_reach_the_command(locked, client, name):
+    names = ["HUP", "INT", "QUIT", "USR1", "USR2", "ALRM", "TERM"]
+    traps = "".join(f"trap 'echo {short}' {short}; " for short in names)
+    process = locked(f"ulimit -c 0; {traps} echo; while :; do sleep 0.1; done", before=starting_with(DEFAULT_SIGNALS))
+    for short in names:
+        process.send_signal(getattr(signal, f"SIG{short}"))
+        assert process.stdout.readline().decode() == f"{short}\n"
+    assert client.holder(name)
+
+
+DEFAULT_SIGNALS = "[signal.signal(number, signal.SIG_DFL) for number in (signal.SIGHUP, signal.SIGQUIT)]"
+
+
+def starting_with(code):
+    return sys.executable, "-c", f"import fcntl, os, signal, sys, termios; {code}; os.execv(sys.argv[1], sys.argv[1:])"
+
+
+def test_nohup(locked):
+    process = locked("trap 'exit 7' TERM; echo; while :; do sleep 0.1; done", before=["nohup"])
+    process.send_signal(signal.SIGHUP)
+    process.terminate()
+    assert process.wait(TIMEOUT_S) == 7
+
+
+def test_command_uses_the_terminal(locked):
+    keyboard, terminal = pty.openpty()
+    with os.fdopen(keyboard, "wb", 0) as keys, os.fdopen(terminal, "rb") as stdin:
+        before = starting_with("fcntl.ioctl(0, termios.TIOCSCTTY)")
+        keys.write(b"typed\n")
+        process = locked("exec cat", before=before, stdin=stdin)
+        assert process.first_line == b"typed\n"
+        keys.write(b"\x03")
+        assert process.wait(TIMEOUT_S) == 130
+
+
+def test_command_may_start_a_service(locked):
+    process = locked("exec 3<&0; cat <&3 & echo", stdin=subprocess.PIPE)
+    assert process.wait(TIMEOUT_S) == 0
+    assert process.communicate(b"alive", TIMEOUT_S)[0] == b"alive"
+
+
+def test_exit_codes(shared_node, client, name):
+    lock = ("lock", name.decode(), "--wait-s=0", "--busy-exit-code=75", "--")
+    assert shared_node.raftctl(*lock, "false").returncode == 1
+    assert shared_node.raftctl(*lock, "/no/such/program").returncode == 2
+    with client.lock(name, ttl_s=3600):
+        assert shared_node.raftctl(*lock, "false").returncode == 75

@@ -1,0 +1,249 @@
+"""The guarantees of docs/python.md for both clients. Those that need real processes are in tests/integration."""
+
+import asyncio
+import copy
+import math
+import operator
+import pickle
+from contextlib import aclosing, suppress
+
+import pytest
+
+from examples.on_change import on_change
+from raft_zmq import AsyncClient, Holder, LockLostError, NotDoneError, RejectedError, Values
+from raft_zmq.client.lock import LEAVE_S
+from tests.simulation.nodes.programs import CANCELLED, ENDED, PROMPT_S, Async, Blocking, restore
+
+
+@pytest.fixture
+def cluster(simulate):
+    return simulate(1)
+
+
+@pytest.fixture(params=[Blocking, Async])
+def program(request, cluster):
+    return request.param(cluster, timeout_s=2)
+
+
+def claims(cluster):
+    return len(cluster["n1"].replica.locks)
+
+
+COPIES = {
+    "itself": lambda values: values,
+    "method": Values.copy,
+    "deep": copy.deepcopy,
+    "pickle": lambda values: pickle.loads(pickle.dumps(values)),
+    "left": lambda values: values | {},
+    "right": lambda values: {} | values,
+    "both": lambda values: Values() | values,
+    "in place": lambda values: operator.ior(Values(), values),
+}
+
+
+@pytest.mark.parametrize("how", COPIES)
+def test_transaction_checks_absent_keys(cluster, program, how):
+    cluster.put(b"old", b"1")
+    values = COPIES[how](program.call(program.client.get_many, iter([b"old", bytearray(b"new")])))
+    assert values == {b"old": b"1"}
+    assert program.call(program.client.transact, expect=values, put={b"new": b"1"}) is True
+    assert program.call(program.client.transact, expect=values, put={b"new": b"2"}) is False
+    assert program.call(program.client.transact, expect=values | {b"new": b"1"}) is True
+
+
+def test_prefix_read_guards_only_the_keys_it_found(cluster):
+    client = cluster.client()
+    client.put(b"a/1", b"")
+    values = client.get_prefix(b"a/")
+    client.put(b"a/2", b"")
+    assert client.transact(expect=values)
+    client.delete(b"a/1")
+    assert not client.transact(expect=values)
+
+
+def test_holder(program):
+    assert program.call(program.client.holder, b"job") is None
+    first, second = program.claim(), program.claim(identity=b"x" * 48)
+    assert program.call(program.client.holder, b"job") == Holder(first.lock.token, b"simulated:1")
+    first.leave = True
+    program.cluster.run_until(lambda: second.lock)
+    assert program.call(program.client.holder, b"job") == Holder(second.lock.token, b"x" * 48)
+    assert isinstance(program.call(program.client.transact, require=[first.lock, second.lock]), LockLostError)
+
+
+@pytest.mark.parametrize("option", [{"ttl_s": "5"}, {"wait_s": None}, {"wait_s": math.nan}, {"identity": bytes(49)}])
+def test_invalid_argument_is_named(program, option):
+    error = program.claim(**option).wait()
+    assert isinstance(error, RejectedError)
+    assert f"{next(iter(option))}: expected" in str(error)
+
+
+def test_close_ends_everything(cluster, program):
+    program.call(program.client.put, b"key", b"")
+    holder, waiter, idle = program.claim(), program.claim(), program.watch()
+    reader = program.start(program.watch().next)
+    program.start(program.close).wait()
+    assert (claims(cluster), cluster["n1"].status.sessions, program.host.sockets.sockets) == (0, 0, {})
+    outcomes = holder.wait(), waiter.wait(), reader.wait(), program.call(idle.next)
+    assert list(map(type, outcomes)) == [LockLostError, NotDoneError, NotDoneError, NotDoneError]
+    assert program.claim().lock.held, "a later call reconnects"
+
+
+@pytest.mark.parametrize("cancels", [False, True])
+def test_close_waits_for_the_cleanup_of_a_block(cluster, program, cancels):
+    holder = program.claim(cleanup_s=0.6)
+    if cancels:
+        holder.cancel()
+    program.start(program.close)
+    cluster.run_until(lambda: not claims(cluster), within_s=LEAVE_S)
+    assert holder.cleaned_up
+
+
+def test_close_does_not_wait_for_a_stuck_block(cluster, program):
+    holder = program.claim(checks=False, cleanup_s=60)
+    program.start(program.close).wait(LEAVE_S + PROMPT_S)
+    assert not claims(cluster)
+    assert not holder.lock.held
+
+
+def test_close_inside_the_block(cluster, program):
+    async def work():
+        async with program.lock(b"job"):
+            await program.close()
+            assert not claims(cluster)
+
+    assert isinstance(program.start(work).wait(), LockLostError)
+
+
+def test_close_ends_a_loop_that_acquires_again(cluster, program):
+    async def work():
+        while True:
+            with suppress(LockLostError):
+                async with program.lock(b"job") as lock:
+                    while lock.held:
+                        await program.sleep(0.05)
+
+    worker = program.start(work)
+    cluster.run_for(1)
+    program.call(program.close)
+    assert isinstance(worker.wait(), NotDoneError)
+
+
+def test_close_during_a_write_leaves_no_connection(cluster, program):
+    cluster["n1"].pause()
+    writer = program.start(program.client.put, b"key", b"")
+    program.call(program.close)
+    cluster["n1"].resume()
+    writer.wait(2)
+    assert (cluster["n1"].status.sessions, program.host.sockets.sockets) == (0, {})
+
+
+def test_cancellation_releases_the_lock(cluster, program):
+    """Even if it is repeated while the release waits for the cluster."""
+    activities = program.claim(ttl_s=60), program.claim(ttl_s=60)
+    cluster.kill("n1")
+    for activity in activities * 2:
+        activity.cancel()
+        cluster.run_for(0.1)
+    assert all(isinstance(activity.wait(), CANCELLED) for activity in activities)
+    cluster.start("n1")
+    cluster.run_for(2)
+    assert cluster.client().holder(b"job") is None
+
+
+def test_leaving_a_lock_in_an_outage(cluster, program):
+    holder = program.claim(ttl_s=20)
+    cluster.kill("n1")
+    cluster.run_for(6.5)  # a renewal is pending
+    holder.leave = True
+    assert holder.wait(program.client.timeout_s + PROMPT_S) is None
+
+
+def test_holder_stops_before_the_next_one_starts(cluster, program):
+    holder = program.claim(ttl_s=2)
+    cluster.run_for(5)
+    assert holder.lock.held
+    cluster.partition(["clients"], ["n1"])
+    cluster.run_until(lambda: not claims(cluster))
+    assert holder.cleaned_up
+    assert isinstance(holder.wait(3), LockLostError)
+
+
+def test_lock_of_a_killed_process_expires(cluster, program):
+    program.claim(ttl_s=2)
+    program.host.kill()
+    cluster.run_for(1.5)
+    assert claims(cluster)
+    cluster.run_until(lambda: not claims(cluster), within_s=2)
+
+
+def test_watch_survives_timeouts(cluster, program):
+    watch = program.watch()
+    assert isinstance(program.start(watch.next, 0.1).wait(), TimeoutError)
+    reader = program.start(watch.next)
+    reader.cancel()
+    assert isinstance(reader.wait(), CANCELLED)
+    for value in (b"1", b"2"):
+        cluster.put(b"key", value)
+    outcomes = [program.call(watch.next, 0) for _ in range(20)]  # shorter than any round trip
+    assert [outcome.value for outcome in outcomes if not isinstance(outcome, TimeoutError)] == [b"1", b"2"]
+
+
+def test_closing_a_watch_ends_its_iteration(program):
+    watch = program.watch()
+    reader = program.start(watch.next)
+    program.call(watch.close)
+    assert isinstance(reader.wait(), ENDED)
+
+
+def test_watch_with_the_standard_library(cluster):
+    async def work():
+        async with aclosing(program.client.watch()) as watch:
+            with pytest.raises(TimeoutError):
+                await asyncio.wait_for(anext(watch), 0.1)
+            await program.client.put(b"key", b"value")
+            return await anext(watch)
+
+    program = Async(cluster)
+    assert program.call(work).value == b"value"
+
+
+@pytest.mark.parametrize("turns", range(6))
+@pytest.mark.parametrize("ending", ["return", "cancel", "close"])
+def test_end_of_the_loop_releases_the_lock(cluster, ending, turns):
+    """`asyncio.run` cancels the remaining tasks, whichever step of their shutdown they have reached."""
+
+    async def job():
+        with suppress(LockLostError):
+            async with raft.lock(b"job"):
+                await asyncio.sleep(60)
+
+    async def main():
+        tasks = [asyncio.create_task(job())]
+        await asyncio.sleep(1)
+        assert await raft.holder(b"job")
+        if ending == "cancel":
+            tasks[0].cancel()
+        elif ending == "close":
+            tasks.append(asyncio.create_task(raft.close()))
+        for _ in range(turns):
+            await asyncio.sleep(0)
+
+    raft = AsyncClient(cluster.client_config(), host=cluster.client_host())
+    for _ in range(2):
+        raft.host.new_loop().run(main())
+        assert not claims(cluster)
+
+
+def test_example_on_change_continues_after_a_gap(cluster, tmp_path):
+    cluster.put(b"config/a", b"old")
+    cluster.succeed("backup", str(tmp_path / "backup"))
+    program, seen = Async(cluster), {}
+    program.start(on_change, program.client, seen.__setitem__)
+    cluster.run_for(1)
+    cluster.client().transact(put={b"config/a": b"undone", b"config/b": b"undone"})
+    cluster.run_until(lambda: seen)
+    restore(cluster, tmp_path / "backup")
+    cluster.run_until(lambda: seen == {b"config/a": b"old", b"config/b": None})
+    cluster.put(b"config/c", b"new")
+    cluster.run_until(lambda: b"config/c" in seen)
