@@ -1,4 +1,4 @@
-"""The commands status, init, log, snapshot, transfer and fault."""
+"""The commands status, init, log, snapshot, transfer, finalize and fault."""
 
 import itertools
 import sys
@@ -11,10 +11,11 @@ from raft_zmq.cli.context import Control, json_option, pass_control, show_table
 from raft_zmq.cli.tables import log_table, nodes_table
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
+from raft_zmq.client.store import needs_upgrade
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed
 from raft_zmq.errors import NotDoneError, SettingsError
-from raft_zmq.observability.health import health
-from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS
+from raft_zmq.observability.health import health, upgrade_state
+from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, FinalizeUpgrade
 
 FAULT_KINDS = (*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, "clear")
 FAULT_S = 600.0
@@ -55,7 +56,8 @@ def _survey_until_one_responds(client: RaftClient, timeout_s: float) -> list[Sur
 
 
 def _show_health(nodes: list[Surveyed]) -> None:
-    if found := health([node.status for node in nodes if node.status]):
+    statuses = [node.status for node in nodes if node.status]
+    if found := [*health(statuses), *upgrade_state(statuses)]:
         click.echo("\n" + "\n".join(found))
 
 
@@ -160,6 +162,19 @@ def transfer(control: Control, node: str) -> None:
     """
     leader_id = control.client().transfer(node)
     control.show({"leader_id": leader_id}, f"New leader: {leader_id}")
+
+
+@click.command()
+@pass_control
+def finalize(control: Control) -> None:
+    """Complete an upgrade, after which you cannot roll back.
+
+    Run this once all members run the new version and you have decided to keep it, because older versions cannot open
+    the data afterward. The first write that needs the new format has the same effect.
+    """
+    with needs_upgrade("finalize"):
+        control.client().ask(FinalizeUpgrade, type(None))
+    click.echo("The cluster uses the newest data format.")
 
 
 @click.command()

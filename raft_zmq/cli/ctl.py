@@ -19,6 +19,7 @@ COMMANDS = {  # title: {name: module}
         "members": "raft_zmq.cli.members",
         "transfer": "raft_zmq.cli.cluster",
         "snapshot": "raft_zmq.cli.cluster",
+        "finalize": "raft_zmq.cli.cluster",
         "keys": "raft_zmq.cli.keys",
     },
     "Back up and recover": {

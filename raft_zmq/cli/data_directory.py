@@ -12,6 +12,7 @@ from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import Replica
+from raft_zmq.state_machine.version_1 import spoken_version
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.backup import BACKUP_FILE
 from raft_zmq.storage.disk import REAL_DISK, Disk
@@ -77,6 +78,7 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
         new = _membership_with_sole_voter(
             identity, (*old.learners, *voters), host, (*old.predecessors, old.bootstrap_id)
         )
+        new = msgspec.structs.replace(new, protocol_version=spoken_version(old))  # a rollback stays possible
         replica.apply([entry for entry in storage.stored.entries if entry.index > replica.last_applied])  # uncommitted
         last_index = replica.last_applied
         _write_snapshot(storage, replica, storage.stored.hard_state.current_term + 1, new, host)

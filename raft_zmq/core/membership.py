@@ -34,7 +34,7 @@ class Membership(msgspec.Struct, frozen=True, array_like=True):
     outgoing: tuple[Member, ...] = ()
     learners: tuple[Member, ...] = ()
     bootstrap_id: BootstrapId = ""  # random cluster ID; nodes reject messages with a different one
-    protocol_version: ProtocolVersion = 1  # the leader raises it once all members support a newer one
+    protocol_version: ProtocolVersion = 1  # the leader raises it to finalize an upgrade
     predecessors: tuple[BootstrapId, ...] = ()  # ids that the cluster had before it was recovered (`--recover`)
 
     @property

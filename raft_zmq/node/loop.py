@@ -19,7 +19,6 @@ import msgspec
 from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore, RaftFactory, Role
-from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, InstallSnapshot
 from raft_zmq.core.outdated import OutdatedRaft
 from raft_zmq.core.raft import Raft
@@ -158,6 +157,7 @@ class Node:
             clock=host.now_s,
             random_bytes=host.random_bytes,
             replica=self._replica,
+            are_upgraded=self._are_upgraded,
         )
         self._installation = Installation(
             self._raft, self._storage, self._replica, self._mailbox, self._disk, self._log, host
@@ -375,8 +375,9 @@ class Node:
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
         self._compaction.check(now_s)
+        for item in self._requests.take_upgrade():
+            self._step(item)
         if core.role is Role.LEADER:
-            self._raise_protocol_version(core.membership)
             self._start_clock(core.term)  # the round that reports the election may not have run yet
             replica = self._replica
             advance = self._clock.due(now_s, replica.cluster_time_ms, replica.sessions, replica.locks.shortest_ttl_ms())
@@ -404,11 +405,9 @@ class Node:
             self._storage.mark_outdated(successor)
             raise RestartError(f"data_dir {self.settings.data_dir} has {OUTDATED_DATA}.")
 
-    def _raise_protocol_version(self, membership: Membership) -> None:
-        """Switch to the latest protocol version once all members support it. Older nodes cannot rejoin after that."""
-        newest = NODE_PROTOCOL_VERSION
-        if membership.protocol_version < newest and self._network.all_support(newest, membership.node_ids()):
-            self._step(inputs.RaiseProtocolVersion(newest))
+    def _are_upgraded(self, node_ids: Sequence[str]) -> bool:
+        """A student's Raft cannot change its protocol version."""
+        return not self.settings.implementation and self._network.all_support(NODE_PROTOCOL_VERSION, node_ids)
 
     # -- a round: what the core has ready ------------------------------------------------------------------------------
 
@@ -584,7 +583,7 @@ class Node:
                 self._inject_fault(pending, fault)
             case wire.Write() | wire.Read() | wire.Watch() | wire.AwaitLock() | wire.GetHolder() | wire.Forward():
                 pass  # Requests and Forwarding take these
-            case wire.BootstrapCluster() | wire.ChangeMembers() | wire.Transfer():
+            case wire.BootstrapCluster() | wire.ChangeMembers() | wire.Transfer() | wire.FinalizeUpgrade():
                 pass  # these go through the core
             case _:
                 assert_never(pending.request)

@@ -144,8 +144,9 @@ class Network:
         self.peers.set_members(members.values(), membership.bootstrap_id, version, membership.predecessors, leaving)
 
     def all_support(self, protocol_version: int, node_ids: Iterable[str]) -> bool:
-        """Whether all other nodes have announced support for this protocol version."""
-        return all(self.peers.supports(node_id, protocol_version) for node_id in node_ids if node_id != self._node_id)
+        """Whether all other nodes are connected, and have announced support for this protocol version."""
+        others = (node_id for node_id in node_ids if node_id != self._node_id)
+        return all(self.peers.reaches(other) and self.peers.supports(other, protocol_version) for other in others)
 
     def has_invalid_keys(self) -> bool:
         """Whether the old keys are still in use because the keys directory is invalid."""

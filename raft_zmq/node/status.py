@@ -7,12 +7,14 @@ from raft_zmq import version
 from raft_zmq.core.interface import LAG_S, LogView, RaftCore, Status
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
+from raft_zmq.core.raft import Raft
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus
 from raft_zmq.wire.commands import describe
+from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 VERSION = version.build()
 BEHIND_MAX = 4096
@@ -108,6 +110,8 @@ def node_status(
         outdated=storage.successor != "",
         client_addresses=addresses,
         lagging=lagging,
+        data_format=membership.protocol_version if membership.voters and isinstance(raft, Raft) else 0,
+        data_format_max=NODE_PROTOCOL_VERSION,
     )
 
 

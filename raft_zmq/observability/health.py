@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from raft_zmq.core.interface import BOTTLENECKS
 from raft_zmq.errors import OUTDATED_DATA, RESTORE_DATA
 from raft_zmq.wire.client_messages import NodeStatus
+from raft_zmq.wire.frames import FIRST_RELEASES
 
 
 def health(statuses: Sequence[NodeStatus]) -> list[str]:
@@ -12,6 +13,18 @@ def health(statuses: Sequence[NodeStatus]) -> list[str]:
     outdated = [status.node_id for status in statuses if status.outdated]
     problems = [f"{', '.join(outdated)}: {OUTDATED_DATA}."] if outdated else []
     return [*_health([status for status in statuses if not status.outdated]), *problems]
+
+
+def upgrade_state(statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    """Say how far the cluster can be rolled back."""
+    newest = max(statuses, key=lambda status: (status.data_format, status.data_format_max), default=None)
+    if newest is None or newest.data_format not in FIRST_RELEASES:
+        return
+    yield f"Data format {newest.data_format}, which requires version {FIRST_RELEASES[newest.data_format]} or later."
+    if newest.data_format < newest.data_format_max:
+        yield "You can still roll back. To complete the upgrade, run `raftctl finalize`."
+    elif {*newest.every_voter()} - {status.node_id for status in statuses}:
+        yield "If a node was rolled back to an older version, upgrade it again: `helm upgrade`."
 
 
 def _health(statuses: Sequence[NodeStatus]) -> list[str]:

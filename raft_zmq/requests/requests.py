@@ -16,11 +16,12 @@ from raft_zmq.measures import Measures
 from raft_zmq.requests.administration import core_input
 from raft_zmq.requests.reads import Reads
 from raft_zmq.requests.responses import RETRY_AFTER_S, Pending, Responses
+from raft_zmq.requests.upgrade import Upgrade
 from raft_zmq.requests.waits import LockWaits, Watches
 from raft_zmq.requests.writes import Writes, command_of
 from raft_zmq.state_machine import version_1
 from raft_zmq.state_machine.kv import KeyValueStore
-from raft_zmq.state_machine.replica import CHECKED_VERSION, SESSION_EXPIRED, Replica
+from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
 from raft_zmq.wire import client_messages as wire
 
 PROPOSAL_WRITES_MAX = 256  # a larger batch saves little time, and delays other requests
@@ -32,7 +33,7 @@ class Requests:
     1. `receive` takes the requests that have arrived.
     2. `begin_turn` returns the inputs for the core: one batch of pending writes and one batch of pending reads.
     3. `decided` and `applied` process the results of each Ready, and `leadership_lost` handles stepping down.
-    4. `expire` times out long polls; call it several times a second.
+    4. `expire` times out long polls; call it and `take_upgrade` several times a second.
     """
 
     def __init__(
@@ -47,6 +48,7 @@ class Requests:
         clock: Callable[[], float] = time.monotonic,
         random_bytes: Callable[[int], bytes] = os.urandom,
         replica: Replica | None = None,
+        are_upgraded: Callable[[Sequence[str]], bool] = lambda _node_ids: False,
     ) -> None:
         """`address_of` returns a member's current client address. Long polls need the node's `replica`."""
         replica = replica or Replica(KeyValueStore())
@@ -61,6 +63,7 @@ class Requests:
         self._reads = Reads(responses, measures, query, clock, self._hold)
         self._watches = Watches(replica, responses, clock, lambda: self._recent_status().membership.bootstrap_id)
         self._lock_waits = LockWaits(replica, responses)
+        self._upgrade = Upgrade(raft, replica, are_upgraded)
         self._random_bytes = random_bytes
         self._administration: list[Pending] = []  # admin requests for the next turn
         self._status: Status | None = None  # until the next event
@@ -79,15 +82,16 @@ class Requests:
             memory_full = ""
         others: list[Pending] = []
         admit = self._responses.admission.admit
+        add_write = self._writes.add if self._upgrade.is_final else self._add_write_in_old_format
         for connection, client, requests in batches:
             admitted = admit(client, len(requests))
             for request in requests[:admitted]:
                 pending = Pending(connection, client, request, now_s)
                 if type(request) is wire.Write:
-                    self._writes.add(pending, request.command, memory_full)
+                    add_write(pending, request.command, memory_full)
                 elif type(request) is wire.Read:
                     self._reads.add(pending, request.query)
-                elif isinstance(request, (wire.Watch, wire.AwaitLock, wire.GetHolder)):
+                elif isinstance(request, (wire.Watch, wire.AwaitLock, wire.GetHolder, wire.FinalizeUpgrade)):
                     self._add_long_poll(pending)
                 elif isinstance(request, wire.AdminRequest):
                     self._administration.append(pending)
@@ -96,6 +100,14 @@ class Requests:
             if admitted < len(requests):
                 self._responses.over_limit(connection, requests[admitted:])
         return others
+
+    def _add_write_in_old_format(self, pending: Pending, command: bytes, memory_full: str) -> None:
+        """Only a confirmed leader can tell whether an upgrade is possible, so such a write takes the path of a read."""
+        upgrade = self._upgrade
+        if upgrade.is_needed_for(command) and (self._raft.status().role is not Role.LEADER or upgrade.is_possible()):
+            self._reads.waiting.append(pending)
+        else:
+            self._writes.add(pending, command, memory_full)
 
     def _add_long_poll(self, pending: Pending) -> None:
         """Committed changes are final, so a watch that continues on the leader needs no read index."""
@@ -108,10 +120,13 @@ class Requests:
 
     def _hold(self, pending: Pending) -> None:
         request = pending.request
-        if (
-            version_1.spoken_version(self._recent_status().membership) < CHECKED_VERSION
-        ):  # after a failover, an older leader would end the watch
+        if not (self._upgrade.is_final or self._upgrade.is_possible()):  # an older leader would also end a watch
             self._responses.not_upgraded(pending, type(request).__name__)
+        elif isinstance(request, wire.FinalizeUpgrade) and self._upgrade.is_final:
+            self._responses.done(pending, None)
+        elif isinstance(request, (wire.FinalizeUpgrade, wire.Write)):
+            self._upgrade.is_wanted = True
+            self._responses.retry_later(pending, RETRY_AFTER_S)
         elif isinstance(request, wire.AwaitLock):
             self._lock_waits.add(pending, request)
         elif isinstance(request, wire.GetHolder):
@@ -136,6 +151,10 @@ class Requests:
         """Respond to the long polls that have timed out."""
         self._watches.expire(now_s)
         self._lock_waits.expire(now_s)
+
+    def take_upgrade(self) -> list[CoreInput]:
+        """Return the input that finalizes an upgrade, if a request has needed that since the last call."""
+        return self._upgrade.take_inputs()
 
     def begin_turn(self) -> list[CoreInput]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""

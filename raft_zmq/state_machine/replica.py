@@ -5,6 +5,7 @@ their digests at an index are equal (Figure 3, State Machine Safety).
 """
 
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
 from typing import Final, assert_never
 
 import msgspec
@@ -91,6 +92,17 @@ class Replica:
     def digest(self) -> str:
         """Hash of all applied entries, as 16 hex digits."""
         return f"{self._digest:016x}"
+
+    @cached_property
+    def has_keys(self) -> bool:
+        """Whether the state machine is a key-value store, or responds like one because it wraps one."""
+        if isinstance(self.machine, KeyValueStore):
+            return True
+        try:
+            msgspec.msgpack.decode(self.query(_encode(commands.Get(b"key"))), type=tuple[bytes | None, str | None])
+        except UNREADABLE:
+            return False
+        return True
 
     def position(self) -> Applied:
         """The last applied entry, with the digest of all up to it."""

@@ -103,6 +103,13 @@ class Transfer(_Request, frozen=True, gc=False):
     target: str = ""
 
 
+class FinalizeUpgrade(_Request, frozen=True, gc=False):
+    """Switch to the newest protocol version and data format, which older releases cannot open.
+
+    Response: Done with nil, once that is committed. Rejected with `not_upgraded` unless all members run this version.
+    """
+
+
 class TakeSnapshot(_Request, frozen=True, gc=False):
     """Write a snapshot of the connected node. Response: Done with its index, once it is on disk."""
 
@@ -178,6 +185,7 @@ DirectRequest = (
     | BootstrapCluster
     | ChangeMembers
     | Transfer
+    | FinalizeUpgrade
     | TakeSnapshot
     | CopyData
     | ReadSnapshot
@@ -341,6 +349,8 @@ class NodeStatus(msgspec.Struct, frozen=True):
     outdated: bool = False  # the cluster was recovered from another node's data, so this node is excluded
     invalid_keys: bool = False  # the keys directory is now invalid, so the old keys are still in use
     lagging: tuple[LaggingFollower, ...] = ()  # empty unless the node is the leader
+    data_format: int = 0  # the cluster's protocol version; 0 if unknown
+    data_format_max: int = 0  # the one that this node would use after `raftctl finalize`
 
     def every_voter(self) -> list[str]:
         """The voters, including the old ones during a change of voters (§6)."""

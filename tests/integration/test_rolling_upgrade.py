@@ -56,9 +56,13 @@ def test_nodes_are_replaced_one_by_one(folder, old):
         wait_until(lambda: history.exists() and history.stat().st_size > 10_000, "the workload runs")
         with RaftClient(config.load(folder / "client.yaml"), timeout_s=TIMEOUT_S) as client:
             client.put(b"log", bytes(MIB))
-            replace(folder, client, "n1")
-            local.stop(folder, "n1")  # and return to the old version
-            assert old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", "n1").wait(TIMEOUT_S) == 0
+            for node_id in NODES:
+                replace(folder, client, node_id)
+                client.snapshot(client.address_of(node_id))
+            for node_id in NODES:  # roll back
+                local.stop(folder, node_id)
+                start = old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", node_id)
+                assert start.wait(TIMEOUT_S) == 0
             for node_id in NODES:
                 assert {node.status.version for node in client.survey(timeout_s=TIMEOUT_S)} >= {"0.1.0"}
                 with pytest.raises(OperationError, match="expected"):  # on each node, whatever its version

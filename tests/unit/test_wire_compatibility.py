@@ -18,6 +18,7 @@ from raft_zmq.storage.snapshot_file import SnapshotMeta
 from raft_zmq.wire.client_messages import (
     AwaitLock,
     CopyData,
+    FinalizeUpgrade,
     GetHolder,
     LogEntry,
     NodeStatus,
@@ -51,7 +52,18 @@ TYPES = {
 }
 
 # An older node rejects them.
-NEW_REQUESTS = {CopyData, ReadSnapshot, RecoverCluster, RestoreCluster, Watch, AwaitLock, GetHolder, GetMany, GetPrefix}
+NEW_REQUESTS = {
+    FinalizeUpgrade,
+    CopyData,
+    ReadSnapshot,
+    RecoverCluster,
+    RestoreCluster,
+    Watch,
+    AwaitLock,
+    GetHolder,
+    GetMany,
+    GetPrefix,
+}
 
 # Read each message with the old version, and return what that version would write.
 READ = """

@@ -1,0 +1,95 @@
+"""An upgraded cluster keeps its data format until an operator or a new feature asks for the newest one."""
+
+import msgspec
+import pytest
+
+from raft_zmq import RejectedError
+from raft_zmq.requests import administration
+from raft_zmq.wire.commands import ClaimLock
+from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
+from raftlab.node_simulator.workloads import RandomOperations
+
+MIB = 1 << 20
+FEATURES = {
+    "transaction": (2, lambda client: client.transact(put={b"a": b"1"})),
+    "lock": (2, lambda client: client.send_command(msgspec.msgpack.encode(ClaimLock(b"job", b"owner", 1000)))),
+    "large value": (1, lambda client: client.cas(b"a", None, bytes(5 * MIB))),
+    "growing value": (1, lambda client: client.append(b"a", bytes(MIB)) < client.append(b"a", bytes(MIB))),
+}
+
+
+@pytest.fixture
+def upgraded(simulate, monkeypatch):
+    """Create a cluster as a release with this protocol version did."""
+
+    def new(version):
+        monkeypatch.setattr(administration, "NODE_PROTOCOL_VERSION", version)
+        return simulate()
+
+    return new
+
+
+def formats(cluster):
+    cluster.run_for(1.0)
+    return {node.node._storage.identity.format for node in cluster if node.is_up}
+
+
+@pytest.mark.parametrize("version", range(1, NODE_PROTOCOL_VERSION))
+def test_format_stays_until_the_operator_asks(upgraded, version, tmp_path):
+    cluster = upgraded(version)
+    cluster.wait_for_steps(cluster.start_workload(RandomOperations()))
+    with cluster.client() as client:
+        revision = client.get_prefix(b"").revision
+        client.put(b"a", b"1")
+        assert next(client.watch(b"a", after=revision)).value == b"1"
+    cluster.succeed("backup", str(tmp_path / "backup"))
+    cluster.transfer(cluster.followers()[0])
+    cluster.grow("n4")
+    assert formats(cluster) == {version}
+    assert "You can still roll back" in cluster.succeed("status")
+    for _ in range(2):
+        cluster.succeed("finalize", knows=(cluster.followers()[0],))
+    assert formats(cluster) == {NODE_PROTOCOL_VERSION}
+    assert cluster.succeed("status").endswith("Data format 3, which requires version 0.3.0 or later.")
+    cluster.check()
+
+
+@pytest.mark.parametrize(("version", "use"), FEATURES.values(), ids=FEATURES)
+def test_new_feature_finalizes_the_upgrade(upgraded, version, use):
+    cluster = upgraded(version)
+    assert formats(cluster) == {version}
+    assert use(cluster.client(cluster.followers()[0]))
+    assert formats(cluster) == {NODE_PROTOCOL_VERSION}
+
+
+@pytest.mark.parametrize(("fault", "after_s"), [("kill", 0.01), ("kill", 5.0), ("cut_power", 1.0), ("pause", 1.0)])
+def test_format_stays_while_a_member_is_down(upgraded, fault, after_s):
+    """It may be in the middle of a rollback, although it has announced the new version."""
+    cluster = upgraded(2)
+    down = cluster[cluster.followers()[0]]
+    getattr(down, fault)()
+    cluster.run_for(after_s)
+    assert cluster.raftctl("finalize").failed(1, "Upgrade, start or remove the other members")
+    with pytest.raises(RejectedError) as raised:
+        cluster.client().transact(put={b"a": b"1"})
+    assert raised.value.kind == "not_upgraded"
+    down.kill()
+    cluster.start(down.name)
+    cluster.wait_for_voters()
+    assert formats(cluster) == {2}, "a rejected request has no later effect"
+
+
+def test_recovery_keeps_the_format(upgraded):
+    cluster = upgraded(2)
+    cluster.wipe("n2", "n3")
+    cluster.kill("n1")
+    cluster["n1"].start(recovers=True)
+    cluster.start(*cluster.nodes)
+    cluster.wait_for_voters()
+    assert formats(cluster) == {2}
+
+
+def test_status_names_the_way_out_of_a_late_rollback(simulate):
+    cluster = simulate()
+    cluster.kill(cluster.followers()[0])
+    assert "If a node was rolled back to an older version, upgrade it again" in cluster.succeed("status")
