@@ -143,7 +143,10 @@ def load_client_keys(folder: Path, name: str) -> ClientKeys:
     record = read_clients(folder).get(name)
     file = folder / CLIENTS_FILE
     if record is None:
-        raise SettingsError(f"{file} does not list client {name}. Add it, for example `{name}: {{role: read-write}}`.")
+        fix = f"Add it, for example `{name}: {{role: read-write}}`."
+        if (folder / "..data").exists():  # the kubelet updates a mounted volume by replacing this link
+            fix = f"After you set the Helm value auth.clients.{name}.role, wait up to two minutes and try again."
+        raise SettingsError(f"{file} does not list client {name}. {fix}")
     if record.role is Role.NONE:
         raise SettingsError(
             f"Client {name} is revoked in {file}. Add a client with a new name, for example `{name}-2: "

@@ -52,6 +52,14 @@ def test_a_revoked_client_is_not_accepted(folder: Path) -> None:
         key_folder.load_client_keys(folder, "app")
 
 
+def test_a_new_client_in_a_pod_only_has_to_wait(folder: Path) -> None:
+    with pytest.raises(SettingsError, match="Add it"):
+        key_folder.load_client_keys(folder, "shop")
+    (folder / "..data").symlink_to(folder)
+    with pytest.raises(SettingsError, match=r"auth\.clients\.shop\.role, wait up to two minutes"):
+        key_folder.load_client_keys(folder, "shop")
+
+
 def test_each_step_of_a_rotation_accepts_its_neighbors(folder: Path) -> None:
     """Nodes reload their keys at different times, so two successive steps must accept each other."""
     steps = []
