@@ -5,6 +5,7 @@ The same class also runs on standalone nodes: raftctl local up --dir DIR --state
 """
 
 import asyncio
+import re
 import sys
 
 from raft_zmq import StructMachine, embedded_node
@@ -16,7 +17,9 @@ class Counter(StructMachine):
     total: int = 0
 
     def apply(self, operation: bytes) -> bytes:
-        """Add the number in the operation, and return the total."""
+        """Add the number in the operation, and return the total. An exception would stop every node."""
+        if not re.fullmatch(rb"\s*[-+]?\d{1,19}\s*", operation) or abs(self.total + int(operation)) >= 1 << 63:
+            return b"error: expected a number that keeps the total within 64 bits"
         self.total += int(operation)
         return b"%d" % self.total
 

@@ -107,9 +107,7 @@ def restore_file(file: Path, client: RaftClient, timeout_s: float) -> None:
 
 
 def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
-    founder = _choose_founder(client, timeout_s)
-    _wait_until_accepted(client, founder, timeout_s)
-    size_bytes = _send(client, founder, content)
+    size_bytes = send_backup(client, content, timeout_s)
     click.echo("The data is restored on the first node. Waiting for the other nodes to join …")
     leader = wait_for_leader(client, lambda leader: not leader.learners, JOIN_S + size_bytes / JOIN_BYTES_PER_S)
     if leader is None:
@@ -120,8 +118,10 @@ def _restore(client: RaftClient, content: BinaryIO, timeout_s: float) -> None:
     click.echo(f"The cluster is running. Leader: {leader.node_id}")
 
 
-def _send(client: RaftClient, founder: str, content: BinaryIO) -> int:
-    """Send a backup to the node, which checks the whole file after the last part. Returns its size."""
+def send_backup(client: RaftClient, content: BinaryIO, timeout_s: float) -> int:
+    """Send a backup to the first node, which checks the whole file after the last part. Returns its size."""
+    founder = _choose_founder(client, timeout_s)
+    _wait_until_accepted(client, founder, timeout_s)
     offset, data = 0, content.read(PART_BYTES)
     while True:
         following = content.read(PART_BYTES)

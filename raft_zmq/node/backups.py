@@ -15,6 +15,7 @@ from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.state_machine.errors import SnapshotError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import backup
 from raft_zmq.storage.errors import DiskFullError, RestartError
@@ -56,7 +57,11 @@ class Backups(msgspec.Struct, eq=False):
             return
         self._copying.append(pending)
         if len(self._copying) == 1:
-            chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
+            try:
+                chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
+            except SnapshotError as error:
+                self._copy_failed(str(error))
+                return
             arguments = log.last_index, log.last_term, self.raft.membership_at(replica.last_applied), chunks
             self.host.start_thread("copy", partial(self._write_copy, *arguments))
 

@@ -8,6 +8,7 @@ amplification regardless of the data size (thesis 5.1.2).
 
 from collections.abc import Iterator, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -24,8 +25,10 @@ from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.kept_log import KeptLog
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
+from raft_zmq.node.snapshot_trial import try_restore
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses
+from raft_zmq.state_machine.errors import SnapshotError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
@@ -35,6 +38,8 @@ SNAPSHOT_RATIO: Final = 4
 TIGHT_RATIO: Final = 8  # when memory is almost full
 FULL_RATIO: Final = 32  # when memory is full and most writes are rejected
 ENTRY_BYTES: Final = 32  # overhead per entry
+CHANGES_RATIO: Final = 64  # a snapshot keeps 1/CHANGES_RATIO of the watch history, or of the log if that is smaller
+UNRESTORABLE_RETRY_S: Final = 60.0
 
 
 class _ReplacedError(Exception):
@@ -57,6 +62,8 @@ class Compaction(msgspec.Struct, eq=False):
     memory: MemoryWatch
     installation: Installation
     kept_log: KeptLog
+    state_machine: str = ""  # the setting
+    _retry_at_s: float = 0.0
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
@@ -66,7 +73,7 @@ class Compaction(msgspec.Struct, eq=False):
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
         self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim(is_writing=self._writing))
-        if self._is_due() and self.disk.may_snapshot(now_s):
+        if now_s >= self._retry_at_s and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
     def take_snapshot(self, pending: Pending) -> None:
@@ -102,9 +109,15 @@ class Compaction(msgspec.Struct, eq=False):
         applied = self.replica.position()
         if self._writing or self.installation.running or applied.index <= self.raft.log.snapshot_index:
             return
+        changes_bytes = min(self.replica.history.bytes_max, self.snapshot_log_bytes) // CHANGES_RATIO
+        try:
+            chunks = self.replica.snapshot(changes_bytes=changes_bytes)
+        except SnapshotError as error:
+            self._failed(error)
+            return
         self._writing = True
         self._covered_bytes = self._applied_bytes
-        arguments = (applied, self.raft.membership_at(applied.index), self.replica.snapshot())
+        arguments = (applied, self.raft.membership_at(applied.index), chunks)
         self.host.start_thread("snapshot", partial(self._write, *arguments))
         self.log.emit(applied)
 
@@ -117,7 +130,7 @@ class Compaction(msgspec.Struct, eq=False):
                     if self.installation.running:  # avoid holding the frozen state and the new one in memory
                         raise _ReplacedError(INSTALLING)
                     writer.write(chunk)
-                total_bytes = writer.finish()
+                total_bytes = writer.finish(self._try_restore if self.state_machine else None)
         except Exception as error:  # noqa: BLE001  # the loop handles it
             # Storing the error in a variable would create a cycle with its traceback and keep the frozen state alive.
             self.mailbox.post(partial(self._failed, error))
@@ -130,6 +143,10 @@ class Compaction(msgspec.Struct, eq=False):
                 seconds=self.host.now_s() - begun_s,
             )
             self.mailbox.post(partial(self._written, taken))
+
+    def _try_restore(self, file: Path) -> None:
+        if reason := try_restore(self.state_machine, self.memory, file):
+            self.mailbox.post(partial(self.log.message, "warning", f"The snapshot was not restored on trial: {reason}"))
 
     def _written(self, taken: events.SnapshotTaken) -> None:
         """The snapshot is on disk: only now may the log before it be removed (rule 28)."""
@@ -145,10 +162,13 @@ class Compaction(msgspec.Struct, eq=False):
             self.responses.done(self._requests.pop(), taken.index)
 
     def _failed(self, error: Exception) -> None:
-        """If the disk has no space for a snapshot, keep the log and continue. Any other error stops the node."""
+        """Keep the log and continue if the snapshot does not fit or is not restorable. Other errors stop the node."""
         self._writing = False
         if isinstance(error, DiskFullError):
             self.disk.snapshot_found_no_space(self.host.now_s())
+            self.log.message("error", str(error))
+        elif isinstance(error, SnapshotError):
+            self._retry_at_s = self.host.now_s() + UNRESTORABLE_RETRY_S
             self.log.message("error", str(error))
         elif not isinstance(error, _ReplacedError):
             raise error

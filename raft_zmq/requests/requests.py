@@ -23,8 +23,10 @@ from raft_zmq.state_machine import version_1
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import SESSION_EXPIRED, Replica
 from raft_zmq.wire import client_messages as wire
+from raft_zmq.wire.commands import decode_client_command, store_operation
 
 PROPOSAL_WRITES_MAX = 256  # a larger batch saves little time, and delays other requests
+_NO_KEYS = "this cluster runs a custom state machine, which has no keys. Use the client's `execute` and `read`"
 
 
 class Requests:
@@ -53,6 +55,7 @@ class Requests:
         """`address_of` returns a member's current client address. Long polls need the node's `replica`."""
         replica = replica or Replica(KeyValueStore())
         self._is_store = replica.store is not None
+        self._replica = replica
         self._raft = raft
         self._address_of = address_of
         self._responses = responses
@@ -88,7 +91,10 @@ class Requests:
             for request in requests[:admitted]:
                 pending = Pending(connection, client, request, now_s)
                 if type(request) is wire.Write:
-                    add_write(pending, request.command, memory_full)
+                    if self._is_store or self._suits_custom_machine(request):
+                        add_write(pending, request.command, memory_full)
+                    else:
+                        self._responses.reject(pending, "invalid", _NO_KEYS)
                 elif type(request) is wire.Read:
                     self._reads.add(pending, request.query)
                 elif isinstance(request, (wire.Watch, wire.AwaitLock, wire.GetHolder, wire.FinalizeUpgrade)):
@@ -100,6 +106,10 @@ class Requests:
             if admitted < len(requests):
                 self._responses.over_limit(connection, requests[admitted:])
         return others
+
+    def _suits_custom_machine(self, write: wire.Write) -> bool:
+        """An unexpected key-value operation could make `apply` raise, which stops every node."""
+        return write.is_custom or not store_operation(decode_client_command(write.command)) or self._replica.has_keys
 
     def _add_write_in_old_format(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Only a confirmed leader can tell whether an upgrade is possible, so such a write takes the path of a read."""

@@ -45,11 +45,8 @@ class Upgrade:
             len(encoded) > VERSION_1_COMMAND_BYTES_MAX or version_1.rejection(replica.machine, command.operation)
         ):
             return True
-        try:
-            kind = type(commands.decode_operation(command.operation))
-        except commands.UNREADABLE:
-            return False
-        return commands.SINCE_VERSION[kind] > replica.protocol_version and replica.has_keys
+        kind = type(commands.store_operation(command))
+        return commands.SINCE_VERSION.get(kind, 1) > replica.protocol_version and replica.has_keys
 
     def take_inputs(self) -> list[CoreInput]:
         """If the core is busy with another change, it ignores the input, and the client's retry repeats it."""

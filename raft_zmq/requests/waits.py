@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.history import CHANGE_BYTES
+from raft_zmq.state_machine.history import change_bytes
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire.client_messages import AwaitLock, Changes, Holder, Watch
 from raft_zmq.wire.commands import OWNER_SECRET_BYTES, Change
@@ -189,7 +189,7 @@ def _whole_revisions(changes: list[Change]) -> tuple[int, int]:
     for number, change in enumerate(changes):
         if change.revision != revision:
             count, whole_bytes, revision = number, size_bytes, change.revision
-        size_bytes += CHANGE_BYTES + len(change.key) + len(change.value or b"")
+        size_bytes += change_bytes(change)
         if count and size_bytes > CHANGES_BYTES_MAX:
             return count, whole_bytes
     return len(changes), size_bytes

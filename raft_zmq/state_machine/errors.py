@@ -1,6 +1,6 @@
-"""Errors that prevent a node from applying a committed entry.
+"""Errors of a state machine.
 
-It stops, because skipping one would corrupt its state.
+A node that cannot apply a committed entry stops, because skipping it would corrupt its state.
 """
 
 import traceback
@@ -25,6 +25,16 @@ class UnknownEntryError(StorageError):
 
 class ApplyError(StorageError):
     """A custom state machine raised an exception."""
+
+
+class SnapshotError(StorageError):
+    """A snapshot of a custom state machine could not be restored. The node continues without it."""
+
+    def __init__(self, machine: str, reason: object) -> None:
+        super().__init__(
+            f"Cannot take a restorable snapshot of {machine}: {str(reason).rstrip('.')}. The log is kept and keeps "
+            "growing. Fix the state machine, and restart the nodes."
+        )
 
 
 def apply_error(machine: object, index: int, operation: bytes, error: Exception) -> ApplyError:

@@ -1,17 +1,26 @@
 """Recent changes to the key-value store, for watches.
 
-Every node records them as it applies entries, so a watch can resume at a new leader. They are not part of snapshots.
+Every node records them as it applies entries, so a watch can resume at a new leader. Snapshots include the newest.
 """
 
 from collections import Counter, deque
 from collections.abc import Iterable, Iterator
 from itertools import takewhile
 
+import msgspec
+
 from raft_zmq.wire.commands import Change
 
 HISTORY_BYTES = 16 << 20
 LIMIT_RATIO = 32  # the history uses at most 1/LIMIT_RATIO of the memory limit
 CHANGE_BYTES = 200  # overhead per change, excluding its key and value
+
+
+class RecentChanges(msgspec.Struct, frozen=True, array_like=True):
+    """The part of a history that a snapshot stores: all changes after the revision `since`."""
+
+    since: int
+    changes: list[Change]
 
 
 class Feed:
@@ -85,16 +94,27 @@ class History:
         while self._changes:
             self._drop_oldest()
 
-    def restart(self, revision: int) -> None:
-        """Continue after a snapshot, whose changes are unknown."""
-        self.clear()
+    def newest(self, bytes_max: int) -> RecentChanges:
+        """Return the newest whole revisions that fit."""
+        since = self._since
+        for change in reversed(self._changes):
+            bytes_max -= change_bytes(change)
+            if bytes_max < 0:
+                since = change.revision
+                break
+        return RecentChanges(since, list(_newest_first(self._changes, since))[::-1])
+
+    def restart(self, revision: int, recent: RecentChanges | None = None) -> None:
+        """Continue after a snapshot, of whose changes only the `recent` ones are known."""
+        recent = recent or RecentChanges(revision, [])
+        self._size_bytes = sum(map(change_bytes, recent.changes))
+        self.revision, self._since, self._changes = revision, recent.since, deque(recent.changes)
         self.changed.update(self._feeds)
         self.keep_feeds(set())
-        self.revision = self._since = revision
 
     def _drop_oldest(self) -> None:
         change = self._changes.popleft()
-        self._size_bytes -= CHANGE_BYTES + len(change.key) + len(change.value or b"")
+        self._size_bytes -= change_bytes(change)
         self._since = change.revision
         if self._feeds:
             for _, feed in self._feeds_of(change.key):
@@ -109,6 +129,10 @@ class History:
             for length in self._lengths
             if length <= len(key) and (prefix := key[:length]) in feeds
         ]
+
+
+def change_bytes(change: Change) -> int:
+    return CHANGE_BYTES + len(change.key) + len(change.value or b"")
 
 
 def _newest_first(changes: deque[Change], after: int) -> Iterator[Change]:

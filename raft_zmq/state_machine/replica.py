@@ -20,7 +20,7 @@ from raft_zmq.events import Applied
 from raft_zmq.state_machine import version_1
 from raft_zmq.state_machine.context import CALLING_REPLICA
 from raft_zmq.state_machine.errors import UnknownEntryError, apply_error, exception_outcome
-from raft_zmq.state_machine.history import History
+from raft_zmq.state_machine.history import History, RecentChanges
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.kv import KeyValueStore, failed
 from raft_zmq.state_machine.locks import CLAIMS_MAX, Claim, Locks
@@ -65,6 +65,7 @@ class _Header(msgspec.Struct, frozen=True, array_like=True):
     later_entries: int = 0  # number of entries in the chunks after them, to apply to this state
     claims: int = 0  # number of lock claims in the chunks between the sessions and the entries
     protocol_version: int = 1
+    recent: RecentChanges | None = None  # older versions ignore it
 
 
 class Replica:
@@ -156,10 +157,11 @@ class Replica:
         finally:
             CALLING_REPLICA.reset(token)
 
-    def snapshot(self, later: Sequence[Entry] = ()) -> Iterator[bytes]:
+    def snapshot(self, later: Sequence[Entry] = (), changes_bytes: int = 0) -> Iterator[bytes]:
         """Return the current applied state as chunks. Any thread may iterate over them.
 
-        `restore` also applies the `later` entries, which this replica has not applied.
+        `restore` also applies the `later` entries, which this replica has not applied. Watches can resume within the
+        last `changes_bytes` of changes.
         """
         sessions, claims = self._sessions.frozen(), self.locks.frozen()
         configurations = (memberships.decode(entry.data) for entry in later if entry.kind == EntryKind.CONFIGURATION)
@@ -174,6 +176,7 @@ class Replica:
             len(later),
             len(claims),
             self.protocol_version,
+            self.history.newest(changes_bytes) if changes_bytes and self.store is not None else None,
         )
         return _chunks(header, sessions, claims, later, self.machine.snapshot())
 
@@ -211,7 +214,7 @@ class Replica:
         self.locks = Locks(claims)
         version = max(header.protocol_version, membership.protocol_version)
         self._configure(msgspec.structs.replace(membership, protocol_version=version), header.last_applied)
-        self.history.restart(header.last_applied)
+        self.history.restart(header.last_applied, header.recent)
         self.machine.restore(remaining)
         self.last_applied = header.last_applied
         self.last_applied_term = header.last_applied_term

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 import msgspec
 
 from raft_zmq.errors import StorageError
+from raft_zmq.state_machine.errors import SnapshotError
 
 CHUNK_BYTES = 64 << 10
 
@@ -12,7 +13,7 @@ CHUNK_BYTES = 64 << 10
 class StructMachine(msgspec.Struct):
     """A `StateMachine` whose state is its annotated fields. Give each a default, and define `apply`.
 
-    The node stalls while it encodes the fields for a snapshot, so keep them below a few tens of megabytes.
+    The node stalls while it encodes and checks the fields for a snapshot, so keep them below ten megabytes.
     """
 
     def query(self, query: bytes) -> bytes:  # noqa: ARG002  # for subclasses
@@ -20,7 +21,12 @@ class StructMachine(msgspec.Struct):
         return msgspec.json.encode(self)
 
     def snapshot(self) -> Iterator[bytes]:
-        state = msgspec.msgpack.encode(self)
+        """Raises SnapshotError if a field does not have its declared type, which only decoding checks."""
+        try:
+            state = msgspec.msgpack.encode(self)
+            msgspec.msgpack.decode(state, type=type(self))
+        except (msgspec.MsgspecError, TypeError, ValueError, OverflowError, RecursionError) as error:
+            raise SnapshotError(type(self).__name__, error) from error
         return (state[start : start + CHUNK_BYTES] for start in range(0, len(state), CHUNK_BYTES))
 
     def restore(self, chunks: Iterable[bytes]) -> None:

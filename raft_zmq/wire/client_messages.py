@@ -33,6 +33,7 @@ class Write(_Request, frozen=True, gc=False):
     """
 
     command: bytes
+    is_custom: bool = False  # meant for a custom state machine, even if it looks like a key-value operation
 
 
 class Read(_Request, frozen=True, gc=False):

@@ -239,14 +239,19 @@ def decode_client_command(command: bytes) -> ClientCommand | None:
     return decoded
 
 
+def store_operation(command: ClientCommand | None) -> Operation | None:
+    """The command's key-value operation. None if it has no operation, or one of another state machine."""
+    try:
+        return decode_operation(command.operation) if isinstance(command, SessionCommand) else None
+    except UNREADABLE:
+        return None
+
+
 def frees_memory(command: ClientCommand) -> bool:
     """Whether a command only deletes keys, or manages the sessions and locks that a client needs to do so."""
     if not isinstance(command, SessionCommand):
         return True
-    try:
-        operation = decode_operation(command.operation)
-    except UNREADABLE:  # an operation of another state machine
-        return False
+    operation = store_operation(command)
     if isinstance(operation, Transact):
         return all(value is None for _, value in operation.writes)
     return isinstance(operation, Delete)

@@ -266,7 +266,7 @@ def pages_of_different_revisions(*_: Any) -> None:
 
 
 @_bug("state_machine.history.History.restart", "blackout", load="store")
-def watch_skips_a_snapshot(original: Any, history: Any, _revision: int) -> None:
+def watch_skips_a_snapshot(original: Any, history: Any, *_: Any) -> None:
     """After a restart, a node claims to have the changes that precede its snapshot."""
     original(history, 0)
 
@@ -295,6 +295,12 @@ def watch_is_always_compacted(original: Any, cursor: Any, *arguments: Any) -> An
     """A watch reports a gap instead of delivering any change."""
     cursor._bootstrap_id = "another cluster"
     return original(cursor, *arguments)
+
+
+@_bug("cli.data_directory._unused_index", "kill", load="store")
+def second_restore_repeats_tokens(_original: Any, last_index: int, _unix_time_s: float) -> int:
+    """A restore skips a fixed number of indexes, so restoring the backup again repeats them."""
+    return last_index + 1_000_000
 
 
 def row(bug: Bug) -> str:

@@ -17,6 +17,7 @@ from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.minority import CATCH_UP_S, Minority
 from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
 from raftlab.node_simulator.observers import Observer
+from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
@@ -50,7 +51,7 @@ class Plan(msgspec.Struct, frozen=True):
     - large: also enough data for snapshots of several chunks;
     - heavy: also writes that saturate the network;
     - filling: also more data than the memory limit allows;
-    - store: locks, transactions and watches instead;
+    - store: locks, transactions and watches instead, with backups that are then restored (restores.py);
     - minority: light, with few faults, and then liveness mode (minority.py).
     """
 
@@ -136,6 +137,7 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     cluster.form()
     for workload in _workloads(plan, checker.model):
         cluster.start_workload(workload)
+    restores = cluster.start_workload(Restores(checker)) if plan.load == "store" else None
     until_s = cluster.now_s + OTHER_FAULTS_S.get(plan.load, FAULTS_S)
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
@@ -155,6 +157,8 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     checker.check_end()
     for _ in range(DAMAGES if plan.load in ("light", "store") else 0):
         check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
+    if restores:
+        restores.run()
 
 
 def _workloads(plan: Plan, model: Model) -> list[Workload]:

@@ -31,6 +31,8 @@ SITUATIONS = (
     WATCH_RESUMED := "a watch resumed on a new leader",
     WATCH_BEHIND := "a watch that is more than one response behind",
     WATCH_COMPACTED := "a watch whose next revision was compacted",
+    RESTORED := "a cluster restored from a backup",
+    RECOVERED := "a cluster recovered from one node",
 )
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,

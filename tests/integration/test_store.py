@@ -203,15 +203,19 @@ def test_example_counter(tmp_path):
 def test_embedded_node_survives_an_exception_in_apply(tmp_path, caplog):
     settings = {"node_id": "n1", "members": f"n1=127.0.0.1:{free_port()}:{free_port()}", "data_dir": tmp_path}
 
+    class Careless(Counter):
+        def apply(self, operation):
+            return super().apply(b"%d" % int(operation))
+
     async def run(operation, **more):
-        async with embedded_node(Counter(), auth="none", **settings, **more) as raft:
+        async with embedded_node(Careless(), auth="none", **settings, **more) as raft:
             return await raft.execute(operation, timeout_s=TIMEOUT_S)
 
     caplog.set_level(logging.INFO, "raft_zmq.node")
     assert asyncio.run(run(b"5")) == b"5"
     assert "became_leader" in [record.raft["event"] for record in caplog.records if hasattr(record, "raft")]
     for _ in range(2):
-        with pytest.raises(ApplyError, match=r"entry \d+, operation b'five': ValueError.*counter.py, line"):
+        with pytest.raises(ApplyError, match=r"entry \d+, operation b'five': ValueError.*test_store.py, line"):
             asyncio.run(run(b"five"))
     assert asyncio.run(run(b"1", on_apply_error="continue")) == b"6"
     with pytest.raises(OperationError, match="raised ValueError"):

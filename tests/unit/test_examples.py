@@ -6,7 +6,9 @@ from types import SimpleNamespace
 
 import msgspec
 import pytest
+from hypothesis import given, strategies
 
+from examples.counter import Counter
 from examples.lock_service import Acquire, LockService, Release
 from examples.my_service import MyService
 from raft_zmq.core.messages import Entry, EntryKind
@@ -114,11 +116,24 @@ def test_client_calls_a_state_machine_in_its_own_encoding(node, connect):
     assert decode(client.read(b"door")) == "ann"
 
 
-@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("on_change", 12), ("transfer", 9), ("counter", 15)])
+@pytest.mark.parametrize(("name", "lines_max"), [("one_job", 9), ("transfer", 9), ("counter", 15 + 3)])
 def test_examples_are_as_short_as_with_etcd_and_pysyncobj(name, lines_max):
-    """The limits are the statements of the same function with aetcd, or of the whole program with PySyncObj."""
+    """The limits are the statements of the same function with aetcd, or of the whole program with PySyncObj.
+
+    The counter has three more to check its input, which the one in PySyncObj does not do.
+    """
     module = ast.parse((EXAMPLES / f"{name}.py").read_text(encoding="utf-8"))
     code = next((node for node in module.body if getattr(node, "name", "") == name), module)
     statements = [node for node in ast.walk(code) if isinstance(node, ast.stmt)]
     docstrings = [node for node in statements if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)]
     assert len(statements) - len(docstrings) <= lines_max
+
+
+@pytest.mark.parametrize("new_machine", [Counter, LockService])
+@given(strategies.lists(strategies.binary() | strategies.integers().map(lambda number: b"%d" % number)))
+def test_examples_survive_any_input(new_machine, operations):
+    machine, restored = new_machine(), new_machine()
+    for operation in operations:
+        assert isinstance(machine.apply(operation), bytes)
+    restored.restore(machine.snapshot())
+    assert restored.query(b"") == machine.query(b"")

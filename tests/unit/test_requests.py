@@ -251,7 +251,7 @@ def test_invalid_request_is_rejected_at_once(world, request_):
 def test_large_command_waits_for_upgraded_members(membership, is_accepted):
     """Nodes of version 0.1.0 close the connection to a leader that sends such an entry."""
     world = World(waiting_bytes_max=COMMAND_BYTES_MAX)
-    first = Membership(voters=(Member("n2"),))
+    world.state.role, first = Role.LEADER, Membership(voters=(Member("n2"),))
     world.state.memberships = [(0, msgspec.structs.replace(first, **membership))]
     world.ask(Write(1, command(Put(b"k", bytes(VERSION_1_COMMAND_BYTES_MAX)))))
     assert len(world.stepped) == is_accepted

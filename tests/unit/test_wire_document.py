@@ -41,6 +41,7 @@ UNTAGGED = [
     client.LogEntry,
     client.SnapshotPart,
     client.Changes,
+    client.Holder,
     commands.Change,
     commands.Outcome,
     membership.Member,
