@@ -44,7 +44,7 @@ async def main(raft: AsyncClient, client: RaftClient) -> Change:
 def test_errors_survive_pickling(name):
     kind = ERRORS[name]
     hints = getattr(kind.__init__, "__annotations__", {})
-    error = kind(**{name: SAMPLES[hint] for name, hint in hints.items() if hint}) if hints else kind("text")
+    error = kind(**{name: SAMPLES.get(hint, "text") for name, hint in hints.items() if hint}) if hints else kind("text")
     copy = pickle.loads(pickle.dumps(error))
     assert (type(copy), str(copy), vars(copy)) == (kind, str(error), vars(error))
 
