@@ -22,6 +22,7 @@ def test_custom_state_machine_passes_only_with_a_leader(home, tmp_path):  # noqa
     home.kubectl("create", "configmap", "machine", f"--from-file={ROOT}/examples/counter.py")
     values = (f"--values={tmp_path}/values.yaml", f"--set={SMALL},replicas=1,client.enabled=false")
     home.helm("install", "raft", CHART, *values, "--wait")
+    assert "custom state machine" in home.in_pod("raftctl", "put", "color", "blue").stderr
     assert "The cluster has a leader." in home.helm("test", "raft", "--logs")
 
     home.kubectl("scale", "statefulset/raft", "--replicas=0")

@@ -1,7 +1,9 @@
-"""`helm upgrade` from the chart and image of version 0.1.0, while the old client works."""
+"""`helm upgrade` from a released chart and image, `helm rollback`, and another upgrade, while the old client works."""
 
 import secrets
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -15,29 +17,37 @@ from tests.released import HERE
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
-OLD_IMAGE = "raft-zmq-old:0.1.0"  # another name, as tests use the newest image raft-zmq-server
+OBSERVE_S = 60
+OLD_IMAGE = "raft-zmq-old"  # another name, as tests use the newest image raft-zmq-server
 WORKLOAD = (
     'printf %s "$CONFIG" >/tmp/client.yaml && exec python -m client workload --config /tmp/client.yaml '
     "--history /tmp/history.jsonl --clients 4 --seconds 3600 --pause-s 0.1"
 )
 
 
-@pytest.fixture
-def release() -> Iterator[Releases]:
-    """A release of version 0.1.0, and the pod `load` with its client."""
+@pytest.fixture(params=["0.1.0", "0.3.0"])
+def release(request: pytest.FixtureRequest) -> Iterator[Releases]:
+    """A release of an old version, and the pod `load` with its client."""
     registry = find_registry(LAB_CONTEXT, "")
-    pushed = f"{registry.address}/{OLD_IMAGE}"
-    run("docker", "build", f"--build-arg=SERVER={newest_image('server').name}", f"--tag={pushed}", str(HERE))
+    pushed = f"{registry.address}/{OLD_IMAGE}:{request.param}"
+    run(
+        "docker",
+        "build",
+        f"--build-arg=SERVER={newest_image('server').name}",
+        f"--build-arg=RELEASE={request.param}",
+        f"--tag={pushed}",
+        str(HERE),
+    )
     run("docker", "push", pushed)
     release = Releases(LAB_CONTEXT, f"upgrade-{secrets.token_hex(3)}")
     try:
         release.kubectl("create", "namespace", release.namespace)
-        options = "--set=image.tag=0.1.0,image.server.repository=raft-zmq-old,client.enabled=false"
-        release.helm("install", "raft", str(HERE / "raft-0.1.0.tgz"), options, "--wait", "--timeout=180s")
+        options = f"--set=image.tag={request.param},image.server.repository={OLD_IMAGE},client.enabled=false"
+        release.helm("install", "raft", str(HERE / f"raft-{request.param}.tgz"), options, "--wait", "--timeout=180s")
         settings = release.in_pod("raftctl", "keys", "client", "lab").stdout
         pod = (
             "load",
-            f"--image={registry.inside}/{OLD_IMAGE}",
+            f"--image={registry.inside}/{OLD_IMAGE}:{request.param}",
             "--labels=raft-client=true",
             f"--env=CONFIG={settings}",
         )
@@ -51,16 +61,34 @@ def history(release: Releases) -> str:
     return release.in_pod("cat", "/tmp/history.jsonl", pod="load").stdout
 
 
-def test_chart_upgrades_version_0_1_0(release: Releases, tmp_path: Path) -> None:
-    wait_for(lambda: len(history(release)) > 10_000, 120, "operations of the old client")
+def replace_pods(release: Releases, change: Callable[[], object]) -> str:
+    """Wait until the client works with the new pods. Returns their version."""
     before = release.pods()
-    release.upgrade("raft", "--set=image.tag=,image.server.repository=raft-zmq-server")
+    assert [name for name, (_, restarts) in before.items() if restarts] == [], "pods that crashed"
+    change()
     release.wait_until_ready()
-    after = release.pods()
-    assert [name for name in before if before[name] == after[name]] == [], "pods that were not replaced"
-    assert release.in_pod("sh", "-c", "head -c 3000000 /dev/zero | raftctl put large -").returncode == 0
     done = len(history(release))
     wait_for(lambda: len(history(release)) > done + 10_000, 120, "operations with the new nodes")
+    after = release.pods()
+    assert [name for name, (uid, restarts) in after.items() if restarts or uid == before[name][0]] == []
+    return version(release)
+
+
+def version(release: Releases) -> str:
+    return release.kubectl("exec", "raft-0", "--", "raft-node", "--version")
+
+
+def test_chart_upgrades_and_rolls_back(release: Releases, tmp_path: Path) -> None:
+    wait_for(lambda: len(history(release)) > 10_000, 120, "operations of the old client")
+    upgrade = partial(release.upgrade, "raft", "--set=image.tag=,image.server.repository=raft-zmq-server")
+    old, new = version(release), replace_pods(release, upgrade)
+    time.sleep(OBSERVE_S)
+    for name in release.pods():
+        assert release.in_pod("raftctl", "snapshot", name).returncode == 0
+    assert replace_pods(release, partial(release.helm, "rollback", "raft")) == old
+    assert replace_pods(release, upgrade) == new != old
+    assert release.in_pod("sh", "-c", "head -c 3000000 /dev/zero | raftctl put large -").returncode == 0
+    release.wait_for_status("Data format 3")
     (tmp_path / "history.jsonl").write_text(history(release).rpartition("\n")[0] + "\n")
     _, verdict = check_folder(tmp_path)
     assert {check.name: check.status for check in verdict.checks}["Linearizability"] == "pass"

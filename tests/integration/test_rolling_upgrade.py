@@ -110,6 +110,24 @@ def test_first_release_upgraded_in_two_steps(tmp_path, old):
         local.down(folder)
 
 
+def test_last_release_opens_what_this_version_writes(tmp_path):
+    """No feature of this version needs a new format, so a rollback is always possible."""
+    old, folder = OldVersion(tmp_path / "old", "0.3.0"), tmp_path / "cluster"
+    local.up(folder, ["n1"])
+    try:
+        with RaftClient(folder / "client.yaml", timeout_s=TIMEOUT_S) as client, client.lock(b"job", ttl_s=600) as lock:
+            client.put(b"a", b"in the snapshot")
+            client.snapshot(client.find_leader())
+            client.put(b"b", b"in the log")
+            before = client.get_many([b"a", b"b", b"absent"])
+            local.stop(folder, "n1")
+            assert old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", "n1").wait(TIMEOUT_S) == 0
+            assert client.status().version != VERSION
+            assert client.transact(require=[lock], expect=before)
+    finally:
+        local.down(folder)
+
+
 def _accepts(client: RaftClient, value: bytes) -> bool:
     reason = rejection_of_put(client, b"large", value)
     assert not reason or "Try again later" in reason

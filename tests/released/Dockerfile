@@ -1,10 +1,11 @@
-# The server image of version 0.1.0 (commit ea85944): the current image with the programs of the old wheel.
+# The server image of 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7): the current image with the programs of the old wheel.
 ARG SERVER
 FROM ${SERVER}
+ARG RELEASE
 USER 0
-COPY raft_zmq-0.1.0-py3-none-any.whl /tmp/
+COPY raft_zmq-${RELEASE}-py3-none-any.whl /tmp/
 RUN cd /opt/raft/lib/python3*/site-packages \
  && rm -rf raft_zmq raftlab client raft_zmq-*.dist-info \
- && python -m zipfile -e /tmp/raft_zmq-0.1.0-py3-none-any.whl . \
- && rm /tmp/raft_zmq-0.1.0-py3-none-any.whl
+ && python -m zipfile -e /tmp/raft_zmq-${RELEASE}-py3-none-any.whl . \
+ && rm /tmp/raft_zmq-${RELEASE}-py3-none-any.whl
 USER 10001:10001

@@ -40,11 +40,11 @@ CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster")
 
 
 class OldVersion:
-    """Programs of version 0.1.0 (commit ea85944), from its wheel."""
+    """Programs of version 0.1.0 (commit ea85944) or 0.3.0 (a38d18e7), from its wheel, which includes `client`."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, version: str = "0.1.0") -> None:
         self._directory = directory
-        with zipfile.ZipFile(HERE / "raft_zmq-0.1.0-py3-none-any.whl") as wheel:
+        with zipfile.ZipFile(HERE / f"raft_zmq-{version}-py3-none-any.whl") as wheel:
             wheel.extractall(directory)
 
     def start(self, *arguments: str, **options: Any) -> "subprocess.Popen[bytes]":
