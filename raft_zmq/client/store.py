@@ -72,7 +72,7 @@ class Store:
 
     def execute(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
         size_of("operation", operation, REQUEST_BYTES_MAX)
-        return custom_outcome((yield from self._apply_once(operation, timeout_s)))
+        return custom_outcome((yield from self._apply_once(operation, timeout_s, is_custom=True)))
 
     def transact(
         self,
@@ -147,7 +147,7 @@ class Store:
         closing = (commands.CloseSession(session.session_id) for session in sessions if session.session_id)
         yield from [self.engine.write(_encode(command), timeout_s) for command in closing]
 
-    def _apply_once(self, operation: bytes, timeout_s: float) -> Steps[bytes]:
+    def _apply_once(self, operation: bytes, timeout_s: float, *, is_custom: bool = False) -> Steps[bytes]:
         """Write in a session. If the session expired before the first attempt, open a new one."""
         engine, deadline_s = self.engine, self.now_s() + timeout_s
         while True:
@@ -157,7 +157,8 @@ class Store:
                 if not session.session_id:  # concurrent writes send the same nonce, so they get the same session
                     opened = yield from body_of(engine.write(opening(session.nonce), self._left_s(deadline_s)))
                     session.session_id = session.session_id or expect(output_of(opened), int)
-                return (yield from body_of(engine.write(session.command(number, operation), self._left_s(deadline_s))))
+                write = partial(wire.Write, command=session.command(number, operation), is_custom=is_custom)
+                return (yield from body_of(engine.ask(write, self._left_s(deadline_s))))
             except RejectedError as error:
                 if error.kind != "session_expired":
                     raise

@@ -2,6 +2,7 @@
 
 from typing import get_args
 
+import msgspec
 import pytest
 
 from raft_zmq import RejectedError, StructMachine, events
@@ -40,6 +41,11 @@ def test_key_value_commands_never_enter_the_log(simulate):
         with pytest.raises(RejectedError, match=r"custom state machine.*`execute`"):
             client.write(operation)
     assert client.status().last_log_index == last_index
+
+
+def test_own_operation_may_look_like_a_key_value_command(simulate, monkeypatch):
+    monkeypatch.setitem(VALUES, operation := msgspec.msgpack.encode(OPERATIONS[0]), "put")
+    assert simulate(1, machine=Jobs).client().execute(operation) == b"ok"
 
 
 @pytest.mark.parametrize("machine", [Subclass, Wrapper])
