@@ -38,7 +38,7 @@ jobs:
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
-      - run: sudo apt-get update && sudo apt-get install --yes btrfs-progs prometheus redis-server python3-venv
+      - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server prometheus redis-server python3-venv
         if: runner.os == 'Linux'
       - run: make ${{ matrix.target }}
       - uses: actions/upload-artifact@v6
