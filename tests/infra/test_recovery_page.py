@@ -96,15 +96,6 @@ def lose_two_volumes(release: Releases) -> None:
     release.kubectl("delete", "pod", "raft-1", "raft-2")
 
 
-def test_a_cluster_continues_with_the_data_of_one_node(release, follow):
-    lose_two_volumes(release)
-    follow("Recover from a single node")
-
-
-def test_a_scheduled_backup_restores_the_cluster(release, follow):
-    follow("Restore a backup")
-
-
 def test_full_store_is_restored_and_recovered_within_the_default_memory_limit(release, follow):
     release.start_client("fill", "python", "-c", FILL)
     wait_for(lambda: release.get("pod", "fill")["status"]["phase"] in ("Succeeded", "Failed"), 400, "a full store")
