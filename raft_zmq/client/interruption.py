@@ -17,7 +17,7 @@ class Interruption(AbstractContextManager["Interruption"]):
 
     @property
     def is_cancelled(self) -> bool:
-        return self._task.cancelling() > self._cancellations
+        return not self._task.done() and self._task.cancelling() > self._cancellations
 
     def interrupt(self, error: BaseException) -> None:
         """Call this from the event loop, outside the task."""

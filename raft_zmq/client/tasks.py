@@ -63,7 +63,7 @@ class AsyncClaim:
     def _cancel(self) -> None:
         if not self._is_stopped:
             self._is_stopped = True
-            self._task.cancel()
+            self._engine.loop.call_soon(self._task.cancel)  # a task that has not started would skip the release
 
     def _interrupt(self) -> None:
         if self._block is not None and not self._left.is_set():
@@ -71,17 +71,25 @@ class AsyncClaim:
 
     async def _work(self, wait_s: float) -> None:
         try:
-            await self._engine.run(locking.acquire(self._lock, self._engine.store, wait_s, self._timeout_s))
-            self._acquired.set_result(None)
+            if not self._acquired.done():
+                await self._engine.run(locking.acquire(self._lock, self._engine.store, wait_s, self._timeout_s))
+                self._acquired.set_result(None)
             await self._keep_renewing()
             self._interrupt()
             await self._left.wait()
         except GeneratorExit:  # the loop was abandoned, so nothing can be awaited
             raise
-        except BaseException:
-            await self._end()
+        except BaseException as error:
+            if isinstance(error, asyncio.CancelledError) and self._is_cleaning_up():
+                # All tasks were cancelled. This one must end, because the block itself may be waiting for them.
+                self._task = self._engine.start(self._work(wait_s), self._stop)
+            else:
+                await self._end()
             raise
         await self._end()
+
+    def _is_cleaning_up(self) -> bool:
+        return not self._is_stopped and self._block is not None and self._block.is_cancelled
 
     async def _keep_renewing(self) -> None:
         """If the process was paused, a timer interrupts the block before any task resumes."""

@@ -235,6 +235,42 @@ def test_end_of_the_loop_releases_the_lock(cluster, ending, turns):
         assert not claims(cluster)
 
 
+@pytest.mark.parametrize("cleanup_s", [0, 5])
+def test_block_cleans_up_under_its_lock_when_all_tasks_are_cancelled(cluster, cleanup_s):
+    async def job():
+        async with raft.lock(b"job", ttl_s=2) as lock:
+            try:
+                await asyncio.sleep(60)
+            finally:
+                await asyncio.sleep(cleanup_s)
+                await raft.transact(require=[lock], put={b"progress": b"saved"})
+
+    async def main():
+        await asyncio.wait([asyncio.create_task(job())], timeout=1)
+
+    raft = AsyncClient(cluster.client_config(), host=cluster.client_host())
+    raft.host.new_loop().run(main())
+    assert (claims(cluster), cluster.client().get(b"progress")) == (0, b"saved")
+
+
+@pytest.mark.parametrize("waits", [False, True])
+def test_cancelled_block_may_cancel_all_other_tasks(cluster, waits):
+    async def work():
+        async with asyncio.timeout(1), raft.lock(b"job"):
+            try:
+                await asyncio.sleep(60)
+            finally:
+                others = [task for task in asyncio.all_tasks() - {asyncio.current_task()} if task.cancel()]
+                await (asyncio.wait(others) if waits else asyncio.sleep(0))
+
+    raft = AsyncClient(cluster.client_config(), host=cluster.client_host())
+    deadline_s = raft.host.now_s() + 1 + PROMPT_S
+    with pytest.raises(TimeoutError):
+        raft.host.new_loop().run(work())
+    assert raft.host.now_s() < deadline_s
+    assert not claims(cluster)
+
+
 def test_example_on_change_continues_after_a_gap(cluster, tmp_path):
     cluster.put(b"config/a", b"old")
     cluster.succeed("backup", str(tmp_path / "backup"))
