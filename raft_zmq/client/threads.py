@@ -7,6 +7,7 @@ the client therefore never interrupts a request halfway.
 import atexit
 import copy
 import os
+import threading
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
@@ -197,7 +198,9 @@ def _close(scopes: Iterable[Scope]) -> None:
 
 @atexit.register
 def _release_locks() -> None:
-    """Daemon threads never leave their blocks."""
+    """Daemon threads never leave their blocks. The errors that this raises in them are no failure of the program."""
+    report = threading.excepthook
+    threading.excepthook = lambda ended: None if ended.exc_type in (LockLostError, NotDoneError) else report(ended)
     _close({job.scope for job in _jobs.copy() if isinstance(job, Claim) and job.scope.host is REAL_HOST})
 
 

@@ -136,6 +136,7 @@ def test_exit_releases_the_lock(run):
         held = threading.Event()
         threading.Thread(target=hold, daemon=True).start()
         held.wait()
+        threading.Thread(target=hold, daemon=True).start()  # a waiter must end without a traceback
     """)
 
 
