@@ -8,7 +8,6 @@ amplification regardless of the data size (thesis 5.1.2).
 
 from collections.abc import Iterator, Sequence
 from functools import partial
-from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -25,7 +24,6 @@ from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.kept_log import KeptLog
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
-from raft_zmq.node.snapshot_trial import try_restore
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.errors import SnapshotError
@@ -62,7 +60,6 @@ class Compaction(msgspec.Struct, eq=False):
     memory: MemoryWatch
     installation: Installation
     kept_log: KeptLog
-    state_machine: str = ""  # the setting
     _retry_at_s: float = 0.0
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
@@ -130,7 +127,7 @@ class Compaction(msgspec.Struct, eq=False):
                     if self.installation.running:  # avoid holding the frozen state and the new one in memory
                         raise _ReplacedError(INSTALLING)
                     writer.write(chunk)
-                total_bytes = writer.finish(self._try_restore if self.state_machine else None)
+                total_bytes = writer.finish()
         except Exception as error:  # noqa: BLE001  # the loop handles it
             # Storing the error in a variable would create a cycle with its traceback and keep the frozen state alive.
             self.mailbox.post(partial(self._failed, error))
@@ -143,10 +140,6 @@ class Compaction(msgspec.Struct, eq=False):
                 seconds=self.host.now_s() - begun_s,
             )
             self.mailbox.post(partial(self._written, taken))
-
-    def _try_restore(self, file: Path) -> None:
-        if reason := try_restore(self.state_machine, self.memory, file):
-            self.mailbox.post(partial(self.log.message, "warning", f"The snapshot was not restored on trial: {reason}"))
 
     def _written(self, taken: events.SnapshotTaken) -> None:
         """The snapshot is on disk: only now may the log before it be removed (rule 28)."""

@@ -176,7 +176,6 @@ class Node:
             self._memory,
             self._installation,
             self._kept_log,
-            settings.state_machine,
         )
         log = self._raft.log
         self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))

@@ -162,12 +162,9 @@ class SnapshotWriter(AbstractContextManager["SnapshotWriter"]):
             )
         self._append(CHUNK, chunk)
 
-    def finish(self, check: Callable[[Path], None] | None = None) -> int:
-        """Sync the file, make it the newest snapshot unless `check` raises, and return its size in bytes."""
+    def finish(self) -> int:
+        """Sync the file, make it the newest snapshot and return its size in bytes."""
         self._end()
-        if check is not None:
-            self._file.sync()
-            check(self._file.path)
         self._file.publish(self._store, self.meta)
         return self._file.total_bytes
 
