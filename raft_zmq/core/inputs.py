@@ -119,6 +119,16 @@ class SnapshotFailed(Input, frozen=True):
     last_index: int
 
 
+class DiskReadsPaused(Input, frozen=True):
+    """The caller needs its time for clients: ask for no chunks or compacted entries before `until_s`.
+
+    `unsent` has the offset of the first chunk in the last Ready that it has not sent, by follower.
+    """
+
+    until_s: float
+    unsent: dict[str, int]
+
+
 class SnapshotGone(Input, frozen=True):
     """The snapshot being sent to this follower was replaced by a newer one. Restart with the newer one."""
 
@@ -160,6 +170,7 @@ CoreInput = (
     | SnapshotStored
     | SnapshotInstalled
     | SnapshotFailed
+    | DiskReadsPaused
     | SnapshotGone
     | DiskChanged
     | MemoryChanged

@@ -24,7 +24,7 @@ BOTTLENECKS: Final = {
     "install": "it is installing a snapshot",
     "disk": "its disk is slow",
     "link": "its network link or its CPU is slow",
-    "leader_disk": "the leader's disk has no space for the data that it needs",
+    "leader_disk": "the leader's disk is too small or too slow for the data that it needs",
 }
 
 

@@ -26,17 +26,24 @@ def keeps_up(state: State, progress: Progress) -> bool:
 
 
 def bottleneck(state: State, progress: Progress) -> str:
-    """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not, or has never replied."""
-    if _lag_s(progress) <= LAG_S or not progress.incarnation:
+    """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not."""
+    if _lag_s(progress) <= LAG_S:
         return ""
+    is_silent = state.now_s - progress.last_heard_s > max(LAG_S, rules.reply_timeout_s(state, progress))
+    is_reading = state.now_s < state.disk_reads_due_s + state.config.heartbeat_interval_s
     applies = {
-        "no_reply": state.now_s - progress.last_heard_s > max(LAG_S, rules.reply_timeout_s(state, progress)),
+        "no_reply": is_silent or not progress.incarnation,
         "disk_full": progress.disk_full,
         "memory_full": progress.memory is MemoryLevel.EXHAUSTED,
         "install": progress.installing,
         "disk": progress.sync_s > state.config.heartbeat_interval_s,
+        "leader_disk": is_reading and _has_window(state, progress),
     }
     return next((name for name, holds in applies.items() if holds), "link")
+
+
+def _has_window(state: State, progress: Progress) -> bool:
+    return progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
 
 
 def _lag_s(progress: Progress) -> float:

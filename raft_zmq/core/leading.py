@@ -91,7 +91,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
             progress.waiting = False
     elif progress.state is ProgressState.SNAPSHOT and _can_continue_with_entries(state, progress):
         progress.become_replicate()
-    if moved:
+    if moved or state.transfer is not None:
         follower_advanced(state, sender)
 
 

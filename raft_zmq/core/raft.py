@@ -86,6 +86,8 @@ class Raft:
                 state.log.keep_from(first_index)
             case inputs.EntriesRead(node_id, entries):
                 sending.send_read_entries(state, node_id, entries)
+            case inputs.DiskReadsPaused(until_s, unsent):
+                sending.pause_disk_reads(state, until_s, unsent)
             case inputs.SnapshotStored():
                 state.log.compact_up_to(state.last_applied)  # they may not fit in memory alongside the new state
             case inputs.SnapshotInstalled(last_index):
@@ -183,7 +185,9 @@ class Raft:
     def wake_at_s(self) -> float:
         state = self.state
         if state.role is Role.LEADER:
-            due_s = state.heartbeat_due_s  # early enough for all deadlines except that of a transfer
+            due_s = state.heartbeat_due_s  # early enough for all deadlines except these two
+            if state.now_s < state.disk_reads_due_s < due_s:
+                due_s = state.disk_reads_due_s
             return min(due_s, state.transfer.deadline_s) if state.transfer is not None else due_s
         if state.is_new:
             return min(state.hello_due_s, state.election_deadline_s)
@@ -269,7 +273,7 @@ class Raft:
                 leading.handle_snapshot_reply(state, sender, incarnation, message)
             case MatchCheck():
                 following.check_match(state, message)
-            case TimeoutNow() if state.role is not Role.LEADER and state.may_vote() and not state.is_installing:
+            case TimeoutNow() if transfer.may_take_over(state):
                 elections.become_candidate(state, transfer=True)
             case AppendReply() | AppendEntries() | InstallSnapshot() | SnapshotReply() | TimeoutNow():
                 pass  # not meant for this role

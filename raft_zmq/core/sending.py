@@ -33,7 +33,7 @@ def send_appends(state: State) -> None:
     last_index = state.log.last_index
     for node_id, progress in state.progress.items():
         while progress.next_index <= last_index and _can_send_to(state, node_id, progress):
-            if progress.state is ProgressState.SNAPSHOT or progress.next_index < state.log.first_index:
+            if _needs_disk(state, progress):
                 _send_compacted(state, node_id, progress)
                 break
             if (message := made.get(progress.next_index)) is None:
@@ -52,8 +52,22 @@ def can_send(state: State) -> bool:
 
 
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
+    if state.now_s < state.disk_reads_due_s and _needs_disk(state, progress):
+        return False
     has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
     return has_window and not progress.installing and backpressure.may_send_to(state, node_id, progress)
+
+
+def _needs_disk(state: State, progress: Progress) -> bool:
+    return progress.state is ProgressState.SNAPSHOT or progress.next_index < state.log.first_index
+
+
+def pause_disk_reads(state: State, until_s: float, unsent: dict[str, int]) -> None:
+    """Take the unsent chunks back. If the caller queued them, heartbeats would overtake them and signal a loss."""
+    state.disk_reads_due_s = until_s
+    for node_id, progress in state.progress.items():
+        if node_id in unsent and progress.state is ProgressState.SNAPSHOT:
+            progress.next_offset, progress.waiting = unsent[node_id], False
 
 
 def confirm_reads(state: State) -> None:

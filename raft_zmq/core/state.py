@@ -40,6 +40,8 @@ class TransferState(msgspec.Struct):
     ticket: int
     target: str
     deadline_s: float
+    read_token: int  # the target must echo it, to show that messages reach it in time
+    lease_was_voided: bool  # by an earlier transfer in this term
     timeout_now_sent: bool = False
 
 
@@ -119,11 +121,12 @@ class State:
         self.uncommitted_bytes = 0
         self.heartbeat_due_s = 0.0
         self.quorum_due_s = 0.0
+        self.disk_reads_due_s = now_s  # see inputs.DiskReadsPaused
         self.read_token = 0
         self.new_reads: list[int] = []  # tickets for the next round
         self.read_rounds: list[ReadRound] = []  # unconfirmed rounds, oldest first
         self.lease_until_s = float("-inf")
-        self.lease_voided = False  # for the rest of the term
+        self.lease_voided = False  # for the rest of the term, unless the transfer is aborted before TimeoutNow
         self.requested_change: RequestedChange | None = None
         self.transfer: TransferState | None = None
         self.awaiting_new_leader: list[int] = []  # tickets of transfers that end when the new leader is known

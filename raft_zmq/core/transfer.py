@@ -1,6 +1,6 @@
 """Leadership transfer (thesis 3.10): send the target all entries, then ask it to start an election."""
 
-from raft_zmq.core import reads, rules
+from raft_zmq.core import reads, rules, sending
 from raft_zmq.core.inputs import TransferLeadership
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import TimeoutNow
@@ -27,10 +27,12 @@ def request(state: State, request_: TransferLeadership) -> None:
         detail = f"expected a voter as the target, found {found}; see `raftctl members`"
         state.reject(request_.ticket, "invalid", detail)
         return
-    state.transfer = TransferState(request_.ticket, target, state.now_s + state.config.election_timeout_s_max)
+    state.read_token += 1
+    deadline_s = state.now_s + state.config.election_timeout_s_max
+    state.transfer = TransferState(request_.ticket, target, deadline_s, state.read_token, state.lease_voided)
     reads.void_lease_for_term(state)
     state.report(TransferStarted(term=state.current_term, target=target))
-    follower_advanced(state, target)
+    sending.send_heartbeats(state, [target])
 
 
 def most_up_to_date(state: State) -> str:
@@ -46,14 +48,23 @@ def most_up_to_date(state: State) -> str:
 
 
 def follower_advanced(state: State, node_id: str) -> None:
-    """Ask the target to start an election once it has all of the leader's entries."""
+    """Ask the target to start an election once it has all of the leader's entries, and has just replied.
+
+    TimeoutNow cannot be revoked. A paused target would get it after the transfer was aborted, and depose the leader.
+    """
     transfer = state.transfer
     if transfer is None or transfer.timeout_now_sent or transfer.target != node_id:
         return
     progress = state.progress.get(node_id)
-    if progress is not None and progress.match_index == state.log.last_index:
+    if progress and progress.match_index == state.log.last_index and progress.read_token >= transfer.read_token:
         transfer.timeout_now_sent = True
         state.send(node_id, TimeoutNow(term=state.current_term))
+
+
+def may_take_over(state: State) -> bool:
+    """Whether to obey TimeoutNow. It closely follows a heartbeat, so it is stale if the election timer has expired."""
+    is_recent = state.role is Role.FOLLOWER and state.now_s < state.election_deadline_s
+    return is_recent and state.may_vote() and not state.is_installing
 
 
 def tick(state: State) -> None:
@@ -61,4 +72,5 @@ def tick(state: State) -> None:
     transfer = state.transfer
     if transfer is not None and state.now_s >= transfer.deadline_s:
         state.transfer = None
+        state.lease_voided = transfer.lease_was_voided or transfer.timeout_now_sent  # it may still arrive
         state.outbox.transfers.append(TransferDone(transfer.ticket, ""))

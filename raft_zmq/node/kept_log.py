@@ -5,7 +5,6 @@ disk space limits how far it can fall behind (docs/storage.md).
 """
 
 import math
-from collections.abc import Sequence
 from typing import Final
 
 import msgspec
@@ -13,10 +12,11 @@ import msgspec
 from raft_zmq.core import inputs
 from raft_zmq.core.config import KEPT_LOGS, Config
 from raft_zmq.core.interface import Follower, RaftCore
-from raft_zmq.core.messages import Entry, data_bytes
+from raft_zmq.core.messages import data_bytes
 from raft_zmq.core.ready import LogRead
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
+from raft_zmq.node.read_budget import ReadBudget
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.storage import Storage
@@ -62,19 +62,23 @@ class KeptLog(msgspec.Struct, eq=False):
         first_index = self.raft.log.first_index
         return self.storage.compact(min(self._first_index or first_index, first_index), sending=sending)
 
-    def read(self, wanted: LogRead, appended: Sequence[Entry]) -> None:
+    def read(self, wanted: LogRead, budget: ReadBudget) -> None:
         """Pass entries from the disk to the core. If they are unreadable, the follower gets a snapshot instead.
 
-        A round reads one message, so that clients hardly wait, plus twice what it has `appended`, so that the follower
-        gains on them even if the leader is never idle.
+        Each follower gets at least one message, so that none starves.
         """
-        free_bytes = min(wanted.bytes_max, 1 + 2 * data_bytes(appended))
+        free_bytes = wanted.bytes_max
         try:
             while free_bytes > 0 and wanted.first_index <= wanted.last_index:
-                if entries := self.storage.read_entries(wanted, self.config.append_bytes_max):
+                with budget.reading():
+                    entries = self.storage.read_entries(wanted, self.config.append_bytes_max)
+                if entries:
                     self.raft.step(self.host.now_s(), inputs.EntriesRead(wanted.node_id, entries))
                     wanted = msgspec.structs.replace(wanted, first_index=entries[-1].index + 1)
                 free_bytes -= data_bytes(entries) or self.config.append_bytes_max
+                if budget.is_spent:
+                    self.raft.step(self.host.now_s(), inputs.DiskReadsPaused(budget.due_s, {}))
+                    return
         except StorageError as error:
             reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
             self.log.message("warning", f"{wanted.node_id} gets a snapshot instead of the old log: {reason}")

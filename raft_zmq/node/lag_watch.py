@@ -38,13 +38,17 @@ class LagWatch(msgspec.Struct, eq=False):
                 self.log.emit(events.FollowerCaughtUp(peer=follower.node_id))
 
     def _describe(self, follower: Follower, core: Status) -> LaggingFollower:
-        """A follower that needs a snapshot lacks that snapshot, and the log after it."""
+        """A follower that needs a snapshot lacks that snapshot, and the log after it.
+
+        Of one that has never replied, this leader knows only that it lacks the entries from the first probe on.
+        """
+        held_index = follower.match_index or (follower.next_index - 1 if follower.state == "probe" else 0)
         wal, snapshots = self.storage.wal, self.storage.snapshots
-        if follower.state != "snapshot" and follower.match_index >= wal.segments[0].start_index:
-            backlog_bytes = wal.bytes_from(follower.match_index + 1)
+        if follower.state != "snapshot" and held_index >= wal.segments[0].start_index:
+            backlog_bytes = wal.bytes_from(held_index + 1)
         else:
             backlog_bytes = snapshots.newest_bytes + wal.bytes_from(follower.needs_from or snapshots.newest.index + 1)
-        entries = max(0, core.commit_index - follower.match_index)
+        entries = max(0, core.commit_index - held_index)
         is_own = follower.bottleneck in ("disk", "link") and follower.node_id in self.kept_log.short_of_space
         bottleneck = "leader_disk" if is_own else follower.bottleneck
         return LaggingFollower(follower.node_id, entries, backlog_bytes, bottleneck)

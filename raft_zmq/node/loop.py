@@ -38,6 +38,7 @@ from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import LEVELS_VERSION, MemoryWatch
 from raft_zmq.node.network import Arrivals, Network
+from raft_zmq.node.read_budget import ReadBudget
 from raft_zmq.node.reports import Reports
 from raft_zmq.node.saved_addresses import SavedAddressBook
 from raft_zmq.observability.http import MemberReport
@@ -135,6 +136,7 @@ class Node:
         self._disk = DiskWatch(self._storage.wal, self._raft, self._log, self._faults, settings.slow_disk_s)
         self._lag = status.Lag()
         self._kept_log = KeptLog(self._raft, self._config, self._storage, self._log, host)
+        self._read_budget = ReadBudget(host.now_s)
         self._lag_watch = LagWatch(self._storage, self._kept_log, self._log)
         self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
@@ -447,7 +449,7 @@ class Node:
         for event in ready.events:
             self._react_to(event)
         for wanted in ready.log_reads:
-            self._kept_log.read(wanted, ready.entries)
+            self._kept_log.read(wanted, self._read_budget)
         if ready.snapshot_chunks:
             self._store_snapshot_chunks(ready.snapshot_chunks)
         if ready.entries and self._memory.is_due_after(ready.entries):
@@ -462,15 +464,29 @@ class Node:
         self._chunks_s = self._now_s() - begun_s
 
     def _send_snapshot_chunks(self, ready: Ready) -> None:
+        """Each follower gets at least one chunk, so that none starves. A custom Raft may not know how to pause."""
+        budget, may_pause = self._read_budget, isinstance(self._raft, Raft)
+        served: set[str] = set()
+        unsent: dict[str, int] = {}
         for to, message in ready.snapshot_sends:
-            try:
-                filled = self._storage.fill_chunk(message, to)
-            except DiskFullError:  # the data directory was deleted, or too many files are open
-                continue  # treat the message as lost
-            if filled is None:
-                self._step(inputs.SnapshotGone(to))
-            elif filled.data:
-                self._network.to_peers([(to, filled)])
+            if to in unsent or (may_pause and to in served and budget.is_spent):
+                unsent.setdefault(to, message.offset)
+            else:
+                served.add(to)
+                with budget.reading():
+                    self._send_chunk(to, message)
+        if unsent or (may_pause and budget.is_spent):
+            self._step(inputs.DiskReadsPaused(budget.due_s, unsent))
+
+    def _send_chunk(self, to: str, message: InstallSnapshot) -> None:
+        try:
+            filled = self._storage.fill_chunk(message, to)
+        except DiskFullError:  # the data directory was deleted, or too many files are open
+            return  # treat the message as lost
+        if filled is None:
+            self._step(inputs.SnapshotGone(to))
+        elif filled.data:
+            self._network.to_peers([(to, filled)])
 
     def _write_and_sync(self, ready: Ready) -> float:
         """Make the Ready durable; returns how long that took."""

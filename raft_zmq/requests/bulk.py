@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from raft_zmq.requests.responses import Pending
 
-BULK_BYTES = 1 << 10  # larger commands are bulk writes
+BULK_BYTES = 1024 + 256  # larger commands are bulk writes; a value of 1 KiB fits with its key and the encoding
 WINDOW_BYTES_MIN = 256 << 10  # one message to a follower
 QUEUED_S = 0.1  # a larger window may add this much to the commit latency, or double it
 

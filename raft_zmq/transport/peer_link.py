@@ -18,6 +18,10 @@ from raft_zmq.wire.frames import PeerHeader
 GREETING_INTERVAL_S = 5.0  # a proxy in between can keep a connection open although the node behind it is gone
 SILENCE_S = 25.0  # timeout for any reply, plus the time that the largest message needs on a slow link
 _ANSWERS_PER_CALL = 100
+_OPTIONS: dict[int, int] = {
+    zmq.IMMEDIATE: 1,  # no queue without a connection: old messages are useless
+    zmq.SNDHWM: 10_000,  # 12 minutes of heartbeats, which wait that long behind a full window at 22 KiB/s
+}
 
 
 class PeerLink(Connection):
@@ -30,7 +34,7 @@ class PeerLink(Connection):
         keys: ClientKeys | None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        super().__init__(context, address, keys, {zmq.IMMEDIATE: 1}, clock)  # no queue: old messages are useless
+        super().__init__(context, address, keys, _OPTIONS, clock)
         self._clock = clock
         self.header = b""  # encoded, for all messages
         self.is_reported = False  # whether the caller has announced this connection

@@ -150,6 +150,7 @@ def read_during_a_transfer(seed: int) -> None:
     old = world.run(until=world.leader)
     world.run_for(1.0)
     old.deliver(TransferLeadership(0, ""))
+    world.run(until=lambda: world.network.messages["TimeoutNow"])
     _read_from_replaced(world, old)
 
 

@@ -40,10 +40,10 @@ def test_transfer_waits_for_a_slow_server():
     server.propose(b"x", b"y")
     transfer(server, "n2")
     assert server.sent_to("n2", TimeoutNow) == []
-    server.acknowledge("n2", 2)
+    server.acknowledge("n2", 2, read_token=1)
     assert server.sent_to("n2", TimeoutNow) == []
-    server.acknowledge("n2", 3)
-    server.acknowledge("n2", 3)
+    server.acknowledge("n2", 3, read_token=1)
+    server.acknowledge("n2", 3, read_token=1)
     assert server.sent_to("n2", TimeoutNow) == [TimeoutNow(term=1)], "told once"
 
 
@@ -142,6 +142,9 @@ def test_transfer_prefers_the_most_up_to_date_voter():
     server.acknowledge("n4")
     server.acknowledge("n3")
     transfer(server, "")
+    server.acknowledge("n3")
+    assert not server.sent_to("n3", TimeoutNow), "this reply may be old"
+    server.acknowledge("n3", read_token=1)
     assert server.sent_to("n3", TimeoutNow)
 
 

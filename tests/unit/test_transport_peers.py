@@ -13,7 +13,7 @@ import zmq
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import AppendEntries, Entry, EntryKind, TimeoutNow
 from raft_zmq.keys import key_folder, pairs
-from raft_zmq.transport import sockets
+from raft_zmq.transport import peer_link, sockets
 from raft_zmq.wire import codec
 from raft_zmq.wire.frames import FRAME_BYTES_MAX, NODE_PROTOCOL_VERSION, PeerHeader
 from tests.ports import free_port
@@ -168,6 +168,7 @@ def test_absent_peer_never_blocks_send(new_node: NewNode) -> None:
 
 def test_peer_that_does_not_read_never_blocks_send(new_node: NewNode, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("raft_zmq.transport.peers._QUEUED_MAX", sockets.QUEUED_MESSAGES_MAX)
+    monkeypatch.setitem(peer_link._OPTIONS, zmq.SNDHWM, sockets.QUEUED_MESSAGES_MAX)
     n1, n2 = new_node("n1", None), new_node("n2", None)
     connect_all(n1, n2)
     large = append(1, entries=[Entry(1, 1, EntryKind.COMMAND, bytes(50_000))])

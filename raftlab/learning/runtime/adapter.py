@@ -250,7 +250,7 @@ class Adapter:
                 pass  # `step` handles them at once
             case inputs.RaiseProtocolVersion() | inputs.SnapshotStored() | inputs.ReportUnreachable():
                 pass  # Figure 2 has no equivalent
-            case inputs.LogKept() | inputs.EntriesRead():
+            case inputs.LogKept() | inputs.EntriesRead() | inputs.DiskReadsPaused():
                 pass  # a class reports no `needs_from`, so the node keeps no compacted entries
             case inputs.DiskChanged() | inputs.MemoryChanged():
                 pass  # a class has no backpressure

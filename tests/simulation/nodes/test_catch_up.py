@@ -9,7 +9,7 @@ from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store
 from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.node_simulator.workloads import Workload, Writes
+from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
 
 KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
@@ -33,12 +33,12 @@ class SmallWrites(Workload):
     def step(self, client, name, rng):
         begun_s = client.host.now_s()
         try:
-            client.put(b"small", bytes(100))
+            client.put(b"small", bytes(KIB))
         finally:
             self.slowest_s = max(self.slowest_s, client.host.now_s() - begun_s)
 
     def check(self, client):
-        assert client.get(b"small") == bytes(100)
+        assert client.get(b"small") == bytes(KIB)
 
 
 @pytest.fixture
@@ -158,6 +158,14 @@ def test_leader_without_space_for_a_transfer_names_its_own_disk(returning):
     assert not cluster.client_errors
 
 
+def test_leader_that_reads_slowly_names_its_own_disk(returning):
+    cluster, leader, follower = returning(keys=32)
+    leader.disk.read_bytes_per_s = 3 * MIB
+    cluster.start(follower.name)
+    (lag,) = cluster.run_until(lambda: leader.logged(events.FollowerLagging))
+    assert lag.bottleneck == "leader_disk"
+
+
 def test_restart_and_failover_report_no_lag(returning):
     """The next leader does not know how much a silent node has."""
     cluster, leader, follower = returning()
@@ -170,6 +178,68 @@ def test_restart_and_failover_report_no_lag(returning):
         cluster.start(node.name)
         cluster.wait_for_voters()
     assert not [lag for node in cluster for lag in node.logged(events.FollowerLagging)]
+
+
+def test_next_leader_reports_a_follower_that_never_replies(simulate):
+    cluster = simulate()
+    hung, successor = (cluster[name] for name in cluster.followers())
+    hung.disk.is_hung = True
+    fill(cluster, 8)
+    cluster.succeed("transfer", successor.name)
+    fill(cluster, 8)
+    (lag,) = cluster.run_until(lambda: successor.logged(events.FollowerLagging))
+    assert (lag.peer, lag.bottleneck, round(lag.backlog_bytes / MIB)) == (hung.name, "no_reply", 2)
+
+
+@pytest.mark.parametrize("has_replied", [False, True])
+def test_aborted_transfer_to_a_paused_follower_causes_no_election(simulate, has_replied):
+    cluster = simulate(lease_reads=True)
+    leader, target = cluster[cluster.leader()], cluster[cluster.followers()[0]]
+    cluster.run_for(1.0)
+    state, term = leader.core.state, leader.status.term
+
+    def pause():
+        while has_replied and not (state.transfer and state.transfer.timeout_now_sent):
+            yield 0.00005
+        target.pause()
+
+    cluster.scheduler.play(pause())
+    with cluster.client(leader.name) as client, pytest.raises(CLIENT_ERRORS):
+        client.transfer(target.name)
+    cluster.run_for(2.0)
+    target.resume()
+    cluster.run_for(1.0)
+    assert (leader.status.role, leader.status.term) == ("leader", term)
+    assert (state.lease_until_s > state.now_s) != has_replied
+
+
+@pytest.mark.parametrize(("nodes", "source"), [(3, "snapshot"), (5, "snapshot"), (3, "log")])
+def test_reading_for_followers_leaves_the_leader_time_for_clients(simulate, nodes, source):
+    cluster = simulate(nodes, trailing_entries=0)
+    leader, followers = cluster[cluster.leader()], cluster.followers()[: nodes // 2]
+    for name in followers:
+        cluster[name].wipe()
+    fill(cluster, 32 if source == "snapshot" else 4)
+    cluster.succeed("snapshot", leader.name)
+    if source == "log":
+        cluster.set_bandwidth(followers[0], 8 * MIB)
+        begin_transfer(cluster, leader, cluster[followers[0]])
+        cluster[followers[0]].pause()
+        cluster.set_bandwidth(followers[0], None)
+        fill(cluster, 32)
+        cluster.succeed("snapshot", leader.name)
+    leader.disk.bytes_per_s = 20 * MIB
+    writes = cluster.start_workload(Writes(clients=1, value_bytes=100, keys=1))
+    cluster.run_for(0.3)
+    alone, read_bytes = writes.steps, leader.disk.read_bytes
+    cluster[followers[0]].resume()
+    cluster.start(*followers)
+    cluster.run_until(lambda: leader.disk.read_bytes > read_bytes + 2 * MIB)
+    cluster.wait_for_steps(writes, alone // 2, within_s=0.3)
+    writes.pause_s = 0.1
+    cluster.wait_for_voters()
+    assert not leader.logged(events.SteppedDown)
+    assert leader.disk.read_bytes - read_bytes < len(followers) * 11 * MIB
 
 
 def test_nothing_is_kept_or_reported_for_a_removed_member(returning):
@@ -200,6 +270,18 @@ def test_slow_link_carries_everything_once(returning):
     needed_bytes = 8 * MIB + writes.steps * 64 * KIB
     assert needed_bytes <= cluster.network.sent_bytes[link] - sent_bytes < 1.03 * needed_bytes, installed
     assert (transfers(leader, follower), len(leader.logged(events.PeerLost))) == (1, connections)
+
+
+def test_heartbeats_behind_a_full_window_do_not_overflow_the_queue(simulate):
+    cluster = simulate()
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    cluster.set_bandwidth(follower, 128 * KIB)
+    fill(cluster, 64, keys=1)
+    cluster.run_for(90.0)
+    counters = cluster[leader].node._network.counters
+    dropped = counters.peer_messages_dropped
+    cluster.run_for(5.0)
+    assert counters.peer_messages_dropped == dropped
 
 
 def test_value_that_takes_longer_than_the_transport_timeout_arrives(simulate):
