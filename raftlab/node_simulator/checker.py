@@ -22,6 +22,7 @@ from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
+from raft_zmq.wire.client_messages import Write
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.durable import Durable
 from raftlab.node_simulator.model import Model
@@ -71,6 +72,11 @@ class Checker:
             )
 
         self.cluster.run_until(are_idle, "all requests to be answered, and no uncommitted bytes")
+        for node in self.cluster:
+            assert node.node is not None
+            bulk = node.node._requests._writes.bulk
+            if leaked_bytes := bulk.waiting_bytes or bulk._in_log_bytes:
+                raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of bulk writes")
 
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
         """Its values are compared only when a node loads them, because that is slow."""
@@ -112,6 +118,7 @@ class CheckedRaft(Raft):
         self._lease_until_s = -math.inf  # on this node's clock, as is the next
         self._heard_s = now_s if config.lease_reads else -math.inf  # it may have extended a lease before it restarted
         self._reads_s: dict[int, float] = {}  # when each read without a lease arrived, by ticket
+        self._replaced: set[int] = set()  # indexes in the current Ready at which a client waits for another command
         found, synced = (
             (stored.hard_state, (self.log.last_index, self.log.last_term)),
             (self.disk.hard_state, self.disk.last),
@@ -122,6 +129,8 @@ class CheckedRaft(Raft):
 
     def step(self, now_s: float, item: inputs.CoreInput) -> None:
         state, last_index = self.state, self.state.log.last_index
+        if type(item) is inputs.LogKept:
+            self._check_log_is_kept(item.first_index or state.log.first_index)
         if isinstance(item, inputs.Received):
             self._step_message(now_s, item)
         else:
@@ -160,6 +169,8 @@ class CheckedRaft(Raft):
         for entry in ready.committed:
             if entry.index == model.revision + 1:
                 model.apply(entry, self._checker.proposed_s.get((entry.index, entry.term), 0.0))
+            if self._awaited_command(entry.index) not in (None, entry.data):
+                self._replaced.add(entry.index)
         return ready
 
     def advance(self, sync_s: float = 0.0) -> None:
@@ -168,6 +179,9 @@ class CheckedRaft(Raft):
             self._rules.synced(self._server, ready)
             if ready.committed and self.state.role is Role.LEADER:
                 self._checker.model.compare(self.node_id, self._node.replica, with_values=False)
+        while self._replaced:
+            if self._awaited_command(index := self._replaced.pop()) is None:
+                raise InvariantError(f"{self.node_id} responded to a write with the result of another, entry {index}")
         super().advance(sync_s)
 
     def status(self) -> Status:
@@ -176,6 +190,22 @@ class CheckedRaft(Raft):
     def check_lease_has_ended(self, successor: str) -> None:
         if self._true_s(self.state.lease_until_s) > self._checker.cluster.now_s:
             raise InvariantError(f"{successor} can become leader while {self.node_id} has a lease")
+
+    def _awaited_command(self, index: int) -> bytes | None:
+        pending = self._node.node._requests._in_log.get(index) if self._node.node else None
+        return pending.request.command if pending and isinstance(pending.request, Write) else None
+
+    def _check_log_is_kept(self, first_index: int) -> None:
+        """With enough disk space, no limit in docs/storage.md drops a backlog that fits into one window."""
+        node, disk = self._node.node, self._node.disk
+        if node is None or disk.is_filled or disk.capacity_bytes < math.inf:
+            return
+        for follower in self.status().followers:
+            is_dropped = 0 < follower.needs_from < first_index
+            if is_dropped and node._storage.wal.bytes_from(follower.needs_from) <= self.state.config.inflight_bytes_max:
+                raise InvariantError(
+                    f"{self.node_id} drops entry {follower.needs_from}, which {follower.node_id} needs"
+                )
 
     def _step_message(self, now_s: float, item: inputs.Received) -> None:
         checker, message = self._checker, item.message

@@ -111,6 +111,7 @@ class SimulatedDisk:
         self.rng = rng
         self.capacity_bytes = capacity_bytes
         self.bytes_per_s = bytes_per_s
+        self.read_bytes_per_s = math.inf  # a further limit for each reader, as without readahead
         self.sync_s = (0.0005, 0.002)  # minimum and maximum sync latency, excluding transfer time
         self.extra_sync_s = 0.0
         self.before_call: list[Callable[[str, Path], None]] = []
@@ -196,7 +197,7 @@ class Mount(Disk):
         self._disk.read_bytes += len(data)
         if len(data) >= TIMED_READ_BYTES:
             self._on_read()
-            self._transfer(len(data), 0.0)
+            self._transfer(len(data), len(data) / self._disk.read_bytes_per_s)
         return data
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:

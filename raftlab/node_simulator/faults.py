@@ -45,7 +45,7 @@ class Faults:
         self.active = 0
         self._waiting: list[str] = []  # faults waiting for a trigger
         self._failed_syncs: set[str] = set()  # nodes that are expected to exit after a failed sync
-        self._removing = False
+        self._removing = self._is_frozen = False
         self._joint: object = None  # the latest joint configuration of a leader
         for node in cluster:
             node.observers.append(self._observe)
@@ -118,9 +118,9 @@ class Faults:
     def _duration_s(self) -> float:
         return self.rng.uniform(*DURATION_S)
 
-    def _as_administrator(self, request: Callable[[RaftClient], object]) -> Steps:
+    def _as_administrator(self, request: Callable[[RaftClient], object], *names: str) -> Steps:
         """Send a request from a separate client, and wait until it completes or fails."""
-        client, host = self.cluster.client(timeout_s=2.0), self.cluster.client_hosts[-1]
+        client, host = self.cluster.client(*names, timeout_s=2.0), self.cluster.client_hosts[-1]
 
         def send() -> None:
             with client, contextlib.suppress(*CLIENT_ERRORS, NotLeaderError):
@@ -195,6 +195,38 @@ class Faults:
         node.pause()
         yield self._duration_s()
         node.resume()
+
+    @_fault
+    def freeze_leader(self, node: SimulatedNode) -> Steps:
+        """It hangs in a sync with writes in flight, and then gets all messages of its successor in one turn."""
+        cluster = self.cluster
+        if self._is_frozen or not cluster.current_leader():  # two frozen nodes would have no successor
+            self._missed("freeze_leader", node)
+            return
+        node, self._is_frozen = cluster[cluster.current_leader()], True
+        links = {(node.name, name) for name in cluster.nodes}
+        cluster.network.blocked |= links
+        cluster.hurry_clients(0.0)
+        yield 0.02
+        node.disk.is_hung = True
+        cluster.scheduler.play(self._write_to(node.name))
+        yield DURATION_S[1] / 3
+        if (successor := cluster.current_leader()) not in ("", node.name):  # the other clients are still waiting
+            yield from self._write_to(successor)
+            yield from self._await_maintenance(cluster[successor])
+        cluster.network.blocked -= links
+        cluster.network.reset_connections(node.name, *cluster.nodes)  # the successor probes with its newest entries
+        yield 0.25
+        node.disk.is_hung = self._is_frozen = False
+
+    def _await_maintenance(self, node: SimulatedNode) -> Steps:
+        """A connection that breaks right afterwards is back before the node notices, so it loses no retransmission."""
+        last_s, until_s = node.node and node.node._maintained_s, self.cluster.now_s + 0.2
+        while node.node and node.node._maintained_s == last_s and self.cluster.now_s < until_s:
+            yield 0.005
+
+    def _write_to(self, name: str) -> Steps:
+        return self._as_administrator(lambda client: client.put(b"administrator", b""), name)
 
     # -- disks ---------------------------------------------------------------------------------------------------------
 

@@ -2,6 +2,7 @@
 
 1. The majority holds no election, has no long write gap, and keeps half the throughput it has with those nodes dead.
 2. A node that is only slow must catch up once the clients write less than it can take, and receive nothing twice.
+3. The leader reports a node that is far behind, even if it has never heard from it.
 
 A leader that is in the minority may take the cluster down with it until it is replaced, so rule 1 applies from then on.
 The majority must replace a silent leader by itself. Raft lets a slow leader stay, so the simulator pauses that one.
@@ -17,7 +18,9 @@ import msgspec
 
 from raft_zmq import events
 from raft_zmq.core.inputs import Received
+from raft_zmq.core.interface import LAG_S
 from raft_zmq.core.messages import AppendEntries, InstallSnapshot
+from raft_zmq.node.read_budget import READ_SHARE
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.cluster import WAIT_S
 from raftlab.node_simulator.node import SimulatedNode
@@ -35,6 +38,8 @@ CATCH_UP_S = 2 * WAIT_S  # at full speed; a node backs off up to 10 s when a sna
 SLOW_BYTES_PER_S = (256 * KIB, MIB, 2 * MIB, 3 * MIB)
 AMPLIFICATION = 6  # a node writes each byte to its log, with zeros ahead of it, and to snapshots (SNAPSHOT_RATIO)
 BULK_CLIENTS = 7  # each has one key; together, their writes take longer than an election timeout to send
+FAST_NETWORK_SHARE = 0.3  # of the seeds; the disks are their bottleneck, and a snapshot takes seconds to read
+FAST_BYTES_PER_S, READ_BYTES_PER_S, BALLAST_BYTES = 1000 * MIB, 8 * MIB, 12 * MIB
 SLOW = ("slow_link", "throttled_disk")
 SILENT = ("hung_disk", "one_way_link")
 FLAPPING = ("repeated_pauses", "repeated_crashes", "repeated_resets")
@@ -78,12 +83,16 @@ class Minority:
         self._nodes = rng.sample(list(cluster), cluster.random("minority size").randint(1, len(cluster.nodes) // 2))
         self._majority = [node.name for node in cluster if node not in self._nodes]
         self._kinds = {node: rng.sample(LASTING_KINDS + SLOW, rng.choice((1, 1, 2))) for node in self._nodes}
+        if len(self._nodes) > 1 and rng.random() < 0.5:  # both catch up, at different positions
+            self._kinds = {node: [rng.choice(SLOW)] for node in self._nodes}
+        self._ballast_bytes = BALLAST_BYTES if cluster.random("network speed").random() < FAST_NETWORK_SHARE else 0
         self._slow = [node for node, kinds in self._kinds.items() if {*kinds} <= {*SLOW}]
         self._link_bytes_per_s = rng.choice(SLOW_BYTES_PER_S)
         self._bulk = Writes(
             clients=BULK_CLIENTS, value_bytes=rng.choice((128, 256)) * KIB, keys=BULK_CLIENTS, pause_s=0.02
         )
-        if self._link_bytes_per_s < MIB and any("slow_link" in kinds for kinds in self._kinds.values()):
+        has_slow_link = any("slow_link" in kinds for kinds in self._kinds.values())
+        if self._ballast_bytes or (has_slow_link and self._link_bytes_per_s < MIB):
             self._bulk.value_bytes, self._bulk.pause_s = 64 * KIB, 0.4  # a larger backlog would take minutes
         self._loads: dict[str, Workload] = {
             "bulk writes": self._bulk,
@@ -99,14 +108,18 @@ class Minority:
             node.observers.append(self._check_event)
 
     def run(self) -> None:
+        if self._ballast_bytes:
+            self._make_disks_the_bottleneck()
         for workload in self._loads.values():
             self._cluster.start_workload(workload)
         try:
             baseline = self._measure_baseline()
             self._begin_faults()
             self._wait_for_own_leader()
+            lacked_index = self._cluster[self._cluster.leader()].status.commit_index
             for _ in range(WINDOWS):
                 self._check_throughput(baseline)
+            self._check_lag_is_reported(lacked_index)
             self._check_slow_nodes_catch_up()
         except TooSlowError as error:
             problem = str(error).splitlines()[0]
@@ -178,15 +191,16 @@ class Minority:
         """The limit allows for sending the state and every byte written so far, at half the node's speed."""
         cluster, bulk = self._cluster, self._bulk
         leader = cluster[cluster.leader()]
+        read_speed = leader.disk.read_bytes_per_s * READ_SHARE / len(self._nodes)
         speeds = [
-            min(cluster.network.bandwidth(leader.name, node.name), node.disk.bytes_per_s / AMPLIFICATION)
+            min(cluster.network.bandwidth(leader.name, node.name), node.disk.bytes_per_s / AMPLIFICATION, read_speed)
             for node in self._slow
         ]
         bytes_per_s = min(speeds, default=MIB)
         for workload in self._loads.values():
             workload.pause_s = 1.0  # saves CPU time
         bulk.pause_s = 4 * bulk.clients * bulk.value_bytes / bytes_per_s
-        within_s = CATCH_UP_S + 2 * (bulk.clients + bulk.steps) * bulk.value_bytes / bytes_per_s
+        within_s = CATCH_UP_S + 2 * (self._ballast_bytes + (bulk.clients + bulk.steps) * bulk.value_bytes) / bytes_per_s
         goal, since_s = leader.replica.last_applied, cluster.now_s
 
         def have_caught_up() -> bool:
@@ -211,21 +225,45 @@ class Minority:
         elif isinstance(message, InstallSnapshot) and message.data:
             transfer.add(node.name, message)
 
+    # -- rule 3 --------------------------------------------------------------------------------------------------------
+
+    def _check_lag_is_reported(self, index: int) -> None:
+        """A node that stays without this entry must be reported. The leader times a new disk from its first reply."""
+        leader = self._cluster[self._cluster.leader()]
+
+        def are_reported() -> bool:
+            status = leader.status
+            logged = {event.peer for event in leader.logged(events.FollowerLagging)}
+            behind = {peer.node_id for peer in status.peers if peer.match_index < index}
+            return behind <= logged & {lag.peer for lag in status.lagging}
+
+        self._watch_gaps(are_reported, f"{leader.name} to report the nodes that lack entry {index}", 2 * LAG_S)
+
     # -- faults --------------------------------------------------------------------------------------------------------
+
+    def _make_disks_the_bottleneck(self) -> None:
+        cluster = self._cluster
+        cluster.network.bytes_per_s = FAST_BYTES_PER_S
+        with cluster.client() as client:
+            for number in range(self._ballast_bytes // self._bulk.value_bytes):
+                client.put(b"ballast/%d" % number, bytes(self._bulk.value_bytes))
+        for name in self._majority:
+            cluster[name].disk.read_bytes_per_s = READ_BYTES_PER_S
+        self._notes.append("the network is faster than the disks")
 
     def _begin_faults(self) -> None:
         """The nodes have missed the writes of the baseline. One of them may catch up and become the leader first."""
         cluster, rng = self._cluster, self._rng
         first = self._nodes[0]
-        if leads := rng.random() < 0.25:
+        if leads := rng.random() < 0.25 and not self._ballast_bytes:
             self._make_leader(first)
         for node in self._nodes:
             moment = "at once"
-            if not (leads and node is first) and rng.random() < 0.7:
+            if not (leads and node is first) and (rng.random() < 0.7 or self._ballast_bytes):
                 node.wipe()
                 node.start()
                 self._notes.append(f"{node.name} was wiped")
-                moment = rng.choice(list(MOMENTS))
+                moment = "in an installation" if self._ballast_bytes else rng.choice(list(MOMENTS))
             if node in self._transfers:
                 self._transfers[node] = _Transfer()
             cluster.scheduler.play(self._begin_at(moment, node))
@@ -267,6 +305,8 @@ class Minority:
     def _end_faults(self) -> None:
         self._term, self._is_over, self._bulk.pause_s = 0, True, 1.0
         self._cluster.heal()
+        for node in self._cluster:
+            node.disk.read_bytes_per_s = math.inf
         healthy = self._cluster[self._majority[0]].disk
         for node in self._nodes:
             self._cluster.set_bandwidth(node.name, healthy.bytes_per_s)  # saves CPU time
