@@ -100,6 +100,7 @@ class Theirs:
         self._etcd.start(self._follower)
 
     def applied(self) -> tuple[int, int]:
+        self._etcd.put(self._leader, 0)  # after a snapshot, etcd updates this index only with the next entry
         statuses = map(self._etcd.status, (self._leader, self._follower))
         leader, follower = (int(status.get("raftAppliedIndex", 0)) for status in statuses)
         return leader, follower
