@@ -55,6 +55,26 @@ def test_phone_shows_the_selected_log_below_the_drawing(reader: Page) -> None:
     assert hidden(reader, ((390, 844),), "#drawing", "#logs tr.selected th") == []
 
 
+def test_phone_plays_a_bug_in_view(reader: Page) -> None:
+    reader.open(Plan(), 0.95)
+    assert hidden(reader, ((390, 844),), "#drawing") == []
+    assert reader.evaluate("document.querySelector('#runs').offsetTop") < 844
+    reader.evaluate("document.querySelector('#bugs').scrollIntoView()")
+    assert not reader.is_in_view("#drawing")
+    reader.inject("votes_twice")
+    reader.wait("!document.querySelector('#violation').hidden")
+    assert reader.is_in_view("#story")
+    assert reader.is_in_view("#drawing")
+
+
+def test_selection_and_faults_look_unlike_the_timer_and_the_player(page: Page) -> None:
+    page.open(Plan(), 0.95)
+    page.click(".server.follower")
+    page.shows("#actions", "Suspend")
+    assert "Pause" not in page.text("#actions")
+    assert page.evaluate("document.querySelector('.selected .selection').tagName") == "rect"
+
+
 @pytest.mark.parametrize("number", [7, 10], ids=["who can win", "Figure 8"])
 def test_phone_shows_the_question_with_the_logs(reader: Page, number: int) -> None:
     reader.follow(f"task={number}")

@@ -95,7 +95,8 @@ export class Drawing {
 
   #node(name, x, y) {
     const group = create("g", { class: "server", tabindex: 0, role: "button", transform: `translate(${x} ${y})` }, this.nodes);
-    create("circle", { class: "selection", r: RING + 6 }, group);
+    const half = RING + 5; // a square, unlike the ring of the election timer
+    create("rect", { class: "selection", x: -half, y: -half, width: 2 * half, height: 2 * half, rx: 12 }, group);
     create("circle", { class: "body", r: SERVER }, group);
     create("text", { class: "name", y: -12 }, group).textContent = name;
     const role = create("text", { y: 5 }, group);

@@ -27,7 +27,7 @@ export const ENGLISH = {
   heal: "Reconnect",
   kill: "Kill",
   start: "Start",
-  pause: "Pause",
+  pause: "Suspend",
   resume: "Resume",
   slow_disk: "Slow disk",
   fast_disk: "Fast disk",
@@ -41,7 +41,7 @@ export const ENGLISH = {
   heal_link: "Reconnect {first} and {second}",
 
   play: "▶ Play",
-  stop: "❚❚ Stop",
+  stop: "❚❚ Pause",
   previous_event: "Previous event",
   next_event: "Next event",
   time: "Time in the run",

@@ -51,6 +51,7 @@ const runs = new Runs(
   elements({ bugs: "bugs", experiment: "experiment", clients: "clients", restart: "restart", save: "save-experiment" }),
   (...run) => {
     clearAddress(); // the URL describes a different run
+    window.scrollTo(0, 0); // on a small screen, the choices are below the cluster
     return restart(...run);
   },
 );
