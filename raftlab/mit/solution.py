@@ -2,7 +2,7 @@
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import msgspec
@@ -13,7 +13,7 @@ from raftlab.texts import Text
 MAKE = re.compile(rb"^func Make\([^)]*labrpc\.ClientEnd", re.MULTILINE)
 SENDS_SNAPSHOT = re.compile(rb"^(?!\s*//).*\bSnapshotValid\b.*[:=]\s*true", re.MULTILINE)
 MODULE = re.compile(r"^module\s+\"?([^\s\"]+)", re.MULTILINE)
-DEPTH_MAX = 4  # depth of the package below the given folder, as in repository/labs/src/raft1
+DEPTH_MAX = 32  # of the package below the given folder; a solution that is not found would silently lose to a skeleton
 # The course's tester is part of the package. A student may use these file names too, so check the contents.
 TESTER_FILES = ("config.go", "test.go", "server.go", "proxy.go")
 TESTER = re.compile(rb"\*testing\.T\b|^type (rfsrv|Rfproxy) struct", re.MULTILINE)
@@ -75,11 +75,13 @@ def find_solution(path: Path) -> Solution | None:
     else:
         found = list(_solutions(path, DEPTH_MAX)) if path.is_dir() else []
     if len(found) > 1:
-        problem = Text(
-            "{0} contains several MIT lab solutions: {1}. Specify one of them.", path, ", ".join(map(str, found))
-        )
-        raise SettingsError(problem)
+        raise several_solutions(path, found)
     return Solution(found[0]) if found else None
+
+
+def several_solutions(path: Path, files: Iterable[Path]) -> SettingsError:
+    names = ", ".join(map(str, files))
+    return SettingsError(Text("{0} contains several MIT lab solutions: {1}. Specify one of them.", path, names))
 
 
 def require_solution(path: Path) -> Solution:

@@ -14,7 +14,7 @@ from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom import archives
 from raftlab.learning.classroom.archives import Space, is_archive, is_useless
 from raftlab.learning.runtime.languages import LANGUAGES, is_program_file
-from raftlab.mit.solution import defines_make
+from raftlab.mit.solution import defines_make, several_solutions
 
 SOURCES = (".py", *LANGUAGES)
 NESTED_MAX = 3  # depth of nested archives
@@ -201,6 +201,8 @@ def _choose(submission: Path, *kinds: Collection[Path], method: str = "on_messag
     found = list({path.read_bytes(): path for path in found}.values())
     if len(found) == 1:
         return found[0]
+    if found and defines_make(found[0]):
+        raise several_solutions(submission, found)
     others = found or list(_files(submission))
     names = ", ".join(str(path.relative_to(submission)) for path in others[:5]) or "none"
     only = "only " if others and not found else ""
