@@ -36,13 +36,16 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.checker.jepsen.is_jepsen": "raftlab.checker.jepsen_file.is_jepsen",
     "raftlab.checker.weigh.Doubts": "raftlab.checker.weigh.AmbiguousResponses",
     "raftlab.drills.companion.goes_on": "raftlab.drills.companion.is_running",
-    "raftlab.experiments.experiment.Action": "raftlab.actions.Action",
-    "raftlab.experiments.read.value_line": "raftlab.described_file.value_line",
-    "raftlab.experiments.repeat.mistake": "raftlab.experiments.repeat.kind",
+    "raftlab.experiments.describe.Action": "raftlab.actions.Action",
+    "raftlab.experiments.catalog.value_line": "raftlab.described_file.value_line",
+    "raftlab.experiments.minimize.mistake": "raftlab.experiments.minimize.kind",
+    "raftlab.experiments.catalog.to_seconds": "raftlab.experiments.command.to_seconds",
+    "raftlab.experiments.run_folder.FILE": "raftlab.experiments.run_folder.RECORD_FILE",
+    "raftlab.experiments.run_folder.write": "raftlab.experiments.run_folder.write_record",
     "raftlab.experiments.run.verdict": "raftlab.experiments.expectations.verdict",
-    "raftlab.experiments.runner.exit_code": "raftlab.experiments.summary.exit_code",
-    "raftlab.experiments.runner.overall": "raftlab.experiments.summary.overall",
-    "raftlab.experiments.runner.show_table": "raftlab.experiments.summary.show_table",
+    "raftlab.experiments.runner.exit_code": "raftlab.experiments.show.exit_code",
+    "raftlab.experiments.runner.overall": "raftlab.experiments.show.overall",
+    "raftlab.experiments.runner.show_table": "raftlab.experiments.show.show_table",
     "raftlab.experiments.running_pods.RunningPods": "raftlab.experiments.foreign.RunningPods",
     "raftlab.foreign.answers.Asker": "raftlab.foreign.answers.Driver",
     "raftlab.foreign.answers.Running": "raftlab.foreign.answers.ClientProcess",
@@ -73,6 +76,19 @@ _LEARNING_PACKAGES = {  # modules that were directly in raftlab.learning
     "runtime": "adapter bootstrap endless failure guest host kinds languages limits load log "
     "observer printing processes program snapshots translate watch",
 }
+_EXPERIMENT_MODULES = {  # and the modules that each one replaced
+    "catalog": "read random_faults",
+    "describe": "experiment",
+    "judge": "reach",
+    "minimize": "smallest repeat",
+    "run_folder": "record",
+    "runner": "side_by_side",
+    "running_pods": "pod_faults",
+    "show": "summary output markdown json_output",
+    "simulated_faults": "simulated_evidence",
+    "situations": "snapshot_lines",
+    "targets": "leaders",
+}
 _SCENARIOS = "election membership partitions reads recovery replication services snapshots"
 
 MOVED_MODULES = {  # includes submodules, unless they have their own entry
@@ -92,7 +108,11 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
     "raftlab.experiments.connection": "raftlab.remote.connection",
     "raftlab.experiments.live": "raftlab.experiments.raft_nodes",
     "raftlab.experiments.release": "raftlab.remote.release",
-    "raftlab.experiments.show": "raftlab.experiments.runner",
+    **{
+        f"raftlab.experiments.{old}": f"raftlab.experiments.{new}"
+        for new, names in _EXPERIMENT_MODULES.items()
+        for old in names.split()
+    },
     "raftlab.foreign.relay": "raftlab.foreign.proxy",
     **{
         f"raftlab.learning.{name}": f"raftlab.learning.{package}.{name}"
@@ -114,10 +134,10 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
     "raftlab.server.children": "raftlab.remote.children",
     "raftlab.server.experiments": "raftlab.experiments.runner",
     "raftlab.server.nodes": "raftlab.remote.processes",
-    "raftlab.server.output": "raftlab.experiments.output",
+    "raftlab.server.output": "raftlab.experiments.show",
     "raftlab.server.platform": "raftlab.experiments.foreign",
     "raftlab.server.pod_states": "raftlab.remote.pod_states",
-    "raftlab.server.random_faults": "raftlab.experiments.random_faults",
+    "raftlab.server.random_faults": "raftlab.experiments.catalog",
     "raftlab.server.relay": "raftlab.foreign.proxy",
     "raftlab.service_lesson.cluster": "raftlab.learning.lessons.service_cluster",
     "raftlab.service_lesson.command": "raftlab.learning.command",

@@ -37,13 +37,33 @@ class Action(NamedTuple):
     meaning: str
     done: str
     options: tuple[str, ...] = ("target",)
+    ends_process: bool = False
+    suspends: bool = False
+    may_crash: bool = False  # a correct node may exit
+    wipes: bool = False
+    loses_unsynced: bool = False
+    cuts_links: bool = False
+    hands_over: bool = False  # a leader gives up its role
+    added_members: int = 0
+
+    @property
+    def stops(self) -> bool:
+        """Whether the target executes nothing during the step."""
+        return self.ends_process or self.suspends
+
+    @property
+    def isolates(self) -> bool:
+        """Whether the other nodes must do without the target."""
+        return self.stops or self.cuts_links
 
 
 ACTIONS: dict[ActionName, Action] = {
-    "kill": Action("Kill the process (SIGKILL), and restart it at the end of the step.", "killed"),
-    "pause": Action("Suspend the process.", "paused"),
-    "restart": Action("Shut down the process gracefully, and restart it at the end of the step.", "restarted"),
-    "partition": Action("Partition the target from the other nodes.", "", ("target", "direction")),
+    "kill": Action("Kill the process (SIGKILL), and restart it at the end of the step.", "killed", ends_process=True),
+    "pause": Action("Suspend the process.", "paused", suspends=True),
+    "restart": Action(
+        "Shut down the process gracefully, and restart it at the end of the step.", "restarted", ends_process=True
+    ),
+    "partition": Action("Partition the target from the other nodes.", "", ("target", "direction"), cuts_links=True),
     "delay": Action("Delay all messages that the target sends.", "affected by network latency", ("target", "latency")),
     "drop": Action(
         "Drop messages that the target sends.",
@@ -60,23 +80,32 @@ ACTIONS: dict[ActionName, Action] = {
     "failing_disk": Action(
         "Make every disk sync on the target fail. If the process exits, restart it at the end of the step.",
         "affected by disk errors",
+        may_crash=True,
     ),
     "lose_disk": Action(
-        "Kill the process, delete its data, and restart it at the end of the step.", "killed and wiped"
+        "Kill the process, delete its data, and restart it at the end of the step.",
+        "killed and wiped",
+        ends_process=True,
+        wipes=True,
     ),
     "power_failure": Action(
-        "Kill the process, discard its unsynced writes, and restart it at the end of the step.", "without power"
+        "Kill the process, discard its unsynced writes, and restart it at the end of the step.",
+        "without power",
+        ends_process=True,
+        loses_unsynced=True,
     ),
     "clock_skew": Action(
         "Set the target's clock forward at the start of the step.", "affected by a clock jump", ("target", "offset")
     ),
-    "transfer_leadership": Action("Ask the leader to transfer leadership.", "", ()),
-    "add_member": Action("Start a new node and add it to the cluster.", "added to the cluster", ()),
-    "remove_member": Action("Remove the target from the cluster.", "removed from the cluster"),
+    "transfer_leadership": Action("Ask the leader to transfer leadership.", "", (), hands_over=True),
+    "add_member": Action("Start a new node and add it to the cluster.", "added to the cluster", (), added_members=1),
+    "remove_member": Action(
+        "Remove the target from the cluster.", "removed from the cluster", hands_over=True, added_members=-1
+    ),
     "snapshot": Action("Make the target write a snapshot.", "asked to write a snapshot"),
 }
-ENDS_PROCESS = ("kill", "restart", "lose_disk", "power_failure")  # actions that terminate the process …
-STOPS = (*ENDS_PROCESS, "pause")  # … or suspend it
-# If one of these affects the leader, another node must take over.
-UNSEATING = (*STOPS, "partition", "transfer_leadership", "remove_member")
-PERMANENT = ("lose_disk", "add_member", "remove_member")  # not undone when the step ends
+
+
+def action_named(name: str) -> Action:
+    """The action of a recorded fault, which may come from a newer version or from another tool."""
+    return ACTIONS[name] if name in ACTIONS else Action("", name)

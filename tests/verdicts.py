@@ -6,7 +6,7 @@ from typing import TypeVar
 
 import pytest
 
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.expectations import LAB, Result, verdict
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
@@ -46,7 +46,7 @@ def assert_passes(name: str, new_platform: Callable[[], Platform], parent: Path)
         folder = parent / f"run-{number}"
         folder.mkdir()
         with new_platform() as platform:
-            return folder, run(read.read(read.find(name)), platform, 1, folder, print)
+            return folder, run(catalog.read(catalog.find(name)), platform, 1, folder, print)
 
     folder, results = without_stall(attempt, lambda outcome: stall_in_results(outcome[1]))
     assert verdict(results) == "passed", results

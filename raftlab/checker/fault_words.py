@@ -6,7 +6,7 @@ from itertools import zip_longest
 from msgspec.structs import replace
 
 from raft_zmq.events import FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
-from raftlab.actions import ACTIONS, ENDS_PROCESS
+from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.words import clock, listed
 
@@ -41,7 +41,7 @@ def _killed(run: Run) -> Iterator[Fault]:
             if following and following.process == last.process:
                 continue
             end = last.event
-            if isinstance(end, NodeStopped) or (isinstance(end, FaultInjected) and end.kind in ENDS_PROCESS):
+            if isinstance(end, NodeStopped) or (isinstance(end, FaultInjected) and action_named(end.kind).ends_process):
                 continue
             end_ts = following.ts if following else ""
             # Nodes that lost the connection only briefly have since reconnected.
@@ -68,14 +68,12 @@ def describe(fault: Fault) -> str:
     time = f"from {clock(fault.ts)} to {clock(fault.end_ts)}" if fault.end_ts else f"from {clock(fault.ts)} on"
     if fault.action == "transfer_leadership":
         return f"A leadership transfer was requested at {clock(fault.ts)}."
-    if fault.action == "partition":
+    if action_named(fault.action).cuts_links:
         return f"{_partition(fault)} {time}."
     if fault.action in ("kill", "lose_disk"):
         time = f"at {clock(fault.ts)}" + (f" and restarted at {clock(fault.end_ts)}" if fault.end_ts else "")
-    # Unknown actions come from a newer version
-    done = ACTIONS[fault.action].done if fault.action in ACTIONS else fault.action
     were = "was" if len(fault.nodes) == 1 else "were"
-    return f"{listed(fault.nodes)} {were} {done} {time}."
+    return f"{listed(fault.nodes)} {were} {action_named(fault.action).done} {time}."
 
 
 def _partition(fault: Fault) -> str:

@@ -18,12 +18,11 @@ from raftlab.checker.gather import REPEAT_FILE, gather
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import counted, listed
 from raftlab.described_file import to_yaml
+from raftlab.experiments.describe import Experiment
 from raftlab.experiments.expectations import LAB
-from raftlab.experiments.experiment import Experiment
 from raftlab.experiments.foreign import ForeignServer
-from raftlab.experiments.markdown import evidence, folded, paragraphs
-from raftlab.experiments.repeat import Outcome, Repeater, kind, steps_before
-from raftlab.experiments.smallest import in_words
+from raftlab.experiments.minimize import Outcome, Repeater, in_words, kind, steps_before
+from raftlab.experiments.show import evidence, folded, paragraphs
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
 from raftlab.installed import write_wheel
 

@@ -1,6 +1,7 @@
 """The `raftlab experiment` command."""
 
 import random
+import re
 import shlex
 from contextlib import nullcontext
 from pathlib import Path
@@ -14,19 +15,17 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.checker.gather import gather
 from raftlab.described_file import item_line
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.bug_report import ISSUE, write_bug_report
+from raftlab.experiments.catalog import random_experiment
+from raftlab.experiments.describe import Experiment, length_s, seconds
 from raftlab.experiments.described_server import NOT_FROM_OUTSIDE
-from raftlab.experiments.experiment import Experiment, length_s
 from raftlab.experiments.foreign import ForeignServer
-from raftlab.experiments.json_output import json_output
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLACES, PLATFORMS, choose, options_of
-from raftlab.experiments.random_faults import random_experiment, to_seconds
-from raftlab.experiments.runner import Runner
-from raftlab.experiments.side_by_side import possible_jobs
+from raftlab.experiments.runner import Runner, possible_jobs
+from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, show_coverage, show_table
 from raftlab.experiments.simulator import BUG_NAMES
-from raftlab.experiments.summary import Coverage, Row, coverage, exit_code, show_coverage, show_table
 from raftlab.foreign.file import describes_pods
 from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import release_options
@@ -52,6 +51,15 @@ class _Results(NamedTuple):
         return coverage(*self)
 
 
+def to_seconds(_: click.Context, parameter: click.Parameter, text: str | None) -> float | None:
+    """Parse a duration option such as 90s, 10m or 2h."""
+    if text is None:
+        return None
+    if not re.fullmatch(r"[1-9]\d{0,4}[smh]", text):
+        raise click.BadParameter(f"expected a duration such as 90s or 10m, found {text!r}.", param=parameter)
+    return seconds(text)
+
+
 @click.group()
 def experiment() -> None:
     """Inject faults into a cluster, and check Raft's guarantees.
@@ -63,15 +71,15 @@ def experiment() -> None:
 @experiment.command("list")
 def show_names() -> None:
     """List the experiments and what each one teaches."""
-    for name in read.names():
-        click.echo(f"{name:<28} {read.read(read.find(name)).lesson}")
+    for name in catalog.names():
+        click.echo(f"{name:<28} {catalog.read(catalog.find(name)).lesson}")
 
 
 @experiment.command()
 @click.argument("name")
 def show(name: str) -> None:
     """Print the definition of experiment NAME."""
-    click.echo(read_text(read.find(name)), nl=False)
+    click.echo(read_text(catalog.find(name)), nl=False)
 
 
 @experiment.command("run")
@@ -212,9 +220,9 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
     Raises SettingsError if a single experiment was requested and is unsupported.
     """
     possible, problems = {}, {}
-    for argument in read.names() if name == "all" else [name]:
-        path = read.find(argument)
-        one = read.read(path)
+    for argument in catalog.names() if name == "all" else [name]:
+        path = catalog.find(argument)
+        one = catalog.read(path)
         if found := _problem(path, one, place, platform):
             where, problems[argument] = found
             continue
@@ -230,7 +238,7 @@ def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict
         possible.items(), key=lambda item: (order.get(item[0], len(order)), item[1].nodes, length_s(item[1].steps))
     )
     if not platform.starts_nodes:  # a node that loses its disk may never rejoin
-        ordered.sort(key=lambda item: any(step.action == "lose_disk" for step in item[1].steps))
+        ordered.sort(key=lambda item: any(step.kind.wipes for step in item[1].steps))
     return dict(ordered), problems
 
 

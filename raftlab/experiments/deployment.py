@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol
 
 from raftlab.checker.facts import Primary
 from raftlab.experiments import run_folder
-from raftlab.experiments.experiment import Experiment, Step
+from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.platform import Injector
 from raftlab.experiments.recovery import Recovery, Responses
 from raftlab.foreign.cluster import Cluster

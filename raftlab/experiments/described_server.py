@@ -8,12 +8,12 @@ from pathlib import Path
 
 import click
 
-from raftlab.actions import ENDS_PROCESS
+from raftlab.actions import action_named
 from raftlab.checker.facts import Primary
 from raftlab.checker.words import listed
 from raftlab.experiments import recovery
 from raftlab.experiments.deployment import DATA, Deployment, Pace
-from raftlab.experiments.experiment import Experiment, Step
+from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platform import Injector
 from raftlab.foreign.cluster import Cluster, local_cluster
@@ -70,7 +70,7 @@ class DescribedServer(Deployment):
         """An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into."""
         if not self._uses_proxy and step.action in NetworkFaults.actions:
             return NO_PROXY
-        if self._server.in_memory and step.action in ENDS_PROCESS and step.target in ("all", "majority"):
+        if self._server.in_memory and step.kind.ends_process and step.target in ("all", "majority"):
             return IN_MEMORY
         if self._server.in_memory and step.action in DiskFaults.actions:
             return "The server keeps nothing on disk, so disk faults have no effect."
@@ -100,7 +100,7 @@ class DescribedServer(Deployment):
         return ProcessFaults(*processes), DiskFaults(*processes), NetworkFaults(cluster.proxy, cluster.shortcuts)
 
     def wipes(self, action: str) -> bool:
-        return action == "lose_disk" or (self._server.in_memory and action in ENDS_PROCESS)
+        return action_named(action).wipes or (self._server.in_memory and action_named(action).ends_process)
 
     def check_recovery(self, seen: recovery.Responses) -> recovery.Recovery:
         return recovery.of_processes(seen)

@@ -12,8 +12,8 @@ from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Primary, Run
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
-from raftlab.experiments import reach
-from raftlab.experiments.experiment import Experiment, length_s, seconds
+from raftlab.experiments import judge
+from raftlab.experiments.describe import Experiment, length_s, seconds
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.situations import Election, Install, Limits, Seen
 from raftlab.experiments.targets import Fault
@@ -100,11 +100,11 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     If a fault had no effect or the lab stalled, that is reported first, and only safety violations count as failures.
     """
     observed = msgspec.structs.replace(
-        observed, faults=[reach.as_observed(one, observed.seen) for one in observed.faults]
+        observed, faults=[judge.as_observed(one, observed.seen) for one in observed.faults]
     )
     results = [*_check_all(experiment, observed, time_factor), *_check_reach(experiment, observed)]
-    missed = reach.without_effect(observed.faults)
-    doubts = [Result(reach.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
+    missed = judge.without_effect(observed.faults)
+    doubts = [Result(judge.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
     failed = [one for one in results if one.status == "failed" and not _is_certain(one)]
     is_foreign = observed.evidence.recovery is not None  # this project's nodes do not depend on the lab
     limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
@@ -128,15 +128,15 @@ def _is_certain(failure: Result) -> bool:
 
 def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
     """One result for each declared situation, and one for each phase that did not complete."""
-    found = [*reach.declared(experiment, observed.seen, observed.faults)]
+    found = [*judge.declared(experiment, observed.seen, observed.faults)]
     if observed.limits:
         times_s = observed.began_s, observed.ended_s
         evidence = observed.evidence
-        phases = [*reach.incomplete_phases(observed.seen, *times_s, evidence.forwards)]
+        phases = [*judge.incomplete_phases(observed.seen, *times_s, evidence.forwards)]
         if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
-            phases += reach.divergence(observed.seen, observed.ended_s)
+            phases += judge.divergence(observed.seen, observed.ended_s)
         found += [(name, False, why) for name, why in phases]
-    return [Result(f"{reach.REACH}: {name}", "passed" if met else "inconclusive", why) for name, met, why in found]
+    return [Result(f"{judge.REACH}: {name}", "passed" if met else "inconclusive", why) for name, met, why in found]
 
 
 def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:

@@ -10,24 +10,21 @@ from typing import Any, ClassVar, Self
 import msgspec
 
 from raft_zmq.waiting import wait
-from raftlab.actions import ENDS_PROCESS, STOPS
 from raftlab.checker.facts import Promises
 from raftlab.checker.gather import OUTPUT, PRIMARY_FILE, PROMISES_FILE, gather
 from raftlab.checker.words import counted
 from raftlab.experiments import run_folder
 from raftlab.experiments.deployment import Deployment
+from raftlab.experiments.describe import Experiment, Step, seconds
 from raftlab.experiments.described_server import ServerPods, ServerProcesses
 from raftlab.experiments.expectations import Evidence, Result, verdict
-from raftlab.experiments.experiment import Experiment, Step, seconds
 from raftlab.experiments.injectors import NetworkFaults, breaks_disks
-from raftlab.experiments.leaders import FORWARD_S, find_leader
 from raftlab.experiments.platform import CONTROL, LivePlatform
 from raftlab.experiments.recovery import Responses, with_primaries
 from raftlab.experiments.running_pods import RunningDatabase
-from raftlab.experiments.situations import Limits, Seen, primaries
-from raftlab.experiments.snapshot_lines import find_installs
+from raftlab.experiments.situations import Limits, Seen, find_installs, primaries
 from raftlab.experiments.steps import POLL_S
-from raftlab.experiments.targets import Effect, Fault, links
+from raftlab.experiments.targets import FORWARD_S, Effect, Fault, find_leader, links
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.trial import begin, some_lines
@@ -139,7 +136,7 @@ class ServerPlatform(LivePlatform):
         return self._last_leader
 
     def _find_leader(self) -> bool:
-        stopped = {name for fault in self.active if fault.step.action in STOPS for name in fault.nodes}
+        stopped = {name for fault in self.active if fault.step.kind.stops for name in fault.nodes}
         if self.behavior.leader:
             return self._ask_for_leader([name for name in self._names if name not in stopped])
         writes = self._writes(self._pace.write_interval_s)
@@ -189,7 +186,7 @@ class ServerPlatform(LivePlatform):
             leader = self.leader()
             fault.nodes = tuple(sorted(fault.nodes, key=lambda name: name != leader))
             fault.links, fault.at_s = links(fault.step, fault.nodes, fault.nodes), self.now_s()
-        if self.starts_nodes and fault.step.action in (*ENDS_PROCESS, "failing_disk"):
+        if self.starts_nodes and (fault.step.kind.ends_process or fault.step.kind.may_crash):
             self._note_crashes()
         super().begin(fault)
         if fault.step.until == "backlog":
@@ -197,8 +194,8 @@ class ServerPlatform(LivePlatform):
 
     def _note_crashes(self) -> None:
         """Remember the nodes that have exited on their own. A node may do so if its disk fails."""
-        stopped = [one for one in self.active if one.step.action in ENDS_PROCESS]
-        failing = [one for one in self.faults if one.step.action == "failing_disk"]
+        stopped = [one for one in self.active if one.step.kind.ends_process]
+        failing = [one for one in self.faults if one.step.kind.may_crash]
         excused = {name for fault in (*stopped, *failing) for name in fault.nodes}
         self._crashes |= {name: code for name, code in self._processes.ended().items() if name not in excused}
 

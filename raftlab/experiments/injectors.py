@@ -7,7 +7,7 @@ from typing import ClassVar, Literal, assert_never, cast, get_args
 import msgspec
 
 from raftlab.checker.words import counted, listed
-from raftlab.experiments.experiment import Experiment, seconds
+from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.targets import Effect, Fault, Link, power_lost
 from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.shortcuts import Shortcut
@@ -43,7 +43,7 @@ class ProcessFaults:
             case "pause":
                 self._processes.signal(fault.nodes, "SIGSTOP")
             case "kill" | "restart" | "lose_disk":
-                self._processes.end(fault.nodes, clean=action == "restart", delete_data=action == "lose_disk")
+                self._processes.end(fault.nodes, clean=action == "restart", delete_data=fault.step.kind.wipes)
             case _:
                 assert_never(action)
         return stopped
@@ -97,13 +97,13 @@ class DiskFaults:
 
     def end(self, fault: Fault) -> Effect:
         """Clear the disk fault, and restart any nodes that have exited."""
-        if fault.step.action == "power_failure":
+        if fault.step.kind.loses_unsynced:
             self._restart(fault.nodes)
             return Effect()
         self._active.remove(fault)
         count = self._change(fault.nodes) - self._syncs.pop(id(fault))
         did = f"{_DID[fault.step.action]} {counted(count, 'sync')} on {listed(fault.nodes)}"
-        if fault.step.action == "failing_disk":
+        if fault.step.kind.may_crash:
             ended = {name: code for name, code in self._processes.ended().items() if name in fault.nodes}
             by_itself = [name for name, code in ended.items() if code != -signal.SIGKILL]
             self._restart(by_itself)

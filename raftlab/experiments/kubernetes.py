@@ -16,7 +16,7 @@ import yaml
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.checker.gather import HISTORY
-from raftlab.experiments.experiment import Experiment
+from raftlab.experiments.describe import Experiment
 from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, connect, voters_of
 from raftlab.experiments.run_folder import RUNS
 from raftlab.remote.pod_states import PLACE_S, START_S, PodsError, why_not_ready

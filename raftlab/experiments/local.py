@@ -20,7 +20,7 @@ from raft_zmq.local import folder as files
 from raft_zmq.local.folder import LocalNode, Setting
 from raft_zmq.local.ports import HOST
 from raft_zmq.waiting import wait
-from raftlab.experiments.experiment import Experiment, seconds
+from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.injectors import DiskFaults, ProcessFaults, breaks_disks
 from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, connect
 from raftlab.experiments.targets import Fault

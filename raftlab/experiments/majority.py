@@ -3,7 +3,6 @@
 from collections.abc import Collection, Iterator, Sequence
 from typing import Literal, NamedTuple
 
-from raftlab.actions import STOPS
 from raftlab.checker.finding_text import headline
 from raftlab.checker.findings import WriteWithoutQuorum
 from raftlab.checker.linearizability import Operation
@@ -95,7 +94,7 @@ def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes
 
 def _unreachable(node: str, fault: Fault) -> set[str]:
     """The peers that cannot respond to this node during the fault."""
-    if fault.step.action in STOPS and node not in fault.nodes:
+    if fault.step.kind.stops and node not in fault.nodes:
         return set(fault.nodes)
     return {one for link in fault.links if node in link for one in link} - {node}
 

@@ -13,11 +13,10 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any, ClassVar, Protocol, Self
 
-from raftlab.actions import ENDS_PROCESS
 from raftlab.checker.facts import Histories
-from raftlab.experiments import record, run_folder
+from raftlab.experiments import run_folder
+from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.expectations import Evidence, Observed, Result
-from raftlab.experiments.experiment import Experiment, Step
 from raftlab.experiments.situations import Limits
 from raftlab.experiments.steps import Cluster
 from raftlab.experiments.targets import Effect, Fault
@@ -105,7 +104,7 @@ class Platform(Cluster):
 
     def end(self, fault: Fault) -> None:
         """Clear the fault. Leaving the context also clears all active faults."""
-        is_restarted_early = not self.starts_nodes and fault.step.action in ENDS_PROCESS  # by its supervisor
+        is_restarted_early = not self.starts_nodes and fault.step.kind.ends_process  # by its supervisor
         fault.acted_s = fault.acted_s[0], fault.acted_s[0] if is_restarted_early else self.now_s()
         if fault.nodes:
             fault.effect += self._injector(fault).end(fault)
@@ -189,7 +188,7 @@ class LivePlatform(Platform):
         return [*map(decode, self.history_since(0).split("\n")[:-1])]
 
     def record(self, observed: Observed) -> None:
-        record.write(self.folder, self.experiment, observed, self.time_factor)
+        run_folder.write_record(self.folder, self.experiment, observed, self.time_factor)
 
     def _set_clock(self, ask: Callable[[], float]) -> None:
         """Synchronize with the clients' clock, which `ask` reads."""

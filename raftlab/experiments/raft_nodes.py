@@ -18,8 +18,8 @@ from raftlab.checker.gather import gather
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import counted, listed
 from raftlab.experiments import run_folder
+from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.expectations import Evidence
-from raftlab.experiments.experiment import Experiment, seconds
 from raftlab.experiments.platform import LivePlatform
 from raftlab.experiments.situations import Election, Install, Limits, Seen
 from raftlab.experiments.steps import LINGER_S
@@ -200,7 +200,7 @@ class RaftNodes(LivePlatform):
         starts = [line for line in run.of(NodeStarted) if line.event.lost_bytes >= 0]
         for fault in self.faults:
             lost = {line.node: line.event.lost_bytes for line in reversed(starts) if unix_s(line) > fault.at_s}
-            if fault.step.action == "power_failure" and lost:
+            if fault.step.kind.loses_unsynced and lost:
                 in_words = {name: counted(count, "unsynced byte") for name, count in lost.items() if count}
                 fault.effect += power_lost(fault.nodes, in_words)
                 fault.synced_s = dict.fromkeys(lost, fault.at_s)  # these nodes track their own writes

@@ -1,7 +1,7 @@
 """Run one experiment on a platform, and check its evidence.
 
 A run has four phases: warm-up, steps, settling, and final reads. Each phase ends when its condition is met or it times
-out, and reach.py reports the timeouts.
+out, and judge.py reports the timeouts.
 """
 
 import random
@@ -12,11 +12,11 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raft_zmq.errors import InvariantError
+from raftlab.experiments.describe import Experiment, Step, length_s
 from raftlab.experiments.expectations import RULES, Observed, Result, check, expected_values
-from raftlab.experiments.experiment import Experiment, Step, length_s
+from raftlab.experiments.judge import as_observed
 from raftlab.experiments.majority import unconfirmed
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.reach import as_observed
 from raftlab.experiments.situations import SITUATIONS, Seen, proof
 from raftlab.experiments.steps import POLL_S, play
 from raftlab.experiments.targets import Fault
@@ -115,7 +115,7 @@ def _describe(fault: Fault) -> str:
     step = fault.step
     if not fault.nodes:
         return f"{step.action} found no {step.target}"
-    target = f" ({step.target})" if step.target not in fault.nodes and step.action != "add_member" else ""
+    target = f" ({step.target})" if step.target not in fault.nodes and step.kind.added_members <= 0 else ""
     until = f", and until {step.until}" if step.until else ""
     return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}{until}"
 

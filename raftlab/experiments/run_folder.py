@@ -6,19 +6,22 @@ from collections.abc import Collection, Iterable
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.facts import Fault as RecordedFault
-from raftlab.checker.gather import EXPECTATIONS_FILE, FAULTS_FILE, REPEAT_FILE
+from raftlab.checker.facts import Histories
+from raftlab.checker.gather import EXPECTATIONS_FILE, FAULTS_FILE, REPEAT_FILE, gather
 from raftlab.checker.lines import write_lines
 from raftlab.checker.words import utc
-from raftlab.experiments.expectations import RULES, Result
-from raftlab.experiments.experiment import Experiment
+from raftlab.experiments.describe import Experiment
+from raftlab.experiments.expectations import RULES, Observed, Result, check
 from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.targets import Fault
 
 RUNS = Path("artifacts") / "experiments"
 EXPERIMENT_FILE = "experiment.json"
+RECORD_FILE = "observed.json"
 
 
 def create(name: str, repeat: str) -> Path:
@@ -50,7 +53,7 @@ def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> 
             action=fault.step.action,
             target=fault.step.target,
             nodes=fault.nodes,
-            direction=fault.step.direction if fault.step.action == "partition" else "",
+            direction=fault.step.direction if fault.step.kind.cuts_links else "",
             end_ts=utc(fault.end_s + utc_offset_s),
             effect=str(fault.effect),
             unsynced={name: utc(at_s) if at_s else "" for name, at_s in fault.unsynced.items()},
@@ -82,3 +85,22 @@ def write_expectations(folder: Path, results: Iterable[Result]) -> None:
     """Write expectations.jsonl, omitting results that the checker derives from the other files."""
     own = [one for one in results if one.expectation.partition(":")[0] not in (RULES, "lost_writes", "linearizable")]
     write_lines(folder / EXPECTATIONS_FILE, own)
+
+
+class _Record(msgspec.Struct):
+    experiment: Experiment
+    observed: Observed
+    time_factor: float
+
+
+def write_record(folder: Path, experiment: Experiment, observed: Observed, time_factor: float) -> None:
+    """Write observed.json. The history is stored separately."""
+    rest = replace(observed, evidence=replace(observed.evidence, histories=Histories()))
+    (folder / RECORD_FILE).write_bytes(msgspec.json.encode(_Record(experiment, rest, time_factor), enc_hook=str))
+
+
+def judge(folder: Path) -> list[Result]:
+    """Check the recorded run again."""
+    found = msgspec.json.decode((folder / RECORD_FILE).read_bytes(), type=_Record)
+    found.observed.evidence.histories = gather(folder).histories
+    return check(found.experiment, found.observed, found.time_factor)

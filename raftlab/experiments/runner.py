@@ -1,5 +1,9 @@
-"""Run experiments, create a directory for each, and print the results."""
+"""Run a series of experiments, one at a time or in parallel processes, and print the results."""
 
+import os
+import shlex
+import subprocess
+import sys
 import time
 from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
@@ -7,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import click
-from rich.console import Console
+import msgspec
 from rich.text import Text
 
 from raft_zmq.errors import RaftLabError
@@ -19,15 +23,12 @@ from raftlab.checker.gather import gather
 from raftlab.checker.table import RESULT_STYLES, new_console
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments import run_folder
+from raftlab.experiments.describe import Experiment, length_s
 from raftlab.experiments.expectations import LAB, RULES, Result, expected_values, verdict
-from raftlab.experiments.experiment import Experiment, length_s
-from raftlab.experiments.markdown import code, evidence
-from raftlab.experiments.output import explain
+from raftlab.experiments.judge import REACH
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.reach import REACH
 from raftlab.experiments.run import run
-from raftlab.experiments.side_by_side import run_apart
-from raftlab.experiments.summary import NOT_RUN, Row, wrapped
+from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, show_results, wrapped
 from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote.pod_states import PodsError
 from raftlab.report.page import write_report
@@ -35,6 +36,7 @@ from raftlab.report.page import write_report
 RESERVE = 2.0  # safety factor for an experiment's overhead
 OVERHEAD_S_MAX = 30.0  # an experiment that hit a timeout is a poor predictor for the next one
 FAILED_STARTS_MAX = 3  # if the first experiments cannot start, the rest cannot either, and each may wait for minutes
+JOBS_MAX = 4  # the clusters share one disk
 
 
 class Runner:
@@ -154,13 +156,24 @@ def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
     return files, found
 
 
-def show_results(results: Sequence[Result], console: Console) -> None:
-    for result in results:
-        line = Text(wrapped(f"  {result.status:<13}{result.expectation + ' ':<28}", result.detail, 17))
-        line.stylize(RESULT_STYLES[result.status], 0, 15)
-        console.print(line)
-
-
 def _situations(results: Sequence[Result], *statuses: str) -> list[str]:
     parts = (result.expectation.partition(": ") for result in results if result.status in statuses)
     return [name for kind, _, name in parts if kind == REACH]
+
+
+def possible_jobs(cores: int) -> int:
+    """How many experiments fit on the idle cores if each needs `cores`. A starved server would miss deadlines."""
+    available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
+    return max(1, min(JOBS_MAX, round(available - os.getloadavg()[0]) // cores)) if cores else 1
+
+
+def run_apart(name: str, command: str) -> tuple[Row, str]:
+    """Run one experiment in a `raftlab` subprocess. Returns its result and output."""
+    words = [sys.executable, "-P", "-m", "raftlab.cli", *shlex.split(command)[1:], "--json"]
+    done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    try:
+        found = msgspec.json.decode(done.stdout)
+    except msgspec.DecodeError:
+        return Row(name, "inconclusive", f"The lab exited with code {done.returncode}."), done.stderr
+    rows = [Row(**row) for row in found["experiments"]]
+    return rows[0] if rows else Row(name, "inconclusive", found["error"]), done.stderr

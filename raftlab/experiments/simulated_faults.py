@@ -8,10 +8,11 @@ from msgspec.structs import replace
 from raft_zmq.core.inputs import DiskChanged, Tick
 from raft_zmq.core.membership import Member
 from raftlab.actions import ACTIONS
+from raftlab.checker.facts import Histories
 from raftlab.checker.words import counted
-from raftlab.experiments.experiment import Step, seconds
-from raftlab.experiments.simulated_evidence import evidence_of
-from raftlab.experiments.situations import PROBE, Seen
+from raftlab.experiments.describe import Step, seconds
+from raftlab.experiments.expectations import Evidence
+from raftlab.experiments.situations import PROBE, Election, Install, Seen
 from raftlab.experiments.targets import Effect, Fault, Link, power_lost
 from raftlab.simulator.clients import Client
 from raftlab.simulator.server import Server
@@ -120,7 +121,7 @@ class SimulatedFaults:
                     pass  # nothing to undo
                 case _:
                     assert_never(fault.step.action)
-        if fault.step.action in ("add_member", "remove_member") and not self._world.counts[_name_of(fault)]:
+        if fault.step.kind.added_members and not self._world.counts[_name_of(fault)]:
             return Effect("skipped", "the leader rejected the membership change")
         before = self._before.pop(id(fault))
         if count := COUNTS.get(fault.step.action):
@@ -187,7 +188,7 @@ class SimulatedFaults:
             return "there is no leader"
         current = leader.core.status().membership
         voters, learners = list(current.voters), list(current.learners)
-        if fault.step.action == "add_member":
+        if fault.step.kind.added_members > 0:
             server = self._world.add_server()  # named as `targets.next_name` predicted
             learners.append(Member(server.node_id, incarnation=server.disk.incarnation))
         else:
@@ -213,3 +214,20 @@ def _conditions(step: Step) -> dict[str, float]:
             return {"duplication": step.share}
         case _:
             return {}
+
+
+def evidence_of(world: World) -> Evidence:
+    """Extract the evidence. The simulator has already checked Raft's rules after every step."""
+    leader = world.leader()
+    records = [each for client in world.clients for each in client.history]
+    return Evidence(
+        histories=Histories(operations=sorted(records, key=lambda record: record.call)),
+        elections=[
+            Election(at_s, place, details[0]["term"])
+            for at_s, place, what, details in world.trace
+            if what == "became_leader"
+        ],
+        installs=[Install(at_s, place) for at_s, place, what, _ in world.trace if what == "snapshot_installed"],
+        voters=len(leader.core.status().membership.voters) if leader else 0,
+        rules_checked_on=f"{world.counts['core_step']:,} node steps",
+    )

@@ -7,13 +7,12 @@ from typing import Any, Self
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError
 from raftlab.experiments import run_folder
+from raftlab.experiments.describe import Experiment
 from raftlab.experiments.expectations import Evidence, Result, verdict
-from raftlab.experiments.experiment import Experiment
+from raftlab.experiments.minimize import smallest
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.simulated_evidence import evidence_of
-from raftlab.experiments.simulated_faults import SimulatedFaults
+from raftlab.experiments.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.situations import Seen
-from raftlab.experiments.smallest import smallest
 from raftlab.learning.runtime.adapter import LACKS
 from raftlab.learning.runtime.load import load_factory
 from raftlab.simulator.failure import explain

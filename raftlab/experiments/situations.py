@@ -5,15 +5,18 @@ verdict afterwards. It returns a sentence that states the proof, or "" if the si
 """
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import pairwise
+from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 
-from raftlab.actions import ENDS_PROCESS, STOPS
-from raftlab.checker.words import counted, listed
-from raftlab.experiments.experiment import SHAPES
+from raftlab.checker.gather import read_output
+from raftlab.checker.times import to_unix_s
+from raftlab.checker.words import counted, listed, shortened
+from raftlab.experiments.describe import SHAPES
 from raftlab.experiments.targets import Fault
 from raftlab.history import SERVICE, Operation
 
@@ -21,6 +24,12 @@ PROBE = "probe-"  # name prefix of a client that reads from a single node; the n
 PENDING_S = 1.0  # minimum time before a client gives up on a request
 SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time
 BACKLOG_WRITES_PER_S_MIN = 25.0
+INSTALLED = re.compile(
+    r"\b(install|restor|appl[iy]|receiv|gett)(ed|ing)( \w+){0,2} snapshot\b"
+    r"|\bsnapshot[ _](install|restor|appli|receiv)ed",
+    re.IGNORECASE,
+)
+FAILED = re.compile(r"fail|error|reject|ignor|\bnot?\b", re.IGNORECASE)
 
 
 class Election(NamedTuple):
@@ -72,7 +81,7 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     if not fault.can_cause_failover:
         return None
     # A leader whose process exits has lost its role, even if the lab cannot keep it down.
-    has_ended = fault.step.action in ENDS_PROCESS
+    has_ended = fault.step.kind.ends_process
     if seen.elections is not None:
         won = next((one for one in seen.elections if one.at_s > fault.at_s), None)
         if won is None or won.node_id in fault.nodes or (won.at_s > end_s and not has_ended):
@@ -130,11 +139,11 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     """A write that started just before the fault counts if the fault blocked it."""
     begin_s, end_s = fault.window_s
-    action, target = fault.step.action, fault.step.target
-    isolates_leader = action == "partition" and fault.can_cause_failover
-    if not isolates_leader and not (fault.stops_majority and action in (*STOPS, "partition") and target not in SHAPES):
+    kind, target = fault.step.kind, fault.step.target
+    isolates_leader = kind.cuts_links and fault.can_cause_failover
+    if not isolates_leader and not (fault.stops_majority and kind.isolates and target not in SHAPES):
         return ""
-    hits_minority = isolates_leader or (action, target) == ("partition", "all")
+    hits_minority = isolates_leader or (kind.cuts_links and target == "all")
     # Clients that record no node send their writes to the leader.
     writes = (
         one for one in seen.operations if one.is_write and (not one.node or (one.node in fault.nodes) == hits_minority)
@@ -145,7 +154,7 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
 
 def _rollback(seen: Seen, fault: Fault) -> str:
     """Recent syncs or lost writes must show that the lab has watched the files in which the nodes keep their data."""
-    if fault.step.action != "power_failure" or fault.effect.state != "installed":
+    if not fault.step.kind.loses_unsynced or fault.effect.state != "installed":
         return ""
     is_watched = any(at_s > fault.at_s - SYNCED_S for at_s in fault.synced_s.values())
     if fault.unsynced and (is_watched or not _all_writes_survived(seen, fault)):
@@ -252,3 +261,18 @@ def primaries(seen: Seen, since_s: float) -> list[str]:
     writes = (one for one in seen.operations if not one.changed_nothing and one.call / 1e9 >= since_s)
     last = {one.node: one for one in sorted(writes, key=lambda one: one.call) if not one.node.startswith(SERVICE)}
     return sorted(node for node, one in last.items() if one.result == "ok")
+
+
+def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fault]) -> Iterator[Install]:
+    """Find the lines that contain `message`, or one of the usual phrases if it is empty.
+
+    A node that restarts with its data prints the same when it loads its own snapshot, so later lines are ignored.
+    """
+    restarts = [one for one in faults if one.step.kind.ends_process and not one.step.kind.wipes]
+    for node, path in outputs.items():
+        restart_s = min((one.at_s for one in restarts if node in one.nodes), default=float("inf"))
+        for line in read_output(path):
+            text = line["text"]
+            is_install = message in text if message else INSTALLED.search(text) and not FAILED.search(text)
+            if is_install and (at_s := to_unix_s(line["ts"])) < restart_s:
+                yield Install(at_s, node, shortened(text))

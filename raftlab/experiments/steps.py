@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
 from raftlab.experiments import targets
-from raftlab.experiments.experiment import Step, schedule, seconds
+from raftlab.experiments.describe import Step, schedule, seconds
 from raftlab.experiments.situations import Seen, proof
 from raftlab.experiments.targets import Fault
 

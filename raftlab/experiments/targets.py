@@ -2,19 +2,21 @@
 
 import random
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from statistics import median
 from typing import Literal
 
 import msgspec
 
-from raftlab.actions import UNSEATING
 from raftlab.checker.facts import NO_EFFECT
-from raftlab.checker.words import listed
-from raftlab.experiments.experiment import SHAPES, Step
+from raftlab.checker.words import counted, listed
+from raftlab.experiments.describe import SHAPES, Step
 from raftlab.simulator import network
 
 EVERY_NODE = ("all", *SHAPES)  # targets that need no leader
 
 Link = tuple[str, str]  # messages from the first node to the second
+FORWARD_S = 0.04  # delay added to each peer message while the lab looks for the leader
+FEW = 3  # messages that any node may send to a peer in that time, such as liveness probes
 
 
 class Effect(msgspec.Struct, frozen=True):
@@ -74,11 +76,11 @@ def choose(
     Nodes affected by the faults in `spared` are never chosen as the follower.
     """
     busy = {node_id for fault in spared for node_id in fault.nodes}
-    if step.action == "add_member":
+    if step.kind.added_members > 0:
         nodes = [next_name(node_ids[-1])]
     else:
         nodes = _nodes(step.target, node_ids, leader, busy, rng)
-    unseats = (leader in nodes or step.target in EVERY_NODE) and step.action in UNSEATING
+    unseats = (leader in nodes or step.target in EVERY_NODE) and (step.kind.isolates or step.kind.hands_over)
     stops_majority = 2 * len(nodes) > len(node_ids)
     return Fault(step, tuple(nodes), links(step, nodes, node_ids), unseats, stops_majority, now_s)
 
@@ -114,7 +116,7 @@ def next_name(node_id: str) -> str:
 
 def links(step: Step, nodes: Sequence[str], node_ids: Sequence[str]) -> frozenset[Link]:
     """The links that a partition of these nodes cuts."""
-    if step.action != "partition":
+    if not step.kind.cuts_links:
         return frozenset()
     if step.target in SHAPES:
         return frozenset(network.ring(node_ids) if step.target == "ring" else network.bridge(node_ids))
@@ -126,3 +128,34 @@ def links(step: Step, nodes: Sequence[str], node_ids: Sequence[str]) -> frozense
         for sender, to in cut
         if step.direction == "both" or (sender in nodes) == (step.direction == "from")
     )
+
+
+def find_leader(
+    writes: Mapping[str, Sequence[float]], sent: Mapping[str, int], delayed: bool = True, forwards: bool = False
+) -> tuple[str, Effect]:
+    """Return the leader and the evidence for it; "" if no node acknowledged a write.
+
+    `writes` holds the latencies of the writes that each node recently acknowledged. `delayed` says whether the lab
+    could delay peer messages, which it does if several nodes acknowledge writes. `sent` is the minimum number of
+    messages that a node sent to any of its peers. If the server `forwards` writes, the leader may have had no client
+    recently.
+    """
+    if not writes:
+        return "", Effect("unknown", "leader unknown: no node had recently acknowledged a write")
+    first, *others = sorted(writes, key=lambda name: median(writes[name]))
+    if not others and not forwards:
+        count = counted(len(writes[first]), "write")
+        return first, Effect("installed", f"{first} was the leader: it had just acknowledged {count}")
+    # Nodes that forward writes to the leader need one more round trip.
+    later_s = median(writes[others[0]]) - median(writes[first]) if others else 0.0
+    if delayed and later_s > 1.5 * FORWARD_S and {*sent} <= {*writes}:
+        return first, Effect(
+            "installed", f"{first} was the leader: writes to {others[0]} took {1000 * later_s:.0f} ms longer"
+        )
+    # All nodes look equally fast if the client program finds the leader itself. But only the leader sends entries to
+    # every peer.
+    first, second, *_ = [*sorted({**writes, **sent}, key=lambda name: -sent.get(name, 0)), "another node"]
+    if sent.get(first, 0) > 2 * sent.get(second, 0) + FEW:
+        return first, Effect("installed", f"{first} was the leader: it sent the most messages to its peers")
+    known = " and send messages to all peers" if sent.get(second) else ", and the lab cannot see their messages"
+    return first, Effect("unknown", f"{first} or {second} was the leader: both acknowledge writes{known}")

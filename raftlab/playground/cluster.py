@@ -23,10 +23,9 @@ from raft_zmq.errors import InvariantError, SettingsError
 from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get, describe
 from raftlab.checker.verdict import Violation
+from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.expectations import Observed, Result, check, verdict
-from raftlab.experiments.experiment import Experiment, Step
-from raftlab.experiments.simulated_evidence import evidence_of
-from raftlab.experiments.simulated_faults import SimulatedFaults
+from raftlab.experiments.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault, Link
 from raftlab.learning.runtime.failure import EndlessLoopError

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from raftlab.experiments.experiment import Experiment
+from raftlab.experiments.describe import Experiment
 
 SERVERS_MAX = 7
 ACTIONS_MAX = 500

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from raftlab.experiments.markdown import table
+from raftlab.experiments.show import table
 from raftlab.playground.code_line import CodeLine
 from raftlab.playground.run import Run
 from raftlab.playground.situations import Situation

@@ -5,7 +5,7 @@ from itertools import pairwise
 from math import inf
 from typing import Any
 
-from raftlab.actions import ENDS_PROCESS
+from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.gather import read_output
 from raftlab.checker.times import to_unix_s
@@ -24,7 +24,7 @@ def leads(run: Run) -> str:
 def states_of(run: Run, node: str, begin_s: float) -> list[State]:
     """A node is running, down or acknowledging writes. If all nodes acknowledge writes, the leader is unknown."""
     roles = [(0.0, "running")]
-    ends = (fault for fault in run.faults if node in fault.nodes and fault.action in ENDS_PROCESS)
+    ends = (fault for fault in run.faults if node in fault.nodes and action_named(fault.action).ends_process)
     spans = [(to_unix_s(one.ts) - begin_s, to_unix_s(one.end_ts) - begin_s if one.end_ts else inf) for one in ends]
     for down_s, up_s in spans:
         roles += [(down_s, "down"), (up_s, "running")] if up_s < inf else [(down_s, "down")]

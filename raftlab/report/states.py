@@ -20,7 +20,7 @@ from raft_zmq.events import (
     SteppedDown,
     VoteGranted,
 )
-from raftlab.actions import ENDS_PROCESS
+from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, NodeLog
 from raftlab.checker.node_events import Line
 from raftlab.checker.times import to_unix_s, unix_s
@@ -43,7 +43,7 @@ class State(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
 
 
 def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[State]:
-    kills = [fault for fault in faults if fault.action in ENDS_PROCESS and log.node in fault.nodes]
+    kills = [fault for fault in faults if action_named(fault.action).ends_process and log.node in fault.nodes]
     ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
     states = [State()]
     for line, following in zip_longest(log.events, log.events[1:]):

@@ -18,7 +18,7 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab import texts
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.installed import sources
 from raftlab.site import guide
 from raftlab.site.choices import choices
@@ -50,7 +50,7 @@ def _version(course: str) -> str:
     """Identify the sources of the site."""
     documents = (guide.DOCS / name for name in guide.FILES.values())
     digest = hashlib.sha256(course.encode())
-    for path in (*sources().values(), *map(read.find, read.names()), *documents):
+    for path in (*sources().values(), *map(catalog.find, catalog.names()), *documents):
         digest.update(path.read_bytes())
     return digest.hexdigest()
 

@@ -2,8 +2,8 @@
 
 import msgspec
 
-from raftlab.experiments import read
-from raftlab.experiments.experiment import Experiment
+from raftlab.experiments import catalog
+from raftlab.experiments.describe import Experiment
 from raftlab.playground.demonstrations import demonstration
 from raftlab.playground.plan import Plan
 from raftlab.simulator.known_bugs import BUGS
@@ -84,7 +84,7 @@ class Choices(msgspec.Struct, frozen=True):
 
 
 def choices() -> Choices:
-    experiments = tuple(Choice(title, read.read(read.find(name))) for name, title in TITLES.items())
+    experiments = tuple(Choice(title, catalog.read(catalog.find(name))) for name, title in TITLES.items())
     described = {bug.name: bug.description for bug in BUGS}
     bugs = tuple(InjectedBug(name, title, described[name], demonstration(name)) for name, title in BUG_TITLES.items())
     return Choices(FIRST, experiments, bugs)

@@ -9,7 +9,7 @@ import pytest
 
 from raftlab.checker.check import check_run
 from raftlab.checker.gather import gather
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.local import Local
 from raftlab.experiments.run import run
 from tests.sampling import sample
@@ -17,7 +17,7 @@ from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
 # `make test` runs the first one. Only the simulator can make a clock jump.
-NAMES = ["leader-killed", *(name for name in read.names() if name not in ("leader-killed", "clock-jump"))]
+NAMES = ["leader-killed", *(name for name in catalog.names() if name not in ("leader-killed", "clock-jump"))]
 
 VOTES_TWICE = Path(__file__).parents[2] / "examples" / "votes_twice.py"
 
@@ -37,7 +37,7 @@ def test_experiment_passes_on_real_processes(tmp_path, name):
 
 @pytest.mark.slow
 def test_real_node_that_votes_twice_is_found(tmp_path):
-    experiment = read.read(read.find("split-votes"))
+    experiment = catalog.read(catalog.find("split-votes"))
     with Local(raft=VOTES_TWICE) as platform:
         run(experiment, platform, 1, tmp_path, print)
     violations = check_run(gather(tmp_path)).violations

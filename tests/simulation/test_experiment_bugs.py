@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.command import experiment
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import BUG_NAMES, Simulator
@@ -21,7 +21,7 @@ def test_document_lists_planted_bugs():
 
 @pytest.mark.parametrize(("bug", "name", "rule"), ROWS)
 def test_experiment_names_the_broken_rule(bug, name, rule):
-    one = read.read(read.find(name))
+    one = catalog.read(catalog.find(name))
     with BUG_NAMES[bug].planted():
         results = run(one, Simulator(), 1, Path(), lambda _: None)
     assert results[0].violation.rule == rule

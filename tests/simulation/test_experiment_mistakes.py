@@ -10,7 +10,7 @@ from raft_zmq.core import backpressure, configuration, elections, following, lea
 from raft_zmq.core.interface import Role
 from raft_zmq.core.raft import Raft
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.expectations import verdict
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import BUG_NAMES, Simulator
@@ -173,12 +173,12 @@ def simulate(experiment, name):
 
 
 def test_each_experiment_has_a_bug():
-    assert sorted(name for _, names in BUGS.values() for name in names) == read.names()
+    assert sorted(name for _, names in BUGS.values() for name in names) == catalog.names()
 
 
 @pytest.mark.parametrize(("experiment", "name"), [(one, name) for name, (_, found) in BUGS.items() for one in found])
 def test_experiment_catches_its_bug(experiment, name):
-    results = simulate(read.read(read.find(experiment)), name)
+    results = simulate(catalog.read(catalog.find(experiment)), name)
     assert verdict(results) == "failed", results
 
 
@@ -186,7 +186,7 @@ def test_experiment_catches_its_bug(experiment, name):
 @pytest.mark.slow
 def test_bug_needs_its_experiment(name):
     """The same clients without faults miss it, or a single client if the experiment has no faults."""
-    experiment = read.read(read.find(BUGS[name][1][0]))
-    calm = replace(experiment, steps=(), reach=()) if experiment.steps else read.read(read.find("three-writes"))
-    results = simulate(replace(calm, expect=read.read(read.find("three-writes")).expect), name)
+    experiment = catalog.read(catalog.find(BUGS[name][1][0]))
+    calm = replace(experiment, steps=(), reach=()) if experiment.steps else catalog.read(catalog.find("three-writes"))
+    results = simulate(replace(calm, expect=catalog.read(catalog.find("three-writes")).expect), name)
     assert verdict(results) == "passed", results

@@ -15,15 +15,15 @@ from raft_zmq.errors import SettingsError
 from raftlab.actions import ACTIONS
 from raftlab.checker.facts import Histories
 from raftlab.checker.verdict import Violation
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.command import experiment
+from raftlab.experiments.describe import Expectations, Step, schedule
 from raftlab.experiments.expectations import CHECKS, Evidence, Observed, check, verdict
-from raftlab.experiments.experiment import Expectations, Step, schedule
+from raftlab.experiments.minimize import smallest
 from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import Simulator
 from raftlab.experiments.situations import SITUATIONS
-from raftlab.experiments.smallest import smallest
 from raftlab.experiments.targets import Fault
 from raftlab.history import Operation
 from raftlab.learning.runtime.adapter import LACKS
@@ -41,19 +41,19 @@ expect: {linearizable: true}
 
 
 def simulate(name):
-    one = read.read(read.find(name))
+    one = catalog.read(catalog.find(name))
     return run(one, Simulator(), 1, Path(), lambda line: None)
 
 
-@pytest.mark.parametrize("name", read.names())
+@pytest.mark.parametrize("name", catalog.names())
 def test_experiment_passes(name):
     results = simulate(name)
     assert verdict(results) == "passed", results
 
 
 def test_experiments_are_named_like_their_files():
-    assert len(read.names()) >= 25
-    assert [read.read(read.find(name)).name for name in read.names()] == read.names()
+    assert len(catalog.names()) >= 25
+    assert [catalog.read(catalog.find(name)).name for name in catalog.names()] == catalog.names()
 
 
 def test_same_seed_gives_same_results():
@@ -80,7 +80,7 @@ def test_unhealthy_cluster_is_inconclusive(tmp_path):
     """Two of three nodes lose their disks, so nobody may lead any more."""
     path = tmp_path / "mine.yaml"
     path.write_text(VALID.replace("kill, target: leader", "lose_disk, target: majority"))
-    one = read.read(path)
+    one = catalog.read(path)
     results = run(one, Simulator(), 1, Path(), lambda line: None)
     assert verdict(results) == "inconclusive", results
 
@@ -106,18 +106,18 @@ def test_mistake_names_line_and_allowed_values(tmp_path, old, new, error):
     path = tmp_path / "mine.yaml"
     path.write_text(VALID.replace(old, new))
     with pytest.raises(SettingsError, match=f"^{re.escape(str(path))}{error}$"):
-        read.read(path)
+        catalog.read(path)
 
 
 def own_raft_can_do(name):
-    one = read.read(read.find(name))
+    one = catalog.read(catalog.find(name))
     return not {step.action for step in one.steps} & LACKS and "snapshot_catch_up" not in one.situations
 
 
-@pytest.mark.parametrize("name", [name for name in read.names() if own_raft_can_do(name)])
+@pytest.mark.parametrize("name", [name for name in catalog.names() if own_raft_can_do(name)])
 @pytest.mark.slow
 def test_figure_2_alone_passes_with_known_exceptions(name):
-    one = read.read(read.find(name))
+    one = catalog.read(catalog.find(name))
     results = run(one, Simulator(raft=ROOT / "examples" / "my_raft.py"), 1, Path(), lambda line: None)
     listed = f"`{name}`" in (ROOT / "docs" / "write-your-own.md").read_text()
     assert verdict(results) == ("failed" if listed else "passed")
@@ -188,7 +188,7 @@ def test_step_without_duration_begins_before_it_ends():
 def test_command_lists_shows_and_runs():
     runner = CliRunner()
     listed = runner.invoke(experiment, ["list"])
-    assert [line.split()[0] for line in listed.output.splitlines()] == read.names()
+    assert [line.split()[0] for line in listed.output.splitlines()] == catalog.names()
     assert "action: partition" in runner.invoke(experiment, ["show", "leader-isolated"]).output
     ran = runner.invoke(experiment, ["run", "three-writes"])
     assert ran.exit_code == 0
@@ -211,7 +211,7 @@ def test_result_names_every_broken_rule():
     evidence = Evidence(
         histories=Histories(), elections=(), voters=3, violations=[twice, twice, other], rules_checked_on=""
     )
-    rules = check(read.read(read.find("three-writes")), Observed(evidence, (), 0.0, 1.0))[0]
+    rules = check(catalog.read(catalog.find("three-writes")), Observed(evidence, (), 0.0, 1.0))[0]
     assert (rules.status, rules.detail) == (
         "failed",
         "n4 voted twice. Violated rules: One vote per term, Log Matching.",
@@ -220,7 +220,7 @@ def test_result_names_every_broken_rule():
 
 def test_late_acknowledgment_does_not_end_a_write_gap():
     """A write was committed before the leader lost its majority, but the client got the response only later."""
-    experiment = read.read(read.find("majority-down"))
+    experiment = catalog.read(catalog.find("majority-down"))
     times_s = [(0.5, 0.6), (0.9, 3.5), (6.0, 6.1)]
     writes = [
         Operation(client="c", id=number, op="put", key="k", call=int(call * 1e9), return_=int(end * 1e9), result="ok")
@@ -251,8 +251,8 @@ def test_failed_run_keeps_the_smallest_set_of_faults(tmp_path, monkeypatch):
 
 
 def test_smallest_set_counts_equal_faults(monkeypatch):
-    figure_8 = read.read(read.find("figure-8"))
-    monkeypatch.setattr("raftlab.experiments.smallest._first_failed", lambda *given: len(given[-1]) > 1)
+    figure_8 = catalog.read(catalog.find("figure-8"))
+    monkeypatch.setattr("raftlab.experiments.minimize._first_failed", lambda *given: len(given[-1]) > 1)
     assert smallest(figure_8, Simulator()) == ["partition of a minority (2 times)"]
 
 
@@ -288,7 +288,7 @@ def test_report_shows_a_missed_expectation(tmp_path, monkeypatch):
 
 def digest(*steps):
     """Identify a simulated run with these steps."""
-    playground = Playground(Plan(experiment=replace(read.read(read.find("three-writes")), steps=steps)))
+    playground = Playground(Plan(experiment=replace(catalog.read(catalog.find("three-writes")), steps=steps)))
     playground.advance(4.0)
     return playground.digest()
 
@@ -299,7 +299,7 @@ def test_simulator_can_do_every_action():
 
 
 def test_document_lists_every_action():
-    page = (read.FOLDER.parent / "docs" / "experiments.md").read_text()
+    page = (catalog.FOLDER.parent / "docs" / "experiments.md").read_text()
     for name, action in ACTIONS.items():
         able = ["yes" if name in platform.actions else "no" for platform in PLATFORMS.values()]
         options = ", ".join(f"`{option}`" for option in action.options) or "none"
@@ -310,17 +310,17 @@ def test_document_lists_every_action():
 def test_each_expectation_has_a_check_and_a_description():
     fields = Expectations.__struct_fields__
     assert set(fields) == set(CHECKS), "write the check in raftlab/experiments/expectations.py"
-    page = (read.FOLDER.parent / "docs" / "experiments.md").read_text()
+    page = (catalog.FOLDER.parent / "docs" / "experiments.md").read_text()
     assert [name for name in fields if f"| `{name}: " not in page] == [], "describe them in docs/experiments.md"
 
 
 def test_document_describes_each_situation():
-    page = (read.FOLDER.parent / "docs" / "experiments.md").read_text()
+    page = (catalog.FOLDER.parent / "docs" / "experiments.md").read_text()
     assert [name for name, one in SITUATIONS.items() if f"| `{name}` | {one.meaning}" not in page] == []
 
 
 def test_each_experiment_declares_a_situation():
-    assert [name for name in read.names() if not read.read(read.find(name)).reach] == []
+    assert [name for name in catalog.names() if not catalog.read(catalog.find(name)).reach] == []
 
 
 def test_fault_that_ends_before_the_failover_is_inconclusive_unless_it_is_held(tmp_path, monkeypatch):

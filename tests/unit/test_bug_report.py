@@ -11,12 +11,11 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.findings import LostWrite, StaleRead
 from raftlab.checker.verdict import Violation
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.bug_report import how_often, most_telling
-from raftlab.experiments.experiment import length_s, seconds
-from raftlab.experiments.random_faults import random_experiment
-from raftlab.experiments.repeat import PAUSE_S, Outcome, without_pauses
-from raftlab.experiments.smallest import fewest_steps
+from raftlab.experiments.catalog import random_experiment
+from raftlab.experiments.describe import length_s, seconds
+from raftlab.experiments.minimize import PAUSE_S, Outcome, fewest_steps, without_pauses
 from raftlab.foreign import server_copy
 
 SERVER = """
@@ -28,7 +27,9 @@ client: ./client.py --fast
 @pytest.fixture
 def long_run():
     """Random faults for ten minutes."""
-    return random_experiment([read.read(read.find(name)) for name in ("leader-killed", "leader-isolated")], 600, 1, 3)
+    return random_experiment(
+        [catalog.read(catalog.find(name)) for name in ("leader-killed", "leader-isolated")], 600, 1, 3
+    )
 
 
 def test_long_run_is_reduced_with_few_short_runs(long_run):

@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from raftlab.experiments.experiment import Step
+from raftlab.experiments.describe import Step
 from raftlab.experiments.injectors import DiskFaults
 from raftlab.experiments.targets import Fault
 

@@ -12,12 +12,12 @@ from msgspec.structs import replace
 from raft_zmq.core import inputs
 from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
 from raftlab import actions
-from raftlab.experiments import read
-from raftlab.experiments.experiment import Step
+from raftlab.experiments import catalog
+from raftlab.experiments.describe import Step
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
-from raftlab.experiments.pod_faults import PodFaults
 from raftlab.experiments.raft_nodes import NodeFaults
 from raftlab.experiments.run import run
+from raftlab.experiments.running_pods import PodFaults
 from raftlab.experiments.simulated_faults import SimulatedFaults
 from raftlab.experiments.simulator import Simulator
 from raftlab.experiments.targets import Fault
@@ -40,7 +40,7 @@ def test_closed_types_are_complete():
 
 
 def test_unimplemented_action_does_not_pass(melt, tmp_path):
-    experiment = replace(read.read(read.find("three-writes")), steps=(melt,))
+    experiment = replace(catalog.read(catalog.find("three-writes")), steps=(melt,))
     with pytest.raises(AssertionError, match="unreachable, but got: 'melt'"):
         run(experiment, Simulator(), 1, tmp_path, print)
 

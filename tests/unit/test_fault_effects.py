@@ -10,17 +10,15 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Histories
 from raftlab.checker.linearizability import Operation
-from raftlab.experiments import read
+from raftlab.experiments import catalog
+from raftlab.experiments.describe import Expectations, Experiment, Step
 from raftlab.experiments.expectations import Evidence, Observed, check, verdict
-from raftlab.experiments.experiment import Expectations, Experiment, Step
 from raftlab.experiments.injectors import NetworkFaults
-from raftlab.experiments.json_output import json_output
-from raftlab.experiments.leaders import find_leader
 from raftlab.experiments.local import Local
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.runner import Runner
-from raftlab.experiments.summary import NOT_RUN, Row, exit_code, show_table
-from raftlab.experiments.targets import Effect, Fault, links
+from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
+from raftlab.experiments.targets import Effect, Fault, find_leader, links
 from raftlab.foreign.addresses import Node
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
 from raftlab.remote.lateness import Lateness
@@ -257,7 +255,7 @@ def test_kill_that_begins_late_also_ends_late(monkeypatch):
     """Otherwise, a busy machine could start the nodes again before anybody has missed them."""
     platform, waits = Local(), []
     platform.control = SimpleNamespace(statuses=dict)
-    fault = Fault(read.read(read.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
+    fault = Fault(catalog.read(catalog.find("leader-killed")).steps[0], at_s=0.0, acted_s=(2.0, math.inf))
     platform.active = [fault]
     monkeypatch.setattr(platform, "wait_until", waits.append)
     platform.end(fault)

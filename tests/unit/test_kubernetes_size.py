@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments import kubernetes, read
+from raftlab.experiments import catalog, kubernetes
 from raftlab.experiments.kubernetes import Kubernetes
 
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1"}]}
@@ -57,7 +57,7 @@ def cluster(monkeypatch, tmp_path):
 
 def test_release_gets_its_own_size_again(cluster, tmp_path):
     with pytest.raises(RaftLabError, match="exceeded quota"), Kubernetes() as platform:
-        platform.prepare(read.read(read.find("no-majority")), 1, tmp_path)
+        platform.prepare(catalog.read(catalog.find("no-majority")), 1, tmp_path)
     assert (cluster.replicas, len(cluster.voters)) == (3, 3)
 
 
@@ -65,7 +65,7 @@ def test_only_the_first_experiment_waits_for_a_machine(cluster, tmp_path, capsys
     with Kubernetes() as platform:
         for name in ("no-majority", "figure-8"):
             with pytest.raises(RaftLabError, match="exceeded quota"):
-                platform.prepare(read.read(read.find(name)), 1, tmp_path)
-        platform.prepare(read.read(read.find("leader-killed")), 1, tmp_path)
+                platform.prepare(catalog.read(catalog.find(name)), 1, tmp_path)
+        platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)
     assert capsys.readouterr().out.count("Waiting up to") == 1
     assert cluster.replicas == 3

@@ -4,8 +4,8 @@ import pytest
 
 from raftlab.checker.facts import Histories
 from raftlab.experiments.command import _choose_experiments
+from raftlab.experiments.describe import Expectations, Experiment, Step
 from raftlab.experiments.expectations import Evidence, verdict
-from raftlab.experiments.experiment import Expectations, Experiment, Step
 from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.platform import Platform

@@ -11,7 +11,7 @@ import pytest
 from raftlab.checker.anomalies import Anomalies
 from raftlab.checker.gather import gather
 from raftlab.experiments.expectations import verdict
-from raftlab.experiments.record import judge
+from raftlab.experiments.run_folder import judge
 
 ARCHIVE = Path(__file__).parents[1] / "servers" / "recorded-runs.tar.xz"
 

@@ -16,12 +16,11 @@ from raftlab.checker.facts import Fault, Histories, Primary, Run
 from raftlab.checker.gather import gather
 from raftlab.experiments import running_pods, targets
 from raftlab.experiments.command import _choose_experiments
-from raftlab.experiments.experiment import Step
+from raftlab.experiments.describe import Step
 from raftlab.experiments.foreign import RunningPods, ServerPlatform
 from raftlab.experiments.platforms import choose
-from raftlab.experiments.pod_faults import find_impossible, renaming
 from raftlab.experiments.recovery import Responses, of_pods
-from raftlab.experiments.running_pods import RunningDatabase
+from raftlab.experiments.running_pods import RunningDatabase, find_impossible, renaming
 from raftlab.foreign.file import describes_pods, read_running
 from raftlab.foreign.running import containers_of, database_of, owners_of
 from raftlab.remote import pod_log

@@ -13,7 +13,7 @@ from raft_zmq import settings
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
 from raftlab.checker.gather import gather
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.learning.runtime.load import load
 from tests.unit.histories import operation
 from tests.unit.verify_samples import history_lines, node_logs
@@ -77,7 +77,7 @@ Reader = Callable[[Path], Any]
 FILES: dict[str, tuple[str, Reader]] = {
     "raft-node.yaml": (SETTINGS, lambda file: settings.load({"node_id": "raft-0"}, {}, file)),
     "client.yaml": (CLIENT, config.load),
-    "experiment.yaml": (EXPERIMENT, read.read),
+    "experiment.yaml": (EXPERIMENT, catalog.read),
     "my_raft.py": (LEARNER, read_class),
     "history.jsonl": (HISTORY, read_history),
     "raft-2.log": (LOG, read_log),

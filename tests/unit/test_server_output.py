@@ -6,7 +6,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.finding_text import render as render_finding
 from raftlab.checker.findings import NodeCrashed, SplitBrain
 from raftlab.checker.verdict import Checked, Coverage, Verdict, of, to_check
-from raftlab.experiments.output import explain
+from raftlab.experiments.show import explain
 from raftlab.report.page import render
 from raftlab.rules import ACKNOWLEDGED_WRITES
 

@@ -10,8 +10,8 @@ import pytest
 
 from raft_zmq import waiting
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments import foreign, read
-from raftlab.experiments.experiment import Step
+from raftlab.experiments import catalog, foreign
+from raftlab.experiments.describe import Step
 from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.recovery import Recovery, with_primaries
 from raftlab.experiments.targets import Effect, Fault, choose
@@ -157,7 +157,7 @@ def test_cluster_is_replaced_after_an_error(tmp_path, monkeypatch):
     with platform:
         for _ in range(2):
             with pytest.raises(RaftLabError):
-                platform.prepare(read.read(read.find("leader-killed")), 1, tmp_path)
+                platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)
     assert len(started) == 2
 
 

@@ -9,8 +9,7 @@ import pytest
 import yaml
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments.json_output import json_output
-from raftlab.experiments.summary import NOT_RUN, Row
+from raftlab.experiments.show import NOT_RUN, Row, json_output
 from raftlab.foreign.workflow import TEMPLATE
 
 WARNING = "::warning title=Not checked::"

@@ -9,10 +9,9 @@ import pytest
 
 from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments import runner
-from raftlab.experiments.experiment import Expectations, Experiment
-from raftlab.experiments.runner import Runner
-from raftlab.experiments.side_by_side import possible_jobs, run_apart
-from raftlab.experiments.summary import NOT_RUN, Row, coverage, overall, show_coverage
+from raftlab.experiments.describe import Expectations, Experiment
+from raftlab.experiments.runner import Runner, possible_jobs, run_apart
+from raftlab.experiments.show import NOT_RUN, Row, coverage, overall, show_coverage
 from raftlab.foreign.trial import ServerFailedError
 
 

@@ -8,10 +8,9 @@ from msgspec.structs import replace
 
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import NodeCrashed
+from raftlab.experiments.describe import SITUATION_NAMES, Expectations, Experiment, Step
 from raftlab.experiments.expectations import Evidence, Observed, check
-from raftlab.experiments.experiment import SITUATION_NAMES, Expectations, Experiment, Step
-from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, proof
-from raftlab.experiments.snapshot_lines import find_installs
+from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault
 from raftlab.history import Operation

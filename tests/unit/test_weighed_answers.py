@@ -7,8 +7,8 @@ import pytest
 
 from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Run
-from raftlab.experiments import expectations, read
-from raftlab.experiments.experiment import Step
+from raftlab.experiments import catalog, expectations
+from raftlab.experiments.describe import Step
 from raftlab.experiments.targets import Fault
 from tests.unit.test_findings import BEGIN_S, NODES, get, put
 
@@ -59,7 +59,7 @@ def test_doubtful_answers_are_no_writes_without_a_majority():
     evidence = expectations.Evidence(
         histories=histories, elections=(), voters=0, violations=(), rules_checked_on="", nodes=NODES
     )
-    experiment = read.read(read.find("three-writes"))
+    experiment = catalog.read(catalog.find("three-writes"))
     results = expectations.check(experiment, expectations.Observed(evidence, [cut], BEGIN_S, BEGIN_S + 9))
     [found] = [one for one in results if one.expectation == expectations.MAJORITY]
     assert (found.status, found.detail.partition("`")[0]) == ("inconclusive", "What does the response ")

@@ -10,7 +10,7 @@ import statistics
 from contextlib import ExitStack
 from pathlib import Path
 
-from raftlab.experiments import read
+from raftlab.experiments import catalog
 from raftlab.experiments.local import Local
 from raftlab.remote.processes import DATA
 from tests.performance.figures import Figure, Measured
@@ -42,7 +42,7 @@ def _start(experiment: str, clusters: ExitStack) -> Path:
     folder = FOLDER / experiment
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir()
-    clusters.enter_context(Local()).prepare(read.read(read.find(experiment)), 1, folder)
+    clusters.enter_context(Local()).prepare(catalog.read(catalog.find(experiment)), 1, folder)
     return folder / DATA / "client.yaml"
 
 

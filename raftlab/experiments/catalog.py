@@ -1,27 +1,43 @@
-"""Long runs: experiment steps in random order, with pauses in which the server must recover."""
+"""Where experiments come from: the built-in files, a user's file, or steps drawn at random for a long run."""
 
 import random
-import re
 from collections.abc import Sequence
+from pathlib import Path
 
-import click
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab.actions import PERMANENT
-from raftlab.experiments.experiment import RANDOM_FAULTS, Expectations, Experiment, Step, Workload, seconds
+from raftlab.described_file import Structs, read_file
+from raftlab.experiments.describe import RANDOM_FAULTS, Expectations, Experiment, Step, Workload, seconds
 
+_INSTALLED = Path(__file__).with_name("files")
+FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "experiments"  # in a checkout
+
+_STRUCTS: Structs = {"": Experiment, "workload": Workload, "steps": Step, "expect": Expectations}
 REST_S = (2.0, 5.0)  # between steps
 NODES = 3  # when mixing steps from several experiments
 
 
-def to_seconds(_: click.Context, parameter: click.Parameter, text: str | None) -> float | None:
-    """Parse a duration option such as 90s, 10m or 2h."""
-    if text is None:
-        return None
-    if not re.fullmatch(r"[1-9]\d{0,4}[smh]", text):
-        raise click.BadParameter(f"expected a duration such as 90s or 10m, found {text!r}.", param=parameter)
-    return seconds(text)
+def names() -> list[str]:
+    """The built-in experiments, in alphabetical order."""
+    return sorted(path.stem for path in FOLDER.glob("*.yaml"))
+
+
+def find(name: str) -> Path:
+    """Find an experiment's file by name or path. Raises SettingsError."""
+    if name in names():
+        return FOLDER / f"{name}.yaml"
+    if Path(name).is_file():
+        return Path(name)
+    raise SettingsError(
+        f"There is no experiment or file named {name!r}. Run `raftlab experiment list` to see the names."
+    )
+
+
+def read(path: Path) -> Experiment:
+    """Read and validate an experiment file. Raises SettingsError."""
+    experiment: Experiment = read_file(path, Experiment, _STRUCTS, "raftlab experiment show leader-killed")
+    return experiment
 
 
 def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed: int, nodes: int) -> Experiment:
@@ -31,7 +47,7 @@ def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed
     """
     rng = random.Random(seed)
     steps_of_all = (step for one in experiments if "backlog" not in one.situations for step in one.steps)
-    pool = [step for step in steps_of_all if step.action not in PERMANENT]
+    pool = [step for step in steps_of_all if not step.kind.wipes and not step.kind.added_members]
     if not pool:
         names = ", ".join(one.name for one in experiments)
         raise SettingsError(

@@ -76,12 +76,16 @@ class Step(_Fields, frozen=True, kw_only=True):
     offset: Duration = "10s"
     until: Hold | UnsetType = UNSET
 
+    @property
+    def kind(self) -> actions.Action:
+        return ACTIONS[self.action]
+
     def __post_init__(self) -> None:
-        allowed = ("action", "at", "duration", "until", *ACTIONS[self.action].options)
+        allowed = ("action", "at", "duration", "until", *self.kind.options)
         for field in msgspec.structs.fields(Step):
             if field.name not in allowed and getattr(self, field.name) != field.default:
                 raise ValueError(f"{field.name}: {self.action} does not take this option. Remove it.")
-        if self.target in SHAPES and self.action != "partition":
+        if self.target in SHAPES and not self.kind.cuts_links:
             raise ValueError(f"target: {self.target} is a partition topology, not a valid target for {self.action}.")
         if self.target in SHAPES and self.direction != "both":
             raise ValueError(f"direction: a {self.target} has no direction. Remove it.")
@@ -117,7 +121,7 @@ class Experiment(_Fields, frozen=True, kw_only=True):
         return [*dict.fromkeys([*(self.reach or ()), *(step.until for step in self.steps if step.until)])]
 
     def __post_init__(self) -> None:
-        added = sum(step.action == "add_member" for step in self.steps)
+        added = sum(step.kind.added_members > 0 for step in self.steps)
         names = {f"n{number}" for number in range(1, self.nodes + 1 + added)}
         for step in self.steps:
             if step.target.startswith("n") and step.target not in names:

@@ -5,10 +5,9 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from raftlab.actions import STOPS
 from raftlab.checker.weigh import STATUS
 from raftlab.checker.words import counted, listed
-from raftlab.experiments.experiment import HOLDS, Experiment
+from raftlab.experiments.describe import HOLDS, Experiment
 from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
 from raftlab.experiments.targets import Effect, Fault
 
@@ -20,7 +19,7 @@ CONVERGED_S = 8.0  # after the clients have stopped writing; the final reads wai
 def as_observed(fault: Fault, seen: Seen) -> Fault:
     """Mark the fault as ineffective if the history contradicts it: a stopped node cannot execute operations."""
     begin_s, end_s = fault.acted_s
-    if fault.step.action not in STOPS:
+    if not fault.step.kind.stops:
         return fault
     # A client program may also report a definite failure when it cannot connect, so only HTTP proves a rejection.
     responses = (one for one in seen.operations if one.result == "ok" or STATUS.match(one.answer))
