@@ -18,7 +18,7 @@ from raft_zmq.errors import NotDoneError, RejectedError, SettingsError, StorageE
 from raft_zmq.own_files import check_target, replacing
 from raft_zmq.storage.disk import Disk, is_out_of_space
 from raft_zmq.storage.snapshot_file import META, SnapshotMeta, SnapshotReader, meta_in, verify
-from raft_zmq.wire.client_messages import CopyData, ReadSnapshot, SnapshotPart
+from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart
 
 SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
 MODE = 0o600  # a backup contains all data and session IDs
@@ -72,7 +72,7 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
     """
     if not node:
         try:
-            leader = client.status()
+            leader = _confirmed_leader(client)
         except NotDoneError as error:
             if not (node := _newest_in_memory(client)):
                 raise NotDoneError(f"{error} {_WITHOUT_LEADER}") from error
@@ -93,6 +93,20 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
         if index >= acknowledged:  # otherwise, the node was writing an older one
             yield from _parts(client, address, index)
             return
+
+
+def _confirmed_leader(client: RaftClient) -> NodeStatus:
+    """Return a status whose commit index covers all acknowledged writes.
+
+    A node may restart between the read that confirms its leadership and its status, so it must lead in the same term
+    both before and after that read.
+    """
+    before = client.status()
+    while True:
+        after = client.status()
+        if (before.role, after.role, before.term) == ("leader", "leader", after.term):
+            return after
+        before = after
 
 
 def _newest_in_memory(client: RaftClient) -> str:

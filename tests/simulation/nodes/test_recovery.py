@@ -6,7 +6,9 @@ from functools import partial
 import pytest
 
 from raft_zmq import events
+from raft_zmq.cli.backup_files import download
 from raft_zmq.errors import RejectedError
+from raft_zmq.storage.snapshot_file import meta_in
 from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
 from raft_zmq.wire.commands import Increment
 from raftlab.node_simulator.workloads import RandomOperations
@@ -117,6 +119,24 @@ def test_a_backup_restores_data_and_sessions(simulate, file):
     cluster.kill("n1")  # the others have the data too
     assert cluster.client().send_command(command) == 5
     assert (cluster.get(b"counter"), cluster.get(b"later")) == (b"5", None)
+
+
+@pytest.mark.parametrize("fault", ["wipe", "kill"])
+def test_a_backup_is_complete_if_the_leader_restarts_before_it_reports_its_index(simulate, monkeypatch, fault):
+    cluster = simulate()
+    client, leader = cluster.client(), cluster[cluster.leader()]
+    acknowledged = []
+
+    def find_and_restart(**options):
+        monkeypatch.undo()
+        client.put(b"k", b"v")  # the followers do not know yet that this is committed
+        acknowledged.append(leader.status.commit_index)
+        getattr(leader, fault)()
+        cluster.start(leader.name)
+        return leader.address
+
+    monkeypatch.setattr(client, "find_leader", find_and_restart)
+    assert meta_in(next(download(client)).data).index >= acknowledged[0]
 
 
 def test_two_clients_save_backups_at_the_same_time(simulate):
