@@ -42,7 +42,11 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.experiments.catalog.to_seconds": "raftlab.experiments.command.to_seconds",
     "raftlab.experiments.run_folder.FILE": "raftlab.experiments.run_folder.RECORD_FILE",
     "raftlab.experiments.run_folder.write": "raftlab.experiments.run_folder.write_record",
-    "raftlab.experiments.run.verdict": "raftlab.experiments.expectations.verdict",
+    "raftlab.experiments.run.verdict": "raftlab.experiments.judge.verdict",
+    **{
+        f"raftlab.experiments.expectations.{name}": f"raftlab.experiments.judge.{name}"
+        for name in ("LATE_S", "SAFETY", "STILL_S", "check", "verdict")
+    },
     "raftlab.experiments.runner.exit_code": "raftlab.experiments.show.exit_code",
     "raftlab.experiments.runner.overall": "raftlab.experiments.show.overall",
     "raftlab.experiments.runner.show_table": "raftlab.experiments.show.show_table",

@@ -7,7 +7,8 @@ from typing import TypeVar
 import pytest
 
 from raftlab.experiments import catalog
-from raftlab.experiments.expectations import LAB, Result, verdict
+from raftlab.experiments.expectations import LAB, Result
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 

@@ -153,6 +153,8 @@ class Expectation(msgspec.Struct, frozen=True):
     status: str  # passed, failed or inconclusive
     detail: str
     findings: tuple[Finding, ...] = ()
+    kind: str = ""  # `expectation` is the label for these two
+    value: str = ""
 
 
 class Primary(msgspec.Struct, frozen=True):

@@ -54,6 +54,7 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     repeat: str = ""
     finding: Finding | None = None
     usual_causes: tuple[str, ...] = ()
+    expectation: str = ""  # the kind of expectation that was not met
 
 
 def of(rule: Rule, violation: Violation) -> Violation:

@@ -9,37 +9,45 @@ import msgspec
 
 from raftlab.checker import findings as checker
 from raftlab.checker.checks import clients
-from raftlab.checker.facts import Histories, Primary, Run
+from raftlab.checker.facts import Expectation, Histories, Primary, Run
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
-from raftlab.experiments import judge
-from raftlab.experiments.describe import Experiment, length_s, seconds
+from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.situations import Election, Install, Limits, Seen
 from raftlab.experiments.targets import Fault
 
 Status = Literal["passed", "failed", "inconclusive"]
 RULES = "raft_rules"
+WORKS_AGAIN = "works_again"
+HEALTHY_AGAIN = "healthy_again"
+MAJORITY = "writes_need_majority"
+REACH = "reach"
+FAULTS = "faults"
+LAB = "lab"
 TIME_LIMITS = ("new_leader_within", "write_gap_below")
 PROMISES: dict[str, Any] = {"lost_writes": 0, "linearizable": True}  # asynchronous replication cannot guarantee these
 NEED_EVENTS = (RULES, "new_leader_within", "same_leader", "voters")  # need nodes that log events
-WORKS_AGAIN = "works_again"
-LAB = "lab"
-MAJORITY = "writes_need_majority"
-SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
-LATE_S = 0.2  # a stall this long can trigger a server's election timeout
-STILL_S = 2.0  # clients that stall this long can miss an entire fault
 LOST_SHOWN = 2  # maximum number of lost writes listed in the result
 
 
-class Result(msgspec.Struct):
-    """One expectation and what the evidence shows."""
+class Result(msgspec.Struct, frozen=True):
+    """One thing that was checked, and what the evidence shows. `kind` is a constant above, or a key of CHECKS."""
 
-    expectation: str
+    kind: str
     status: Status
     detail: str
     violation: Violation | None = None  # set if the platform stopped at a violation
     findings: tuple[checker.Finding, ...] = ()  # for failures that the history alone does not show
+    value: str = ""  # what was expected, or the situation to reach
+
+    @property
+    def expectation(self) -> str:
+        """The label to print, such as "lost_writes: 0"."""
+        return f"{self.kind}: {self.value}" if self.value else self.kind
+
+    def recorded(self) -> Expectation:
+        return Expectation(self.expectation, self.status, self.detail, self.findings, self.kind, self.value)
 
 
 Finding = tuple[Status, str]
@@ -67,6 +75,11 @@ class Evidence(msgspec.Struct, kw_only=True):
     allows_stale_reads: bool = False
     formed_s: float | None = 0.0  # from when all `nodes` count as voters; None if unknown
 
+    @property
+    def logs_events(self) -> bool:
+        """Whether these are this project's nodes. Any other server can only be observed from outside."""
+        return self.recovery is None
+
 
 class Observed(msgspec.Struct):
     """The evidence, the faults, the time span from the first step until the clients stopped, and the lab's stalls.
@@ -85,61 +98,12 @@ class Observed(msgspec.Struct):
     def seen(self) -> Seen:
         """The part of the evidence that is needed to detect situations."""
         evidence = self.evidence
-        elections = None if evidence.recovery else evidence.elections
+        elections = evidence.elections if evidence.logs_events else None
         return Seen(evidence.histories.operations, elections, evidence.installs, self.limits or Limits())
 
 
-def verdict(results: Sequence[Result]) -> Status:
-    found = {result.status for result in results}
-    return "failed" if "failed" in found else "inconclusive" if "inconclusive" in found else "passed"
-
-
-def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) -> list[Result]:
-    """Check Raft's rules and the experiment's expectations and situations. `time_factor` scales the time limits.
-
-    If a fault had no effect or the lab stalled, that is reported first, and only safety violations count as failures.
-    """
-    observed = msgspec.structs.replace(
-        observed, faults=[judge.as_observed(one, observed.seen) for one in observed.faults]
-    )
-    results = [*_check_all(experiment, observed, time_factor), *_check_reach(experiment, observed)]
-    missed = judge.without_effect(observed.faults)
-    doubts = [Result(judge.FAULTS, "inconclusive", "; ".join(missed))] if missed else []
-    failed = [one for one in results if one.status == "failed" and not _is_certain(one)]
-    is_foreign = observed.evidence.recovery is not None  # this project's nodes do not depend on the lab
-    limit_s = LATE_S if failed else max(STILL_S, length_s(experiment.steps) / 2) if is_foreign else math.inf
-    late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
-    if max(observed.late_s.values(), default=0.0) > limit_s:
-        slow = f"too slow to check everything ({late}). Close other programs and try again"
-        doubts.insert(0, Result(LAB, "inconclusive", slow))
-    elif is_foreign:
-        results.append(Result(LAB, "passed", late))
-    may_lack_voters = any(one.expectation == MAJORITY and one.status == "inconclusive" for one in results)
-    for result in failed if doubts or may_lack_voters else ():
-        result.status = "inconclusive"
-    return [*doubts, *results]
-
-
-def _is_certain(failure: Result) -> bool:
-    """Whether the failure stands even if the lab stalled or a fault had no effect."""
-    has_crashed = any(isinstance(one, checker.NodeCrashed) for one in failure.findings)
-    return has_crashed or failure.expectation.partition(":")[0] in SAFETY
-
-
-def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
-    """One result for each declared situation, and one for each phase that did not complete."""
-    found = [*judge.declared(experiment, observed.seen, observed.faults)]
-    if observed.limits:
-        times_s = observed.began_s, observed.ended_s
-        evidence = observed.evidence
-        phases = [*judge.incomplete_phases(observed.seen, *times_s, evidence.forwards)]
-        if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
-            phases += judge.divergence(observed.seen, observed.ended_s)
-        found += [(name, False, why) for name, why in phases]
-    return [Result(f"{judge.REACH}: {name}", "passed" if met else "inconclusive", why) for name, met, why in found]
-
-
-def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:
+def compare(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:
+    """One result for each promise and expectation that can be checked with these nodes."""
     evidence, recovery = observed.evidence, observed.evidence.recovery
     if recovery:
         results = [Result(WORKS_AGAIN, *recovery, findings=evidence.findings if recovery[0] == "failed" else ())]
@@ -147,22 +111,24 @@ def _check_all(experiment: Experiment, observed: Observed, time_factor: float) -
         results = [Result(RULES, *_raft_rules(evidence))]
     results += filter(None, [_majority(observed)])
     for name, expected in expected_values(experiment).items():
-        if recovery and name in NEED_EVENTS:
-            continue
-        if name in PROMISES and observed.evidence.primary and observed.evidence.primary.asynchronous:
-            results.append(Result(f"{name}: not promised", *CHECKS[name](observed, PROMISES[name])))
-            continue
-        if name == "linearizable" and evidence.allows_stale_reads:
-            results.append(Result(f"{name}: except stale reads", *CHECKS[name](observed, expected)))
-            continue
-        limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
-        if name == "write_gap_below":  # time spent holding a fault is not the server's fault
-            limit += sum(fault.held_s for fault in observed.faults)
-        status, detail = CHECKS[name](observed, limit)
-        if name in TIME_LIMITS and time_factor > 1:
-            detail += f" (limit with real nodes: {limit:.3g} s)"
-        results.append(Result(f"{name}: {_as_written(expected)}", status, detail))
+        if evidence.logs_events or name not in NEED_EVENTS:
+            results.append(_expectation(name, expected, observed, time_factor))
     return results
+
+
+def _expectation(name: str, expected: Any, observed: Observed, time_factor: float) -> Result:
+    evidence, value = observed.evidence, str(expected).lower()
+    if name in PROMISES and evidence.primary and evidence.primary.asynchronous:
+        expected, value = PROMISES[name], "not promised"
+    elif name == "linearizable" and evidence.allows_stale_reads:
+        value = "except stale reads"
+    limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
+    if name == "write_gap_below":  # time spent holding a fault is not the server's fault
+        limit += sum(fault.held_s for fault in observed.faults)
+    status, detail = CHECKS[name](observed, limit)
+    if name in TIME_LIMITS and time_factor > 1:
+        detail += f" (limit with real nodes: {limit:.3g} s)"
+    return Result(name, status, detail, value=value)
 
 
 def _majority(observed: Observed) -> Result | None:
@@ -179,10 +145,6 @@ def expected_values(experiment: Experiment) -> dict[str, Any]:
     """The expectations that the experiment file sets."""
     fields = msgspec.structs.asdict(experiment.expect)
     return {name: value for name, value in fields.items() if value is not msgspec.UNSET}
-
-
-def _as_written(value: object) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def _status(passed: bool) -> Status:

@@ -17,8 +17,9 @@ from raftlab.experiments import run_folder
 from raftlab.experiments.deployment import Deployment
 from raftlab.experiments.describe import Experiment, Step, seconds
 from raftlab.experiments.described_server import ServerPods, ServerProcesses
-from raftlab.experiments.expectations import Evidence, Result, verdict
+from raftlab.experiments.expectations import Evidence, Result
 from raftlab.experiments.injectors import NetworkFaults, breaks_disks
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.platform import CONTROL, LivePlatform
 from raftlab.experiments.recovery import Responses, with_primaries
 from raftlab.experiments.running_pods import RunningDatabase

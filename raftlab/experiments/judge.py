@@ -1,19 +1,71 @@
-"""Check that a run could have failed: it must complete every phase and reach every declared situation."""
+"""Decide the verdict. A failure needs proof, and a pass needs a run that could have failed."""
 
+import math
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
+from raftlab.checker.findings import NodeCrashed
 from raftlab.checker.weigh import STATUS
 from raftlab.checker.words import counted, listed
-from raftlab.experiments.describe import HOLDS, Experiment
+from raftlab.experiments.describe import HOLDS, Experiment, length_s
+from raftlab.experiments.expectations import FAULTS, LAB, MAJORITY, REACH, RULES, Observed, Result, Status, compare
 from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
 from raftlab.experiments.targets import Effect, Fault
 
-REACH = "reach"
-FAULTS = "faults"
+SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
+DOUBTS = (LAB, FAULTS, MAJORITY)  # if one of these is inconclusive, the server may not be to blame
+LATE_S = 0.2  # a stall this long can trigger a server's election timeout
+STILL_S = 2.0  # clients that stall this long can miss an entire fault
 CONVERGED_S = 8.0  # after the clients have stopped writing; the final reads wait a little longer for a lagging node
+
+
+def verdict(results: Sequence[Result]) -> Status:
+    """Whether a run with these results failed, is inconclusive or passed."""
+    found = {_status(result, results) for result in results}
+    return "failed" if "failed" in found else "passed" if found == {"passed"} else "inconclusive"
+
+
+def _status(result: Result, results: Sequence[Result]) -> Status:
+    has_doubt = any(other.kind in DOUBTS and other.status == "inconclusive" for other in results)
+    return "inconclusive" if has_doubt and _is_excusable(result) else result.status
+
+
+def _is_excusable(result: Result) -> bool:
+    """Whether this is a failure that a stalled lab or a fault without effect could have caused."""
+    has_crashed = any(isinstance(finding, NodeCrashed) for finding in result.findings)
+    return result.status == "failed" and result.kind not in SAFETY and not has_crashed
+
+
+def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) -> list[Result]:
+    """All results of a run, with doubts about the lab first. `time_factor` scales the time limits."""
+    observed = replace(observed, faults=[as_observed(fault, observed.seen) for fault in observed.faults])
+    results = [*compare(experiment, observed, time_factor), *_check_reach(experiment, observed)]
+    if missed := without_effect(observed.faults):
+        results.insert(0, Result(FAULTS, "inconclusive", "; ".join(missed)))
+    needs_lab = not observed.evidence.logs_events  # this project's nodes do not depend on the lab
+    still_s = max(STILL_S, length_s(experiment.steps) / 2) if needs_lab else math.inf
+    late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
+    if max(observed.late_s.values(), default=0.0) > (LATE_S if any(map(_is_excusable, results)) else still_s):
+        slow = f"too slow to check everything ({late}). Close other programs and try again"
+        results.insert(0, Result(LAB, "inconclusive", slow))
+    elif needs_lab:
+        results.append(Result(LAB, "passed", late))
+    return [replace(result, status=_status(result, results)) for result in results]
+
+
+def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
+    """One result for each declared situation, and one for each phase that did not complete."""
+    found = [*declared(experiment, observed.seen, observed.faults)]
+    if observed.limits:
+        times_s = observed.began_s, observed.ended_s
+        evidence = observed.evidence
+        phases = [*incomplete_phases(observed.seen, *times_s, evidence.forwards)]
+        if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
+            phases += divergence(observed.seen, observed.ended_s)
+        found += [(name, False, why) for name, why in phases]
+    return [Result(REACH, "passed" if met else "inconclusive", why, value=name) for name, met, why in found]
 
 
 def as_observed(fault: Fault, seen: Seen) -> Fault:

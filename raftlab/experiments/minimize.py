@@ -1,6 +1,5 @@
 """Find the fewest steps with which an experiment still fails. With real nodes, a single pass proves nothing."""
 
-import re
 import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -11,7 +10,6 @@ from typing import NamedTuple
 import msgspec
 
 from raft_zmq.errors import RaftLabError
-from raftlab import rules
 from raftlab.checker.facts import Run
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Violation
@@ -77,15 +75,12 @@ def _first_failed(experiment: Experiment, platform: Platform, steps: Sequence[St
     reduced = msgspec.structs.replace(experiment, steps=tuple(steps), reach=())
     results = run(reduced, platform, platform.seed, platform.folder, lambda _: None)
     failed = next((one for one in results if one.status == "failed"), None)
-    return f"{failed.expectation} {failed.violation.rule if failed.violation else ''}" if failed else ""
+    return f"{failed.kind} {failed.violation.rule if failed.violation else ''}" if failed else ""
 
 
 def kind(violation: Violation) -> str:
     """Identify a failure independently of the run: its finding ID, or else the expectation or rule."""
-    if violation.finding:
-        return violation.finding.id
-    missed = re.match(r"Expected (\w+)", violation.what) if violation.rule_id == rules.EXPECTATION.id else None
-    return missed[1] if missed else violation.rule_id
+    return violation.finding.id if violation.finding else violation.expectation or violation.rule_id
 
 
 class Outcome(NamedTuple):

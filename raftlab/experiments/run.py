@@ -13,8 +13,8 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import InvariantError
 from raftlab.experiments.describe import Experiment, Step, length_s
-from raftlab.experiments.expectations import RULES, Observed, Result, check, expected_values
-from raftlab.experiments.judge import as_observed
+from raftlab.experiments.expectations import HEALTHY_AGAIN, RULES, Observed, Result, expected_values
+from raftlab.experiments.judge import as_observed, check
 from raftlab.experiments.majority import unconfirmed
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.situations import SITUATIONS, Seen, proof
@@ -78,7 +78,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     platform.record(observed)
     results = check(experiment, observed, platform.time_factor)
     if not is_healthy:
-        results.append(Result("healthy_again", "inconclusive", f"not healthy within {HEALTHY_S:g} s of the last step"))
+        results.append(Result(HEALTHY_AGAIN, "inconclusive", f"not healthy within {HEALTHY_S:g} s of the last step"))
     return results
 
 

@@ -15,7 +15,8 @@ from raftlab.checker.gather import EXPECTATIONS_FILE, FAULTS_FILE, REPEAT_FILE, 
 from raftlab.checker.lines import write_lines
 from raftlab.checker.words import utc
 from raftlab.experiments.describe import Experiment
-from raftlab.experiments.expectations import RULES, Observed, Result, check
+from raftlab.experiments.expectations import PROMISES, RULES, Observed, Result
+from raftlab.experiments.judge import check
 from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.targets import Fault
 
@@ -83,7 +84,7 @@ def write_experiment(folder: Path, experiment: Experiment, began_s: float | None
 
 def write_expectations(folder: Path, results: Iterable[Result]) -> None:
     """Write expectations.jsonl, omitting results that the checker derives from the other files."""
-    own = [one for one in results if one.expectation.partition(":")[0] not in (RULES, "lost_writes", "linearizable")]
+    own = [result.recorded() for result in results if result.kind not in (RULES, *PROMISES)]
     write_lines(folder / EXPECTATIONS_FILE, own)
 
 

@@ -24,11 +24,11 @@ from raftlab.checker.table import RESULT_STYLES, new_console
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments import run_folder
 from raftlab.experiments.describe import Experiment, length_s
-from raftlab.experiments.expectations import LAB, RULES, Result, expected_values, verdict
-from raftlab.experiments.judge import REACH
+from raftlab.experiments.expectations import LAB, REACH, RULES, Result, expected_values
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
-from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, show_results, wrapped
+from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
 from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote.pod_states import PodsError
 from raftlab.report.page import write_report
@@ -115,7 +115,7 @@ class Runner:
         console.print(Text(wrapped(f"{one.name}: ", one.lesson, 2) if platform.is_raft else one.name, "bold"))
         results = run(one, platform, self._seed, folder, self._say)
         show_results(results, console)
-        shown = {result.expectation.partition(":")[0] for result in results}
+        shown = {result.kind for result in results}
         if platform.is_raft and (missing := [name for name in (RULES, *expected_values(one)) if name not in shown]):
             console.print(Text(wrapped(f"  not checked  {', '.join(missing)}: ", "the nodes log no events", 17), "dim"))
         reached, missed = _situations(results, "passed"), _situations(results, "inconclusive")
@@ -127,7 +127,7 @@ class Runner:
         decisive = (result for result in results if result.status == status != "passed")
         why = next((f"{result.expectation}: {result.detail}" for result in decisive), "")
         # If the lab is at fault, showing the node output would wrongly implicate the server.
-        is_of_server = status == "failed" or (status != "passed" and results[0].expectation != LAB)
+        is_of_server = status == "failed" or (status != "passed" and results[0].kind != LAB)
         if is_of_server:
             why = explain(files, found, console) or why
             for remark in platform.remarks():
@@ -142,8 +142,7 @@ class Runner:
         return Row(one.name, status, why, str(folder), text, findings, reached, missed)
 
     def _say(self, line: str) -> None:
-        event, colon, effect = line.partition(": ")
-        self._console.print(Text(wrapped(event + colon, effect, 11), "dim"))
+        self._console.print(Text(fill(line, indent=11), "dim"))
 
 
 def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
@@ -156,9 +155,8 @@ def examine(folder: Path, platform: Platform) -> tuple[Run, Verdict]:
     return files, found
 
 
-def _situations(results: Sequence[Result], *statuses: str) -> list[str]:
-    parts = (result.expectation.partition(": ") for result in results if result.status in statuses)
-    return [name for kind, _, name in parts if kind == REACH]
+def _situations(results: Sequence[Result], status: str) -> list[str]:
+    return [result.value for result in results if result.kind == REACH and result.status == status]
 
 
 def possible_jobs(cores: int) -> int:

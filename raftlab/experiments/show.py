@@ -74,11 +74,11 @@ def wrapped(head: str, text: str, indent: int) -> str:
     """Put the text after its heading if both fit on one line, and below it otherwise."""
     if len(head + text) <= new_console().width:
         return (head + text).rstrip()
-    return f"{head.rstrip()}\n{_fill(text, ' ' * indent)}"
+    return f"{head.rstrip()}\n{fill(text, ' ' * indent)}"
 
 
-def _fill(text: str, first: str) -> str:
-    rest, width = " " * len(first), max(new_console().width, len(first) + TEXT_WIDTH_MIN)
+def fill(text: str, first: str = "", indent: int = 0) -> str:
+    rest, width = " " * (indent or len(first)), max(new_console().width, len(first) + TEXT_WIDTH_MIN)
     return textwrap.fill(
         text, width, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
     )
@@ -102,11 +102,11 @@ def show_table(rows: Sequence[Row], place: str) -> None:
 
 
 def show_coverage(found: Coverage) -> None:
-    click.echo(f"\n{_fill(', '.join(found.covered) or 'nothing', 'Covered: ')}")
+    click.echo(f"\n{fill(', '.join(found.covered) or 'nothing', 'Covered: ')}")
     if found.not_covered:
         click.echo("Not covered:")
     for text in found.not_covered:
-        click.echo(_fill(text, "  - "))
+        click.echo(fill(text, "  - "))
 
 
 def overall(rows: Sequence[Row]) -> str:

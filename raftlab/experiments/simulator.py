@@ -8,7 +8,8 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError
 from raftlab.experiments import run_folder
 from raftlab.experiments.describe import Experiment
-from raftlab.experiments.expectations import Evidence, Result, verdict
+from raftlab.experiments.expectations import Evidence, Result
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.minimize import smallest
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.simulated_faults import SimulatedFaults, evidence_of

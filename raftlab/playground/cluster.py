@@ -22,9 +22,11 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.errors import InvariantError, SettingsError
 from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get, describe
+from raftlab.checker.facts import Expectation
 from raftlab.checker.verdict import Violation
 from raftlab.experiments.describe import Experiment, Step
-from raftlab.experiments.expectations import Observed, Result, check, verdict
+from raftlab.experiments.expectations import Observed
+from raftlab.experiments.judge import check, verdict
 from raftlab.experiments.simulated_faults import SimulatedFaults, evidence_of
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault, Link
@@ -106,7 +108,7 @@ class Records(msgspec.Struct):
     cuts: list[tuple[float, list[tuple[str, str]]]] = []  # all links that are cut from then on
     violation: Violation | None = None  # the violation that ended the run
     cause: tuple[float, Violation] | None = None  # an injected bug's first violation; the run continues
-    verdict: tuple[float, list[Result]] | None = None  # at the end of an experiment
+    verdict: tuple[float, list[Expectation]] | None = None  # at the end of an experiment
 
 
 def _options(plan: Plan) -> Options:
@@ -374,7 +376,7 @@ class Playground:
             results = check(experiment, Observed(evidence_of(self.world), faults, began_s, self.now_s), TIME_FACTOR)
             if verdict(results) == "passed" or self.now_s > until_s:
                 break
-        self._records.verdict = self.now_s, results
+        self._records.verdict = self.now_s, [result.recorded() for result in results]
 
     def _note(self, server: str, event: str, sentence: Text) -> None:
         """Record an event that the servers do not log."""

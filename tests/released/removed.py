@@ -11,6 +11,11 @@ _PACING = (
 )
 
 REMOVED = {
+    "the first argument of a result is its kind; `expectation` is now a property": (
+        "raftlab.experiments.expectations:Result.expectation",
+        "raftlab.experiments.expectations:Result.kind",
+        "raftlab.experiments.expectations:Result.status",  # still the second argument
+    ),
     "fields of `Action` replace the lists of action names": tuple(
         f"raftlab.actions:{name}" for name in ("ENDS_PROCESS", "STOPS", "UNSEATING", "PERMANENT")
     ),

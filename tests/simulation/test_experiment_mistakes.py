@@ -11,7 +11,7 @@ from raft_zmq.core.interface import Role
 from raft_zmq.core.raft import Raft
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.experiments import catalog
-from raftlab.experiments.expectations import verdict
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import BUG_NAMES, Simulator
 from raftlab.simulator.disk import Disk

@@ -18,7 +18,8 @@ from raftlab.checker.verdict import Violation
 from raftlab.experiments import catalog
 from raftlab.experiments.command import experiment
 from raftlab.experiments.describe import Expectations, Step, schedule
-from raftlab.experiments.expectations import CHECKS, Evidence, Observed, check, verdict
+from raftlab.experiments.expectations import CHECKS, Evidence, Observed
+from raftlab.experiments.judge import check, verdict
 from raftlab.experiments.minimize import smallest
 from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run

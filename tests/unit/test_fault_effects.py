@@ -12,8 +12,9 @@ from raftlab.checker.facts import Histories
 from raftlab.checker.linearizability import Operation
 from raftlab.experiments import catalog
 from raftlab.experiments.describe import Expectations, Experiment, Step
-from raftlab.experiments.expectations import Evidence, Observed, check, verdict
+from raftlab.experiments.expectations import Evidence, Observed
 from raftlab.experiments.injectors import NetworkFaults
+from raftlab.experiments.judge import check, verdict
 from raftlab.experiments.local import Local
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.runner import Runner

@@ -5,8 +5,9 @@ import pytest
 from raftlab.checker.facts import Histories
 from raftlab.experiments.command import _choose_experiments
 from raftlab.experiments.describe import Expectations, Experiment, Step
-from raftlab.experiments.expectations import Evidence, verdict
+from raftlab.experiments.expectations import Evidence
 from raftlab.experiments.foreign import ForeignServer
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run

@@ -10,7 +10,7 @@ import pytest
 
 from raftlab.checker.anomalies import Anomalies
 from raftlab.checker.gather import gather
-from raftlab.experiments.expectations import verdict
+from raftlab.experiments.judge import verdict
 from raftlab.experiments.run_folder import judge
 
 ARCHIVE = Path(__file__).parents[1] / "servers" / "recorded-runs.tar.xz"

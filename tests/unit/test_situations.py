@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.describe import SITUATION_NAMES, Expectations, Experiment, Step
-from raftlab.experiments.expectations import Evidence, Observed, check
+from raftlab.experiments.expectations import Evidence, Observed
+from raftlab.experiments.judge import check
 from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault

@@ -7,7 +7,7 @@ import pytest
 
 from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Run
-from raftlab.experiments import catalog, expectations
+from raftlab.experiments import catalog, expectations, judge
 from raftlab.experiments.describe import Step
 from raftlab.experiments.targets import Fault
 from tests.unit.test_findings import BEGIN_S, NODES, get, put
@@ -60,7 +60,7 @@ def test_doubtful_answers_are_no_writes_without_a_majority():
         histories=histories, elections=(), voters=0, violations=(), rules_checked_on="", nodes=NODES
     )
     experiment = catalog.read(catalog.find("three-writes"))
-    results = expectations.check(experiment, expectations.Observed(evidence, [cut], BEGIN_S, BEGIN_S + 9))
+    results = judge.check(experiment, expectations.Observed(evidence, [cut], BEGIN_S, BEGIN_S + 9))
     [found] = [one for one in results if one.expectation == expectations.MAJORITY]
     assert (found.status, found.detail.partition("`")[0]) == ("inconclusive", "What does the response ")
 

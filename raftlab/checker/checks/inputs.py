@@ -44,7 +44,8 @@ def expectations(run: Run) -> Checked | None:
 
 def _missed(run: Run, failed: Expectation) -> list[Violation]:
     rendered = [render(finding, to_utc(run)) for finding in failed.findings]
-    return rendered or [Violation(what=f"Expected {failed.expectation}. Found: {failed.detail}.")]
+    kind = failed.kind or failed.expectation.partition(":")[0]  # files of earlier releases have only the label
+    return rendered or [Violation(what=f"Expected {failed.expectation}. Found: {failed.detail}.", expectation=kind)]
 
 
 def members(run: Run) -> dict[str, str]:
