@@ -249,11 +249,23 @@ def test_an_interrupted_install_can_be_repeated(releases: Releases, interrupt: s
     releases.kubectl("wait", "pod/repeated-raft-0", "--for=delete", "--timeout=60s")
 
 
+def wait_for_a_crash(releases: Releases, pod: str) -> None:
+    """Events may not show it, because the kubelet drops a pod's warnings after 25 failed probes."""
+    restarts = (
+        "get",
+        "pod",
+        pod,
+        "--ignore-not-found",
+        "--output=jsonpath={.status.containerStatuses[0].restartCount}",
+    )
+    wait_for(lambda: int(releases.kubectl(*restarts) or 0) > 0, REASON_S, f"a crash of {pod}")
+
+
 def test_upgrade_repairs_an_install_whose_nodes_never_started(releases: Releases) -> None:
     """A node needs 23 MiB. A rolling update would wait for the first new pod, which needs the others."""
     requests = "resources.requests.memory=16Mi,resources.requests.cpu=10m"  # all releases must fit on two CPUs
     releases.helm("install", "small-raft", CHART, f"{MEMORY_LIMIT}=16Mi,{requests}")
-    wait_for(lambda: "BackOff" in releases.kubectl("events", "--for=pod/small-raft-0"), REASON_S, "a reason")
+    wait_for_a_crash(releases, "small-raft-0")
     releases.upgrade("small-raft", f"{MEMORY_LIMIT}=256Mi")
     releases.wait_until_ready("small-raft")
     releases.helm("uninstall", "small-raft")
@@ -263,9 +275,9 @@ def test_upgrade_repairs_a_cluster_that_lost_its_majority(releases: Releases) ->
     """The update with a limit that is too low waits for its first pod. Then the other pods restart with this limit."""
     releases.in_pod("raftctl", "put", "kept", "value")
     releases.upgrade("raft", f"{MEMORY_LIMIT}=16Mi", "--set=resources.requests.memory=16Mi")
-    wait_for(lambda: "BackOff" in releases.kubectl("events", "--for=pod/raft-2"), REASON_S, "a reason")
+    wait_for_a_crash(releases, "raft-2")
     releases.kubectl("delete", "pod", "raft-0", "raft-1")
-    wait_for(lambda: "BackOff" in releases.kubectl("events", "--for=pod/raft-0"), REASON_S, "a reason")
+    wait_for_a_crash(releases, "raft-0")
     releases.upgrade("raft", f"{MEMORY_LIMIT}=1Gi")
     releases.wait_until_ready()
     assert releases.in_pod("raftctl", "get", "kept").stdout == "value\n"
