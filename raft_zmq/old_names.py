@@ -59,14 +59,20 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.foreign.proxy.Door": "raftlab.foreign.proxy.Listener",
     "raftlab.foreign.proxy.End": "raftlab.foreign.proxy.Endpoint",
     "raftlab.foreign.proxy.Relay": "raftlab.foreign.proxy.Proxy",
+    "raftlab.foreign.proxy.WINDOW_S": "raftlab.foreign.carrier.WINDOW_S",
     "raftlab.foreign.senders.is_possible": "raftlab.remote.sockets.is_possible",
     "raftlab.learning.classroom.class_table.TooLongError": "raftlab.learning.classroom.grading.TooLongError",
     "raftlab.learning.runtime.guest.as_program": "raftlab.learning.runtime.kinds.as_program",
     "raftlab.learning.runtime.guest.describe": "raftlab.learning.runtime.kinds.describe",
     "raftlab.learning.runtime.host.Event": "raftlab.learning.runtime.guest.Event",
     "raftlab.playground.situations.NoLeaderError": "raftlab.playground.run.NoLeaderError",
+    "raftlab.remote.connection.Calls": "typing.Any",
     "raftlab.remote.connection.Everywhere": "raftlab.remote.connection.Broadcast",
     "raftlab.remote.connection.connect": "raftlab.experiments.raft_nodes.connect",
+    **{
+        f"raftlab.remote.routes.{name}": f"raftlab.remote.netlink.{name}"
+        for name in ("ACKNOWLEDGE", "NETLINK", "NETLINK_ROUTE", "REQUEST", "SET_FLAGS", "UP")
+    },
     "raftlab.report.timeline.seconds": "raftlab.checker.times.seconds",
     "raftlab.simulator.server.Surroundings": "raftlab.simulator.server.Environment",
     "raftlab.simulator.world.TooSlowError": "raftlab.simulator.simulation.TooSlowError",
@@ -117,6 +123,7 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
         for new, names in _EXPERIMENT_MODULES.items()
         for old in names.split()
     },
+    "raftlab.foreign.command": "raftlab.experiments.server_command",
     "raftlab.foreign.relay": "raftlab.foreign.proxy",
     **{
         f"raftlab.learning.{name}": f"raftlab.learning.{package}.{name}"

@@ -9,7 +9,7 @@ from raftlab.texts import for_terminal, said
 COMMANDS = {  # title: {name: module}
     "Inject faults": {
         "experiment": "raftlab.experiments.command",
-        "server": "raftlab.foreign.command",
+        "server": "raftlab.experiments.server_command",
         "simulate": "raftlab.node_simulator.command",
         "kill": "raftlab.remote.release",
     },

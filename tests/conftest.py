@@ -134,6 +134,7 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "mount": (may_mount, "the right to mount a file system: run it as root"),
     "btrfs": (has_btrfs, "mkfs.btrfs and the right to mount a file system: install btrfs-progs and run it as root"),
     "cgroup": (may_limit_memory, "the right to create a control group with a memory limit: run it as root"),
+    "namespaces": (lambda: succeeds("unshare", "-Urn", "true"), "unprivileged user and network namespaces"),
     "ipv6": (has_ipv6, "IPv6 on this machine"),
     "go": (lambda: go_version() >= [1, 25], "Go 1.25 or newer"),
     "java": (lambda: shutil.which("javac"), "Java"),

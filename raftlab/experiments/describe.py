@@ -17,7 +17,7 @@ HOLDS = ("failover", "old_leader_read", "write_during_fault", "backlog")
 SITUATION_NAMES = (
     *HOLDS,
     *("write_after_fault", "write_without_quorum", "rollback", "snapshot_catch_up"),
-    *("concurrent_writes", "read_after_write"),
+    *("concurrent_writes", "read_after_write", "read_elsewhere"),
 )
 
 RANDOM_FAULTS = "random-faults"  # the name of an experiment with random steps

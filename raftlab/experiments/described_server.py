@@ -22,6 +22,7 @@ from raftlab.foreign.file import read_server
 from raftlab.foreign.image import find_registry, provide
 from raftlab.foreign.kubernetes import PodCluster
 from raftlab.foreign.manifest import Pod
+from raftlab.foreign.network_choice import NetworkChoice
 from raftlab.foreign.own_manifest import read_settings
 from raftlab.foreign.trial import NO_PROXY, Trial
 from raftlab.remote import sockets, system_calls
@@ -61,14 +62,14 @@ class DescribedServer(Deployment):
         self.nodes = server.nodes or 0
         self.primary = Primary(asynchronous=True) if server.asynchronous else None
         self.actions = (ProcessFaults.actions | DiskFaults.actions | NetworkFaults.actions).difference(impossible)
-        self._uses_proxy = bool(server.placeholders & {"peers", "others", "cluster"})
+        self._carries_messages = server.shares_addresses or server.has_pair_addresses
 
     def lacks(self, action: str) -> str:
         return f"{action} {self._impossible.get(action, NOT_FROM_OUTSIDE)}"
 
     def forbids(self, step: Step) -> str:
         """An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into."""
-        if not self._uses_proxy and step.action in NetworkFaults.actions:
+        if not self._carries_messages and step.action in NetworkFaults.actions:
             return NO_PROXY
         if self._server.in_memory and step.kind.ends_process and step.target in ("all", "majority"):
             return IN_MEMORY
@@ -87,15 +88,12 @@ class DescribedServer(Deployment):
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """No confirmation is needed, because the lab owns the nodes."""
 
-    def open(self, cleanup: ExitStack) -> None:
-        """Local programs need no preparation."""
-
     @abstractmethod
     def start(self, count: int) -> Cluster: ...
 
     def injectors(self, cluster: Cluster, trial: Trial) -> Sequence[Injector]:
         assert cluster.proxy
-        self._uses_proxy = trial.uses_proxy
+        self._carries_messages = trial.uses_proxy
         processes = cluster.control, cluster.restart
         return ProcessFaults(*processes), DiskFaults(*processes), NetworkFaults(cluster.proxy, cluster.shortcuts)
 
@@ -107,21 +105,26 @@ class DescribedServer(Deployment):
 
 
 class ServerProcesses(DescribedServer):
-    """Runs the nodes as local processes."""
+    """Runs the nodes as local processes, with their data below `data`."""
 
-    def __init__(self, file: Path) -> None:
+    def __init__(self, file: Path, data: Path = DATA) -> None:
         server = read_server(file, runs_here=True)
         impossible: dict[str, str] = {}
         if problem := system_calls.problem():
             impossible |= dict.fromkeys(DiskFaults.actions, f"is unavailable: {problem}")
         # If all nodes use the same peer addresses, only the kernel knows which node opened a connection.
-        if not sockets.is_possible() and server.placeholders & {"advertise", "cluster"}:
+        if not sockets.is_possible() and server.shares_addresses:
             why = "requires Linux if all nodes get the same address list. Use {peers}."
             impossible |= dict.fromkeys(NetworkFaults.actions, why)
         super().__init__(server, file.parent, impossible)
+        self._data, self._network = data, NetworkChoice(server, file.parent)
+        self._carries_messages |= not self._network.why_proxy
+
+    def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
+        click.echo(self._network)
 
     def start(self, count: int) -> Cluster:
-        return local_cluster(self._server, self._home, count, DATA / os.urandom(4).hex())
+        return local_cluster(self._server, self._home, count, self._data / os.urandom(4).hex(), self._network)
 
 
 class ServerPods(DescribedServer):

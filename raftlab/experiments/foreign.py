@@ -1,5 +1,6 @@
 """Run experiments on a server under test. The lab injects faults and observes the server as a black box."""
 
+import random
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
@@ -26,8 +27,8 @@ from raftlab.experiments.running_pods import RunningDatabase
 from raftlab.experiments.situations import Limits, Seen, find_installs, primaries
 from raftlab.experiments.steps import POLL_S
 from raftlab.experiments.targets import FORWARD_S, Effect, Fault, find_leader, links
+from raftlab.foreign.carrier import Carrier
 from raftlab.foreign.cluster import Cluster
-from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.trial import begin, some_lines
 from raftlab.remote.release import NAMESPACE, Release
 
@@ -37,13 +38,14 @@ RECOVERY_S = 20.0  # … and some node must acknowledge a write within this time
 START_FACTOR = 2.0  # restarts are slower, because clients are running
 WARM_UP_WRITES = 30
 CLIENTS_PER_NODE = 3  # two that read and write, and one that only reads
+NAME_LEADER = "In server.yaml, set `leader`, or add `lacks: [leader]` if the server has none."
 
 
 class ServerPlatform(LivePlatform):
     """Runs the phases of an experiment on any deployment. Experiments share a cluster as long as they pass."""
 
     _cluster: Cluster | None = None
-    _proxy: Proxy | None = None  # set if the nodes communicate through the proxy
+    _proxy: Carrier | None = None  # set if the nodes communicate through the switch or the proxy
     _forwards = False  # followers also acknowledge writes
     _is_intact = True  # whether the cluster can be reused
     _primaries: Sequence[str] = ()  # set if the cluster has not settled on a single primary
@@ -141,14 +143,18 @@ class ServerPlatform(LivePlatform):
         if self.behavior.leader:
             return self._ask_for_leader([name for name in self._names if name not in stopped])
         writes = self._writes(self._pace.write_interval_s)
+        if "leader" in self.behavior.lacks:
+            return self._pick_any(sorted(writes.keys() - stopped))
         assert self._cluster
         needs_messages = len(writes) > 1 or self._forwards
         if needs_messages and (past := self._cluster.shortcuts()):  # the leader would look like any other node
-            self._led = Effect(
-                "unknown", f"leader unknown, because {past[0]} Alternatively, set `leader` in server.yaml."
-            )
+            self._led = Effect("unknown", f"leader unknown, because {past[0]} {NAME_LEADER}")
             return True
-        if len(writes) > 1 and self._proxy and not any(one.step.action in NetworkFaults.actions for one in self.active):
+        if (
+            len(writes) > 1
+            and self._proxy
+            and not any(fault.step.action in NetworkFaults.actions for fault in self.active)
+        ):
             self._proxy.change([], dict.fromkeys(self._names, FORWARD_S), {})
             time.sleep(self._pace.write_interval_s)
             writes = self._writes(self._pace.write_interval_s)
@@ -161,7 +167,18 @@ class ServerPlatform(LivePlatform):
         writes = {name: writes[name] for name in running if name in writes}
         leader, self._led = find_leader(writes, sent, self._proxy is not None, self._forwards)
         self._last_leader = leader or self._last_leader
+        if leader and self._led.state == "unknown":
+            self._led = Effect("unknown", f"{self._led.what}. {NAME_LEADER}")
         return self._led.state == "installed"
+
+    def _pick_any(self, working: Sequence[str]) -> bool:
+        """Without a leader, any node that acknowledges writes takes its place in the experiment."""
+        if not working:
+            self._led = Effect("unknown", "no node had recently acknowledged a write")
+            return False
+        self._last_leader = random.Random(f"{self.seed}/{len(self.faults)}").choice(working)
+        self._led = Effect("installed", f"{self._last_leader} was picked, because the server has no leader")
+        return True
 
     def _ask_for_leader(self, running: Sequence[str]) -> bool:
         """Use the `leader` check from server.yaml. The cluster must also be acknowledging writes."""
@@ -195,8 +212,8 @@ class ServerPlatform(LivePlatform):
 
     def _note_crashes(self) -> None:
         """Remember the nodes that have exited on their own. A node may do so if its disk fails."""
-        stopped = [one for one in self.active if one.step.kind.ends_process]
-        failing = [one for one in self.faults if one.step.kind.may_crash]
+        stopped = [fault for fault in self.active if fault.step.kind.ends_process]
+        failing = [fault for fault in self.faults if fault.step.kind.may_crash]
         excused = {name for fault in (*stopped, *failing) for name in fault.nodes}
         self._crashes |= {name: code for name, code in self._processes.ended().items() if name not in excused}
 
@@ -212,7 +229,7 @@ class ServerPlatform(LivePlatform):
     def start_clients(self) -> None:
         workload = self.experiment.workload
         count = max(workload.clients, CLIENTS_PER_NODE * len(self._names))
-        self._clients.start(count, workload.keys, self.seed)
+        self._clients.start(count, workload.keys, self.seed, "read_elsewhere" in self.experiment.situations)
         if "old_leader_read" in self.experiment.situations:
             self._clients.connect_probes()
 
@@ -255,7 +272,7 @@ class ServerPlatform(LivePlatform):
         if self._forwards:
             return True
         seen = self.seen()
-        asked = {one.node for one in seen.operations if one.is_write and one.call / 1e9 >= self._ended_s}
+        asked = {op.node for op in seen.operations if op.is_write and op.call / 1e9 >= self._ended_s}
         return asked >= {*self._names} - {*self._responses().silent} and len(primaries(seen, self._ended_s)) == 1
 
     def _all_still_respond(self) -> bool:
@@ -305,7 +322,8 @@ class ServerPlatform(LivePlatform):
 
     def late_s(self) -> dict[str, float]:
         assert self._cluster
-        proxy = {"proxy": self._cluster.proxy.late_s()} if self._cluster.proxy else {}
+        carrier = "switch" if self._cluster.has_namespaces else "proxy"
+        proxy = {carrier: self._cluster.proxy.late_s()} if self._cluster.proxy else {}
         control_s = max(super().late_s()[CONTROL], self._processes.late_s())
         return {**proxy, "clients": self._clients.late_s(), CONTROL: control_s}
 

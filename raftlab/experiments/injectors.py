@@ -9,13 +9,13 @@ import msgspec
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.targets import Effect, Fault, Link, power_lost
-from raftlab.foreign.proxy import Proxy
+from raftlab.foreign.carrier import Carrier
 from raftlab.foreign.shortcuts import Shortcut
-from raftlab.remote.connection import Calls
 from raftlab.remote.disk import Loss
+from raftlab.remote.processes import ProcessControl
 
 _DID = {
-    "partition": "held back",
+    "partition": "blocked",
     "delay": "delayed",
     "drop": "dropped packets from",
     "slow_disk": "delayed",
@@ -34,7 +34,7 @@ class ProcessFaults:
 
     actions: ClassVar[frozenset[str]] = frozenset(get_args(ProcessAction))
 
-    def __init__(self, processes: Calls, restart: Restart) -> None:
+    def __init__(self, processes: ProcessControl, restart: Restart) -> None:
         self._processes, self._restart = processes, restart
 
     def begin(self, fault: Fault) -> str:
@@ -59,7 +59,7 @@ class ProcessFaults:
         return Effect()
 
 
-def _stopped(processes: Calls, names: Collection[str]) -> str:
+def _stopped(processes: ProcessControl, names: Collection[str]) -> str:
     """Describe the nodes that exited on their own; "" if all are running."""
     return "; ".join(
         f"{name} was not running: exit code {code}" for name, code in processes.ended().items() if name in names
@@ -71,7 +71,7 @@ class DiskFaults:
 
     actions: ClassVar[frozenset[str]] = frozenset(get_args(DiskAction))
 
-    def __init__(self, processes: Calls, restart: Restart) -> None:
+    def __init__(self, processes: ProcessControl, restart: Restart) -> None:
         self._processes, self._restart = processes, restart
         self._active: list[Fault] = []
         self._syncs: dict[int, int] = {}  # sync count at the start of each fault
@@ -116,10 +116,10 @@ class DiskFaults:
     def _change(self, names: Sequence[str]) -> int:
         """Apply all active faults. Returns the total number of syncs on these nodes so far."""
         delays_s = {
-            name: seconds(one.step.latency)
-            for one in self._active
-            if one.step.action == "slow_disk"
-            for name in one.nodes
+            name: seconds(fault.step.latency)
+            for fault in self._active
+            if fault.step.action == "slow_disk"
+            for name in fault.nodes
         }
         failing = self._nodes("failing_disk")
         return sum(self._processes.change_disk(name, delays_s.get(name, 0.0), name in failing) for name in names)
@@ -147,11 +147,11 @@ def _in_words(lost: Mapping[str, int]) -> str:
 
 
 class NetworkFaults:
-    """Holds back, delays and drops the messages that pass through the proxy."""
+    """Blocks, delays and drops the messages that pass through the switch or the proxy."""
 
     actions: ClassVar[frozenset[str]] = frozenset(get_args(NetworkAction))
 
-    def __init__(self, proxy: Proxy, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
+    def __init__(self, proxy: Carrier, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
         self._proxy, self._find_shortcuts = proxy, find_shortcuts
         self._active: list[Fault] = []
         self._before: dict[int, dict[str, int]] = {}  # affected message counts at the start of each fault
@@ -169,7 +169,7 @@ class NetworkFaults:
         self._change()
         before, after = self._before.pop(id(fault)), self._proxy.broken()
         count = sum(after[pair] - before.get(pair, 0) for pair in after if _concerns(fault, *pair.split(">")))
-        if past := next((one for one in shortcuts if _concerns(fault, one.sender, one.to)), None):
+        if past := next((link for link in shortcuts if _concerns(fault, link.sender, link.to)), None):
             return Effect("skipped", str(past))
         if not count:
             return Effect("skipped", f"{listed(fault.nodes)} exchanged no messages with other nodes")

@@ -112,7 +112,8 @@ def _why_not(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fau
 
 def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> str:
     if without_effect(faults):
-        return "A fault had no effect."
+        is_skipped = any(fault.effect.state == "skipped" for fault in faults)
+        return "A fault had no effect." if is_skipped else "A fault may have missed its target."
     if name in HOLDS and all(step.until != name for step in experiment.steps):
         return f"Add `until: {name}` to the step."
     if seen.elections is None:

@@ -10,8 +10,6 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import ClassVar
 
-import msgspec
-
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import load
@@ -67,7 +65,7 @@ class Local(RaftNodes):
         self._has_watched_disks = breaks_disks(experiment) and system_calls.is_possible()
         folder = folder.resolve()
         self._data = folder / processes.DATA
-        self._processes = start_process(processes, str(folder))
+        self._processes: processes.ProcessControl = start_process(processes, str(folder))
         self.running.callback(self._processes.close)
         self._cluster = files.create(self._data, files.numbered(experiment.nodes))
         self._cluster.settings = self._settings | (SNAPSHOTS if "snapshot_catch_up" in experiment.situations else {})
@@ -97,7 +95,7 @@ class Local(RaftNodes):
             for node in nodes
         ]
         self._processes.begin(str(self._data.parent), [node.node_id for node in nodes], ".log")
-        self._processes.start(msgspec.to_builtins(programs), self._has_watched_disks)
+        self._processes.start(programs, self._has_watched_disks)
 
     def _check_running(self) -> None:
         """Raise RaftLabError if a node has exited."""

@@ -44,7 +44,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     if not platform.wait_until_healthy(HEALTHY_S):
         return _inconclusive(experiment, f"the cluster was not healthy within {HEALTHY_S:g} s, so no step ran")
     platform.start_clients()
-    began_s = platform.began_s = _warm_up(platform)
+    began_s = platform.began_s = warm_up(platform)
 
     def begin(fault: Fault) -> None:
         say(f"{max(0.0, fault.at_s - began_s):5.1f} s  {_describe(fault)}")
@@ -82,7 +82,7 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
     return results
 
 
-def _warm_up(platform: Platform) -> float:
+def warm_up(platform: Platform) -> float:
     """Run the clients until enough writes are acknowledged. Returns the time at which the steps start."""
     began_s, limits = platform.now_s() + WARM_UP_S, platform.limits
     platform.wait_until(began_s)

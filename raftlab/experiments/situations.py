@@ -23,6 +23,7 @@ from raftlab.history import SERVICE, Operation
 PROBE = "probe-"  # name prefix of a client that reads from a single node; the node's name follows
 PENDING_S = 1.0  # minimum time before a client gives up on a request
 SYNCED_S = 10.0  # a node that acknowledges writes and uses its data directory has synced within this time
+RIGHT_AFTER_S = 0.1
 BACKLOG_WRITES_PER_S_MIN = 25.0
 INSTALLED = re.compile(
     r"\b(install|restor|appl[iy]|receiv|gett)(ed|ing)( \w+){0,2} snapshot\b"
@@ -203,6 +204,21 @@ def _read_after_write(seen: Seen, _: Fault | None) -> str:
     return f"{counted(count, 'read')} of written keys" if count else ""
 
 
+def _read_elsewhere(seen: Seen, _: Fault | None) -> str:
+    """A replica may lag for only a millisecond, so one read proves little. A rejection is a correct response."""
+    has_nodes = len({op.node for op in seen.operations if not str(op.client).startswith(PROBE)}) > 1
+    reads = (op for op in seen.operations if op.op == "get" and op.result != "unknown")
+    written: dict[str, Operation] = {}
+    count = 0
+    for op in sorted([*seen.acknowledged(), *reads], key=lambda op: op.end if op.is_write else op.call):
+        if op.is_write:
+            written[op.key] = op
+        elif (write := written.get(op.key)) and op.call - write.end < RIGHT_AFTER_S * 1e9:
+            count += (op.client == write.client and op.node != write.node) if has_nodes else op.client != write.client
+    where = "at another node" if has_nodes else "by another client"
+    return f"{counted(count, 'read')} {where} right after a write" if count >= seen.limits.warm_up_writes else ""
+
+
 class Situation(NamedTuple):
     """`meaning` describes the situation, and `setting` says what to change in server.yaml if it is not reached."""
 
@@ -244,6 +260,12 @@ SITUATIONS = {
     ),
     "concurrent_writes": Situation(_concurrent_writes, "Two writes to one key overlap in time.", needs_fault=False),
     "read_after_write": Situation(_read_after_write, "A key is read after it was written.", needs_fault=False),
+    "read_elsewhere": Situation(
+        _read_elsewhere,
+        "Right after a write, its key is read at another node, or by another client if clients do not choose nodes.",
+        "Increase `rate` in server.yaml.",
+        needs_fault=False,
+    ),
 }
 
 

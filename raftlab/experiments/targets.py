@@ -20,7 +20,7 @@ FEW = 3  # messages that any node may send to a peer in that time, such as liven
 
 
 class Effect(msgspec.Struct, frozen=True):
-    """Whether a fault was installed, and what it did: "held back 312 messages involving n1"."""
+    """Whether a fault was installed, and what it did: "blocked 312 messages involving n1"."""
 
     state: Literal["installed", "unknown", "skipped"] = "installed"
     what: str = ""

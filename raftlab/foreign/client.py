@@ -1,5 +1,6 @@
 """A single client of a server under test, and the history in which all clients record their operations."""
 
+import random
 import threading
 import time
 from collections import deque
@@ -132,7 +133,7 @@ class Client:
         nodes = (self._home, self._accepting, *self._addresses)
         order = [node for node in dict.fromkeys(nodes) if node not in self._without]
         avoided, self._avoided = self._avoided, None
-        for node in [one for one in order if one != avoided] or order:
+        for node in [node for node in order if node != avoided] or order:
             answer = self.ask(node, op, key)
             if answer.result == "ok":
                 self._accepting = node
@@ -142,6 +143,11 @@ class Client:
                 return answer
         time.sleep(RETRY_S)
         return answer
+
+    def read_elsewhere(self, key: str, rng: random.Random) -> None:
+        """Read the key at a node other than the one that has just executed this client's operation."""
+        if others := [node for node in self._addresses if node != self._accepting]:
+            self.ask(rng.choice(others), "get", key)
 
     def agree(self, key: str) -> bool:
         """Read the key from every node. Returns whether those that serve reads have the same value."""

@@ -49,7 +49,10 @@ def setup_for(server: Behavior, nodes: dict[str, str], locate: Callable[[Sequenc
         locate(shlex.split(server.client)) if isinstance(server.client, str) else server.client,
         operations=server.more_operations,
         rate=server.rate,
-        checks={name: locate(shlex.split(one)) if isinstance(one, str) else one for name, one in server.checks.items()},
+        checks={
+            name: locate(shlex.split(check)) if isinstance(check, str) else check
+            for name, check in server.checks.items()
+        },
     )
 
 
@@ -83,7 +86,7 @@ class Clients:
         self._stop_bulk.set()
         while self._threads:
             self._threads.pop().join()
-        for client in (one for idle in self._probes.values() for one in idle):
+        for client in (client for idle in self._probes.values() for client in idle):
             client.close()
         self._probes = {}
 
@@ -122,8 +125,13 @@ class Clients:
         headers = setup.client.headers if isinstance(setup.client, HttpClient) else {}
         return run_check(setup.checks[name], setup.nodes[node], headers, self._history.folder)
 
-    def start(self, count: int, keys: int, seed: int) -> str:
-        """Start clients in the background: `count` for the nodes, and some for each service."""
+    def start(self, count: int, keys: int, seed: int, reads_elsewhere: bool = False) -> str:
+        """Start clients in the background: `count` for the nodes, and some for each service.
+
+        With `reads_elsewhere`, a read at another node follows each acknowledged write. That is not the default, because
+        the writers would spend a fault waiting for the faulty node.
+        """
+        self._reads_elsewhere = reads_elsewhere
         self._keys = Keys(self._tag, keys, self._setup.operations)
         nodes = list(self._setup.nodes)
         homes = [nodes[number % len(nodes)] for number in range(count)] + [*self._setup.services] * SERVICE_CLIENTS
@@ -139,8 +147,12 @@ class Clients:
         while not self._stop.is_set():
             if not reads_only and rng.random() < WRITE_SHARE:
                 op, key, is_new = self._keys.next_write(rng, self._history.values)
-                if client.execute(op, key).result == "ok" and is_new:
+                is_done = client.execute(op, key).result == "ok"
+                if is_done and is_new:
                     self._keys.created(key)
+                if is_done and self._reads_elsewhere:
+                    client.read_elsewhere(key, rng)
+                    self._stop.wait(pause_s)  # it counts toward the rate
             else:
                 client.execute("get", self._keys.next_read(rng))
             self._stop.wait(pause_s)

@@ -2,20 +2,25 @@
 
 from collections.abc import Sequence
 from pathlib import Path
+from typing import cast
 
 import msgspec
+from msgspec.structs import replace
 
-from raftlab.checker.gather import HISTORY
-from raftlab.foreign import clients, layout, proxy
+from raftlab.checker.gather import HISTORY, OUTPUT
+from raftlab.foreign import clients, layout, proxy, switch
 from raftlab.foreign.addresses import Node
+from raftlab.foreign.answers import ERRORS
+from raftlab.foreign.carrier import Carrier
 from raftlab.foreign.clients import Clients
 from raftlab.foreign.contract import Behavior, Server
+from raftlab.foreign.network_choice import NetworkChoice
 from raftlab.foreign.programs import find_files
-from raftlab.foreign.proxy import Proxy
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
-from raftlab.remote import processes
-from raftlab.remote.connection import Calls, start_process
-from raftlab.remote.sockets import Connection
+from raftlab.remote import processes, sockets
+from raftlab.remote.connection import PYTHON, Broadcast, Connection, start_process
+from raftlab.remote.namespaces import HUB
+from raftlab.remote.processes import ProcessControl
 
 
 class Cluster:
@@ -23,25 +28,33 @@ class Cluster:
 
     behavior = Behavior()
     address_fix = "Check the placeholders in `node`."  # advice if a node refuses clients
+    has_watched_disks = False  # whether disk faults can be injected
+    network: NetworkChoice | None = None  # only local nodes have a choice
 
-    def __init__(self, nodes: Sequence[Node], control: Calls, proxy: Calls | None, clients: Calls) -> None:
-        self.nodes = nodes
+    def __init__(
+        self, nodes: Sequence[Node], control: ProcessControl, proxy: Connection | Broadcast | None, clients: Connection
+    ) -> None:
+        self.nodes = self._programs = nodes
         self.names = [node.name for node in nodes]
-        self.control = control  # processes.py
-        self.proxy: Proxy | None = proxy  # between the nodes, if the lab starts them
-        self.clients: Clients = clients
-        self._connections = [calls for calls in (proxy, control, clients) if calls is not None]
+        self.control = control
+        self.proxy = cast(Carrier | None, proxy)  # between the nodes, if the lab starts them
+        self.clients = cast(Clients, clients)
+        self._closers = [calls.close for calls in (proxy, control, clients) if calls is not None]
         self._folder = Path()  # receives the current experiment's evidence
         self._processes: dict[str, int] = {}
-        self.has_watched_disks = False  # whether disk faults can be injected
         self.start_s = 0.0  # the server's startup time
 
     def __enter__(self) -> "Cluster":
         return self
 
     def __exit__(self, *_: object) -> None:
-        for connection in self._connections:
-            connection.close()
+        for close in self._closers:
+            close()
+
+    @property
+    def has_namespaces(self) -> bool:
+        """Whether the switch carries all packets between the nodes."""
+        return self.network is not None and not self.network.why_proxy
 
     def save(self) -> None:
         """Copy any remaining files to the run's directory. Local processes write there directly."""
@@ -50,7 +63,7 @@ class Cluster:
         """Start the nodes if necessary, and redirect their output and the history to this directory."""
         self._write_to(folder, tag)
         if not self._processes:
-            self._processes = self.control.start(msgspec.to_builtins(self.nodes), self.has_watched_disks)
+            self._processes = self.control.start(self._programs, self.has_watched_disks)
             self._tell_proxy()
 
     def _write_to(self, folder: Path, tag: str) -> None:
@@ -73,17 +86,44 @@ class Cluster:
 
     def shortcuts(self) -> list[Shortcut]:
         """The connections between nodes that bypass the proxy."""
-        connections = msgspec.convert(self.control.connections(), dict[str, list[Connection]])
+        if self.has_namespaces:
+            return []
+        connections = msgspec.convert(self.control.connections(), dict[str, list[sockets.Connection]])
         return find_shortcuts(self.nodes, connections)
 
 
-def local_cluster(server: Server, home: Path, count: int, folder: Path) -> Cluster:
-    """Start a local cluster. `home` is the directory that contains server.yaml, and `folder` holds all data."""
-    folder = folder.resolve()
-    planned, links = layout.plan(server, home, folder / processes.DATA, count)
-    addresses = {node.name: node.serves for node in planned}
-    setup = clients.setup_for(server, addresses, lambda words: find_files(words, home))
-    proxy_calls = start_process(proxy, links)
-    cluster = Cluster(planned, start_process(processes, str(folder)), proxy_calls, start_process(clients, setup))
-    cluster.behavior = server
-    return cluster
+class LocalCluster(Cluster):
+    """Local processes. `home` is the directory that contains server.yaml, and `folder` holds all data."""
+
+    network: NetworkChoice
+
+    def __init__(self, server: Server, home: Path, count: int, folder: Path, network: NetworkChoice) -> None:
+        self.behavior = self._server = server
+        self._home, self._count, self._root, self.network = home, count, folder.resolve(), network
+        self._start_helpers()
+
+    def _start_helpers(self) -> None:
+        hosts = layout.own_hosts(self._count) if self.has_namespaces else {}
+        nodes, links = layout.plan(self._server, self._home, self._root / processes.DATA, self._count, hosts)
+        addresses = {node.name: node.serves for node in nodes}
+        setup = clients.setup_for(self._server, addresses, lambda words: find_files(words, self._home))
+        carrier = start_process(switch, hosts) if hosts else start_process(proxy, links)
+        control = start_process(processes, str(self._root))
+        prefixes = carrier.prefixes() if hosts else {}
+        super().__init__(nodes, control, carrier, start_process(clients, setup, [*prefixes.get(HUB, ()), *PYTHON]))
+        self._programs = [replace(node, command=(*prefixes.get(node.name, ()), *node.command)) for node in nodes]
+
+    def use_proxy(self, why: str) -> None:
+        """Discard the nodes with their data and output, and prepare new ones that use the proxy."""
+        self.__exit__()
+        for file in (ERRORS, *(f"{name}{OUTPUT}" for name in self.names)):
+            (self._folder / file).unlink(missing_ok=True)
+        self.network.why_proxy = why
+        self._start_helpers()
+
+
+def local_cluster(
+    server: Server, home: Path, count: int, folder: Path, network: NetworkChoice | None = None
+) -> Cluster:
+    """Start a local cluster. The clusters of one command share `network`."""
+    return LocalCluster(server, home, count, folder, network or NetworkChoice(server, home))

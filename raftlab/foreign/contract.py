@@ -16,6 +16,7 @@ Url = Annotated[str, Meta(pattern="^https?://", description="a URL that starts w
 Command = Annotated[str, Meta(min_length=1, description="a command with its arguments")]
 Flag = Annotated[bool, Meta(description="true or false")]
 Seconds = Annotated[float, Meta(gt=0, le=3000, description="a number of seconds, up to 3000")]
+Port = Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")]
 Headers = Annotated[dict[str, str], Meta(description="a mapping of HTTP header names to strings")]
 MoreOperation = Literal["cas", "append", "incr"]
 
@@ -108,7 +109,8 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     stale_reads: Flag = False
     asynchronous: Flag = False
     lacks: Annotated[
-        tuple[Literal["failover", "snapshots"], ...], Meta(description="a list of failover and snapshots")
+        tuple[Literal["failover", "leader", "snapshots"], ...],
+        Meta(description="a list of failover, leader and snapshots"),
     ] = ()
     snapshot_writes: Annotated[int, Meta(ge=1, le=200_000, description="a number from 1 to 200000")] = 3000
     snapshot_message: Annotated[str, Meta(description="a string that a node prints")] = ""
@@ -137,10 +139,14 @@ class Server(Behavior, frozen=True, kw_only=True):
 
     node: Command
     client: Annotated[str | HttpClient, Meta(description="a command, or a mapping with put and get")]
-    peer: Annotated[str, Meta(pattern=r"\{peer(_port)?\}", description="a string that contains {peer}")] = DEFAULT_PEER
+    peer: Annotated[
+        str, Meta(pattern=r"\{(peer|peer_port|host)\}", description="a string that contains {peer} or {host}")
+    ] = DEFAULT_PEER
     between: Annotated[str, Meta(min_length=1, description="the separator between entries")] = " "
     in_memory: Annotated[bool, Meta(description="true or false")] = False
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] | None = None
+    port: Port | None = None  # for clients, the same on every node
+    network: Annotated[Literal["namespaces", "proxy"], Meta(description="namespaces or proxy")] | None = None
     mit: Annotated[str, Meta(description="the directory that contains raft.go")] = ""
     image: str = ""
     manifest: str = ""
@@ -155,6 +161,26 @@ class Server(Behavior, frozen=True, kw_only=True):
         """The number of peer ports per node."""
         names = PLACEHOLDER.findall(self.node + self.peer)
         return max((int(found[2]) for found in map(NUMBERED.fullmatch, names) if found), default=1)
+
+    @property
+    def has_fixed_ports(self) -> bool:
+        """Whether all nodes use the same ports, so that each needs its own IP address."""
+        return self.port is not None or "{peer" not in self.peer
+
+    @property
+    def needs_namespaces(self) -> bool:
+        """Whether the proxy is ruled out for local nodes."""
+        return self.has_fixed_ports or self.network == "namespaces"
+
+    @property
+    def shares_addresses(self) -> bool:
+        """Whether all nodes reach a peer at the same proxy address."""
+        return bool(self.placeholders & {"advertise", "advertise_port", "cluster"})
+
+    @property
+    def has_pair_addresses(self) -> bool:
+        """Whether each node has its own proxy address for each peer."""
+        return bool(self.placeholders & {"peers", "others"})
 
     @property
     def has_client_address(self) -> bool:
@@ -176,7 +202,7 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
 
     pods: Selector
     client: Annotated[str | HttpClient, Meta(description="postgres, redis, a command, or a mapping with put and get")]
-    port: Annotated[int, Meta(ge=1, le=65535, description="a port from 1 to 65535")] | None = None
+    port: Port | None = None
     secret: str = ""
     tls: str = ""
     service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""

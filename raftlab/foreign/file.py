@@ -35,7 +35,7 @@ STRUCTS: dict[str, type] = {  # by field
 }
 BUILT_IN_CLIENTS = ("postgres", "redis", "valkey")  # they only put and get
 KNOWN = (
-    *("i", "number", "name", "data", "folder"),
+    *("i", "number", "name", "host", "data", "folder"),
     *("peers", "others", "listen", "port", "client", "client_port", "clients"),
     *("cluster", "advertise", "advertise_port"),
 )
@@ -46,7 +46,7 @@ IN_REQUEST = {  # the placeholders that each request needs
     **{"append": IN_PUT, "incr": IN_GET, "delete": IN_GET},
 }
 IN_URL = re.compile(r"\{(.*?)\}")
-KNOWN_IN_PEER = ("i", "number", "name", "peer", "peer_port", "client", "client_port")
+KNOWN_IN_PEER = ("i", "number", "name", "host", "peer", "peer_port", "client", "client_port")
 
 
 def read_server(path: Path, runs_here: bool = True) -> Server:
@@ -97,6 +97,11 @@ def _mistakes(server: Server, folder: Path | None) -> Iterator[tuple[str, str]]:
     yield "peer", _unknown(server.peer, KNOWN_IN_PEER)
     if server.peer != DEFAULT_PEER and not server.placeholders & {"peers", "others", "cluster"}:
         yield "peer", "has no effect without {peers}, {others} or {cluster} in `node`. Remove it."
+    if server.has_fixed_ports and not (server.port or server.has_client_address):
+        yield "peer", "has a fixed port, so the lab needs the port for clients too. Add it, such as port: 2379"
+    if server.has_fixed_ports and (server.network == "proxy" or folder is None):
+        fix = "With the proxy or on Kubernetes, use {listen}, {client} and {peer} instead."
+        yield "port" if server.port else "peer", f"fixed ports need local network namespaces. {fix}"
     yield from _behavior_mistakes(server, folder)
     yield "node", _command_problem(server.node, folder)
     if isinstance(server.client, str):
@@ -108,6 +113,8 @@ def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[
         yield "client", _request_problem(server.client)
     if server.operations and (isinstance(server.client, HttpClient) or server.client in BUILT_IN_CLIENTS):
         yield "operations", "applies only to client programs. For HTTP, describe each request in `client`."
+    if server.leader and "leader" in server.lacks:
+        yield "leader", "contradicts `lacks: [leader]`. Remove one of them."
     for name, check in server.checks.items():
         yield (
             name,
@@ -120,7 +127,9 @@ def _problem(server: Server) -> str:
     used = server.placeholders
     if unknown := _unknown(server.node, KNOWN):
         return unknown
-    if not used & {"peers", "others", "cluster", "clients"}:
+    if server.port:  # the addresses are predictable, so they can be in the server's own configuration files
+        return ""
+    if not (server.has_pair_addresses or server.shares_addresses or "clients" in used):
         return "no list of nodes. Add {peers} where the server expects the addresses of all nodes."
     if not used & {"peers", "listen", "port"}:
         return "no address to listen on. Add {listen} where the server expects its own address."
@@ -153,8 +162,8 @@ def _placeholder_problem(request: Request, known: Sequence[str]) -> str:
     for text in known[1:]:
         if f"{{{text}" not in request.url + request.body:
             return f"no {{{text}}}. Add it to url or body."
-    if unknown := [one for one in IN_URL.findall(request.url) if one.removesuffix("|base64") not in known]:
-        return f"unknown placeholder {{{unknown[0]}}} in url. Known: {', '.join(f'{{{one}}}' for one in known)}."
+    if unknown := [name for name in IN_URL.findall(request.url) if name.removesuffix("|base64") not in known]:
+        return f"unknown placeholder {{{unknown[0]}}} in url. Known: {', '.join(f'{{{name}}}' for name in known)}."
     return ""
 
 

@@ -18,7 +18,7 @@ from typing import IO, Any, Self
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.foreign import certificates, clients, portable
 from raftlab.foreign.manifest import LAB, PYTHON, RESTRICTED_CONTAINER, RESTRICTED_POD
-from raftlab.remote.connection import Calls, open_calls
+from raftlab.remote.connection import Connection, open_calls
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
 
@@ -51,7 +51,7 @@ class Guests:
         self._image = image or like["spec"]["containers"][0]["image"]
         self._labels = {**LABELS, INSTANCE: release.namespace}
         self._faults = release  # the namespace of the fault injection pods
-        self._calls: list[Calls] = []
+        self._calls: list[Connection] = []
         self._is_restricted = release.security_level() == "restricted"
         self._resources: Object = REQUESTS
         if QUOTA in _rejection(release, _as_pod(self._plain(()))):
@@ -129,7 +129,9 @@ class Guests:
         name = OWN_NAMESPACE.format(self._release.namespace)
         return {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}}
 
-    def start(self, name: str, module: Any, config: object, environment: Sequence[Object] = (), tls: str = "") -> Calls:
+    def start(
+        self, name: str, module: Any, config: object, environment: Sequence[Object] = (), tls: str = ""
+    ) -> Connection:
         """Run one of the lab's modules in a new unprivileged pod, and return the connection to it.
 
         `tls` is a Secret to mount into the pod.
@@ -142,11 +144,11 @@ class Guests:
             described["spec"]["containers"][0]["volumeMounts"].append(mount)
         return self._start(self._release, name, module, config, described)
 
-    def start_on(self, machine: str, name: str, module: Any, config: object) -> Calls:
+    def start_on(self, machine: str, name: str, module: Any, config: object) -> Connection:
         """Run a module in a privileged pod, which injects faults into others on the same machine."""
         return self._start(self._faults, name, module, config, self._privileged(machine))
 
-    def _start(self, place: Release, name: str, module: Any, config: object, described: Object) -> Calls:
+    def _start(self, place: Release, name: str, module: Any, config: object, described: Object) -> Connection:
         spec = {
             "backoffLimit": 0,
             "ttlSecondsAfterFinished": 0,

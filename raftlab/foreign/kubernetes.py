@@ -19,7 +19,7 @@ from raftlab.foreign.addresses import OUTSIDE, Link, Node
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import Server
-from raftlab.remote.connection import Broadcast, Calls, open_calls, start_process
+from raftlab.remote.connection import Broadcast, Connection, open_calls, start_process
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
 
@@ -59,7 +59,7 @@ class PodCluster(Cluster):
         super().__exit__()
         self._delete()
 
-    def _start(self, place: str, module: Any, config: object) -> Calls:
+    def _start(self, place: str, module: Any, config: object) -> Connection:
         """Run a module in a pod."""
         command = [*self._release.command, "exec", "--stdin", f"--container={manifest.NAME}", place, "--"]
         return start_process(module, config, [*command, *manifest.PYTHON])
@@ -111,7 +111,7 @@ def in_utc(lines: Iterable[str]) -> Iterator[str]:
         yield f"{utc(to_unix_s(at))} {text}"
 
 
-def _locate(calls: Calls, words: Sequence[str]) -> list[str]:
+def _locate(calls: Connection, words: Sequence[str]) -> list[str]:
     """Resolve the command's file paths inside the image."""
     found: list[str]
     found, problem = calls.locate(words)

@@ -1,6 +1,8 @@
 """Assign addresses to the nodes, and build the commands that start them.
 
-In a local run, nodes never see each other's real addresses, only the proxy's. If each node gets its own list, there is
+In network namespaces, each node has its own IP address, and all placeholders expand to real addresses.
+
+With the proxy, nodes never see each other's real addresses, only the proxy's. If each node gets its own list, there is
 one proxy address per pair of nodes, so the proxy knows who is connecting. If all nodes need the same list, there is one
 proxy address per node, and the proxy asks the operating system who is connecting (`senders.py`). A command may use both
 kinds of list.
@@ -20,6 +22,7 @@ from raft_zmq.local.ports import HOST, free_ports
 from raftlab.foreign.addresses import Link, Node
 from raftlab.foreign.contract import PLACEHOLDER, Server
 from raftlab.foreign.programs import find_files
+from raftlab.remote.namespaces import ADDRESS
 
 Ports = Mapping[str, Sequence[int]]  # each node's peer ports
 
@@ -28,23 +31,33 @@ POD_PORT, POD_CLIENT_PORT = 6000, 7000  # of the first node
 PORT_SPACING = 10  # spacing between a pod's peer ports; must exceed the number of nodes
 
 
-def plan(server: Server, home: Path, data: Path, count: int) -> tuple[list[Node], list[Link]]:
-    """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data."""
-    names = [f"n{number}" for number in range(1, count + 1)]
+def own_hosts(count: int) -> dict[str, str]:
+    """The name of each local node, and its IP address if it has a network namespace."""
+    return {f"n{number}": ADDRESS.format(number) for number in range(1, count + 1)}
+
+
+def plan(
+    server: Server, home: Path, data: Path, count: int, hosts: Mapping[str, str] | None = None
+) -> tuple[list[Node], list[Link]]:
+    """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data.
+
+    Nodes that have their own IP addresses, `hosts`, need no proxy.
+    """
+    names = [*own_hosts(count)]
     width = server.peer_ports
-    pairs = [("", name) for name in names] if server.placeholders & {"advertise", "cluster"} else []
-    if server.placeholders & {"peers", "others"}:
+    pairs = [("", name) for name in names] if server.shares_addresses and not hosts else []
+    if server.has_pair_addresses and not hosts:
         pairs += permutations(names, 2)
     ports = free_ports((count + len(pairs)) * width + count)
     listens = {name: [ports.pop() for _ in range(width)] for name in names}
-    serves = {name: ports.pop() if server.has_client_address else listens[name][0] for name in names}
+    serves = {name: server.port or (ports.pop() if server.has_client_address else listens[name][0]) for name in names}
     links = [Link(ports.pop(), to, port, sender) for sender, to in pairs for port in listens[to]]
     proxied = {pair: [link.port for link in links if (link.sender, link.to) == pair] for pair in pairs}
     same = {to: proxied.get(("", to), listens[to]) for to in names}
     nodes = []
     for name in names:
         own = {to: proxied.get((name, to), listens[to]) for to in names}
-        node = _describe(server, name, own, same, listens, serves, str((data / name).resolve()))
+        node = _describe(server, name, own, same, listens, serves, str((data / name).resolve()), hosts or {})
         nodes.append(msgspec.structs.replace(node, command=tuple(find_files(node.command, home))))
     return nodes, links
 
@@ -57,22 +70,30 @@ def plan_pods(server: Server, names: Sequence[str]) -> list[Node]:
     }
     own = {name: POD_CLIENT_PORT + number for number, name in enumerate(names)}
     serves = own if server.has_client_address else {name: ports[0] for name, ports in listens.items()}
-    return [_describe(server, name, listens, listens, listens, serves, f"{POD_DATA}/node") for name in names]
+    return [_describe(server, name, listens, listens, listens, serves, f"{POD_DATA}/node", {}) for name in names]
 
 
 def _describe(
-    server: Server, name: str, own: Ports, same: Ports, listens: Ports, serves: Mapping[str, int], folder: str
+    server: Server,
+    name: str,
+    own: Ports,
+    same: Ports,
+    listens: Ports,
+    serves: Mapping[str, int],
+    folder: str,
+    hosts: Mapping[str, str],
 ) -> Node:
     """Build a node and its command. `own` holds this node's view of the peer ports, and `same` the shared view."""
-    ids = {to: {"i": str(i), "number": str(i + 1), "name": to} for i, to in enumerate(same)}
-    clients = {to: {"client": f"{HOST}:{port}", "client_port": str(port)} for to, port in serves.items()}
+    hosts = {to: hosts.get(to, HOST) for to in same}
+    ids = {to: {"i": str(i), "number": str(i + 1), "name": to, "host": hosts[to]} for i, to in enumerate(same)}
+    clients = {to: {"client": f"{hosts[to]}:{port}", "client_port": str(port)} for to, port in serves.items()}
 
     def entries(seen: Ports) -> dict[str, str]:
-        places = {to: _numbered("peer", "peer_port", ports) for to, ports in seen.items()}
+        places = {to: _numbered("peer", "peer_port", hosts[to], ports) for to, ports in seen.items()}
         return {to: fill(server.peer, ids[to] | clients[to] | places[to]) for to in seen}
 
-    values = ids[name] | clients[name] | _numbered("listen", "port", listens[name])
-    values |= _numbered("advertise", "advertise_port", same[name]) | {"data": folder}
+    values = ids[name] | clients[name] | _numbered("listen", "port", hosts[name], listens[name])
+    values |= _numbered("advertise", "advertise_port", hosts[name], same[name]) | {"data": folder}
     lists = {
         "peers": [*entries(own).values()],
         "others": [entry for to, entry in entries(own).items() if to != name],
@@ -80,14 +101,14 @@ def _describe(
         "clients": [places["client"] for places in clients.values()],
     }
     command = _fill_command(server.node, values, lists, server.between)
-    further = tuple(f"{HOST}:{port}" for port in listens[name][1:])
+    further = tuple(f"{hosts[name]}:{port}" for port in listens[name][1:])
     return Node(name, tuple(command), folder, values["listen"], values["client"], further)
 
 
-def _numbered(address: str, port_only: str, ports: Sequence[int]) -> dict[str, str]:
+def _numbered(address: str, port_only: str, host: str, ports: Sequence[int]) -> dict[str, str]:
     """The values of the placeholders for these ports: `{listen}` and `{port}`, then `{listen2}` and `{port2}`."""
     endings = ["", *map(str, range(2, len(ports) + 1))]
-    values = {f"{address}{ending}": f"{HOST}:{port}" for ending, port in zip(endings, ports, strict=True)}
+    values = {f"{address}{ending}": f"{host}:{port}" for ending, port in zip(endings, ports, strict=True)}
     return values | {f"{port_only}{ending}": str(port) for ending, port in zip(endings, ports, strict=True)}
 
 

@@ -3,7 +3,8 @@
     python -m raftlab.foreign.proxy
 
 The first input line is a list of links, and the rest are calls (calls.py). Faults behave as they do in TCP: a cut link
-buffers data and delivers it when the link heals, and a lost packet arrives late because it is retransmitted.
+opens no connection, buffers data and delivers it when the link heals, and a lost packet arrives late because it is
+retransmitted.
 """
 
 import asyncio
@@ -11,18 +12,16 @@ import contextlib
 import os
 import random
 import socket
-import time
-from bisect import bisect
-from collections import Counter, defaultdict, deque
+from collections import deque
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, cast
 
 import msgspec
 
 from raftlab.foreign.addresses import OUTSIDE, Link
+from raftlab.foreign.carrier import Carrier, Conditions
 from raftlab.foreign.senders import Senders
 from raftlab.remote.calls import open_input, serve
-from raftlab.remote.lateness import PAUSE_S, Lateness
 from raftlab.remote.sockets import Address
 
 REPEAT_S = 0.2  # Linux's minimum TCP retransmission timeout
@@ -30,22 +29,17 @@ HELD_BYTES_MAX = 1 << 20  # per direction of a connection
 POLL_S = 0.02
 SENDER_POLL_S = 0.1
 SENDER_S = 1.0  # a node may connect before the lab knows its PID
-WINDOW_S = 0.7  # window of traffic used to identify the leader
 
 CLOSED = b""
 END_OF_DATA = b"\0end of data"  # half-close: the sender has finished sending, but still receives
 
 
-class Network:
-    """The current network conditions. Pairs of names are (sender, receiver)."""
+class Network(Conditions):
+    """The network conditions, and the streams that they apply to."""
 
     def __init__(self) -> None:
-        self.cut: set[tuple[str, str]] = set()
-        self.delay_s: dict[str, float] = {}  # by sender
-        self.loss: dict[str, float] = {}  # fraction of messages, by sender
+        super().__init__()
         self.streams: set[Stream] = set()
-        self.sent_s: dict[str, deque[float]] = defaultdict(deque)  # the times within WINDOW_S, by "n1>n2"
-        self.broken: Counter[str] = Counter()  # messages that a fault held back, delayed or dropped, by "n1>n2"
 
     def arrival_s(self, sender: str, now_s: float) -> float:
         """The arrival time of a message that is sent now."""
@@ -72,7 +66,8 @@ class Stream:
         arrives_s = now_s = asyncio.get_running_loop().time()
         if OUTSIDE not in (self._sender, self._receiver):
             arrives_s = self._network.arrival_s(self._sender, now_s)
-            self._count(data, arrives_s > now_s or self._is_cut())
+            is_broken = data not in (CLOSED, END_OF_DATA) and (arrives_s > now_s or self._is_cut())
+            self._network.count(self._sender, self._receiver, is_broken)
         if not self._held and arrives_s <= now_s and not self._is_cut():
             self._deliver(data)
             return
@@ -81,15 +76,6 @@ class Stream:
         if self._held_bytes > HELD_BYTES_MAX:
             self._source.pause()
         self.flush()
-
-    def _count(self, data: bytes, is_broken: bool) -> None:
-        pair = f"{self._sender}>{self._receiver}"
-        sent_s, now_s = self._network.sent_s[pair], time.time()
-        sent_s.append(now_s)
-        while sent_s[0] < now_s - WINDOW_S:
-            sent_s.popleft()
-        if data not in (CLOSED, END_OF_DATA):
-            self._network.broken[pair] += is_broken
 
     def flush(self) -> None:
         """Deliver the data that is due, unless the link is cut."""
@@ -134,6 +120,7 @@ class Endpoint(asyncio.Protocol):
     def join(self, stream: Stream, other: "Endpoint") -> None:
         """Attach the other end once it is connected."""
         self.stream, self.other = stream, other
+        self.resume()
         for data in self._early:
             stream.send(data)
 
@@ -147,6 +134,11 @@ class Endpoint(asyncio.Protocol):
         """The transport; None once it is closing, including after a failed send."""
         return self._transport if self._transport and not self._transport.is_closing() else None
 
+    @property
+    def has_finished(self) -> bool:
+        """Whether the connected program will send nothing more."""
+        return self._has_ended or not self._open
+
     def address(self, of: str) -> Address:
         """The address of this socket ("sockname") or of the connected program ("peername")."""
         assert self._transport
@@ -159,6 +151,8 @@ class Endpoint(asyncio.Protocol):
             self.stream.send(data)
         else:
             self._early.append(data)
+            if sum(map(len, self._early)) > HELD_BYTES_MAX:
+                self.pause()
 
     def eof_received(self) -> bool:
         """Forward the EOF, but stay open for responses."""
@@ -240,44 +234,26 @@ class Listener:
         return True
 
 
-class Proxy:
-    """The methods that the lab calls remotely."""
+class Proxy(Carrier):
+    """Accepts connections on behalf of the nodes."""
 
     def __init__(self, links: Sequence[Link]) -> None:
         self._network = Network()
         self._senders = Senders()
-        self._lateness = Lateness(in_thread=False)
+        super().__init__(self._network)
         self._tasks: set[asyncio.Task[None]] = set()
         self._listeners = {link: Listener(link, self._begin) for link in links}
         for listener in self._listeners.values():
             self._run(listener.watch())
-        self._run(self._measure())
 
     def know(self, nodes: dict[str, int]) -> str:
         """Record each node's PID."""
         self._senders.nodes = nodes
         return ""
 
-    def change(self, cut: Sequence[tuple[str, str]], delay_s: dict[str, float], loss: dict[str, float]) -> str:
-        """Replace the set of active network faults."""
-        self._network.cut = {(sender, to) for sender, to in cut}
-        self._network.delay_s, self._network.loss = delay_s, loss
+    def _flush(self) -> None:
         for stream in list(self._network.streams):
             stream.flush()
-        return ""
-
-    def traffic(self) -> dict[str, int]:
-        """The number of recent messages between each pair of nodes, keyed by "n1>n2"."""
-        since_s = time.time() - WINDOW_S
-        return {pair: len(sent_s) - bisect(sent_s, since_s) for pair, sent_s in self._network.sent_s.items()}
-
-    def broken(self) -> dict[str, int]:
-        """The number of messages that faults have held back, delayed or dropped so far, keyed by "n1>n2"."""
-        return self._network.broken
-
-    def late_s(self) -> float:
-        """This process's longest stall since the last call, during which messages had to wait."""
-        return self._lateness.take()
 
     def _begin(self, link: Link, accepted: socket.socket) -> None:
         self._run(self._join(link, accepted))
@@ -286,6 +262,10 @@ class Proxy:
         """Connect an accepted socket to its target node."""
         loop = asyncio.get_running_loop()
         _, end = await loop.connect_accepted_socket(Endpoint, accepted)
+        sender = link.sender or await self._sender(end)
+        if not await self._wait_for_link(sender, link.to, end):
+            end.close()
+            return
         try:
             _, target = await loop.create_connection(Endpoint, link.to_host, link.to_port)
         except OSError:
@@ -293,9 +273,22 @@ class Proxy:
             if self._listeners[link].close():
                 await self._listeners[link].watch()
             return
-        sender = link.sender or await self._sender(end)
         end.join(Stream(self._network, sender, link.to, end, target), target)
         target.join(Stream(self._network, link.to, sender, target, end), end)
+
+    async def _wait_for_link(self, sender: str, to: str, end: Endpoint) -> bool:
+        """Wait until both directions work, as a TCP handshake does. Returns False if the sender gives up first.
+
+        A connection that opens and stays silent would block a node that handles one TLS handshake at a time.
+        """
+        directions = {(sender, to), (to, sender)}
+        if directions & self._network.cut:
+            self._network.count(sender, to, is_broken=True)
+        while directions & self._network.cut:
+            await asyncio.sleep(POLL_S)
+            if end.has_finished:
+                return False
+        return True
 
     async def _sender(self, end: Endpoint) -> str:
         """Identify the node at this end. The lookup runs in a thread, so other traffic keeps flowing."""
@@ -305,12 +298,6 @@ class Proxy:
         while (sender := await asyncio.to_thread(self._senders.find, *ends)) == "" and loop.time() < until_s:
             await asyncio.sleep(SENDER_POLL_S)
         return sender or ""
-
-    async def _measure(self) -> None:
-        """Measure stalls of the event loop that carries all messages."""
-        while True:
-            await asyncio.sleep(PAUSE_S)
-            self._lateness.note()
 
     def _run(self, work: Coroutine[Any, Any, None]) -> None:
         task = asyncio.create_task(work)

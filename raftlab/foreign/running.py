@@ -24,7 +24,7 @@ from raftlab.foreign.policies import Policies
 from raftlab.foreign.shortcuts import Shortcut
 from raftlab.history import SERVICE
 from raftlab.remote import machine, pod_log, processes
-from raftlab.remote.connection import Calls, start_process
+from raftlab.remote.connection import Connection, start_process
 from raftlab.remote.release import Release
 
 CLIENTS = "raftlab-clients"
@@ -142,7 +142,7 @@ class RunningCluster(Cluster):
         self.behavior, self._gone_s = server, server.failover_timeout_s + GONE_S
         found = find_pods(release, server.pods)
         self._pods = {name: _identify(pod) for name, pod in found.items()}
-        self._machines: dict[str, Calls] = {}
+        self._machines: dict[str, Connection] = {}
         nodes = [self._node(name, containers_of(pod), folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, clients, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
@@ -194,7 +194,7 @@ class RunningCluster(Cluster):
             for key, variable in (database.variables if database else VARIABLES)
         ]
 
-    def _machine(self, name: str) -> Calls:
+    def _machine(self, name: str) -> Connection:
         """The connection to the fault injection pod on this machine."""
         if name not in self._machines:
             self._machines[name] = self._guests.start_on(name, MACHINE.format(len(self._machines)), machine, "")
@@ -260,7 +260,7 @@ class RunningCluster(Cluster):
         ended: bool = self._machine_of(name).end(fault, self._pods[name].uid)
         return ended
 
-    def _machine_of(self, name: str) -> Calls:
+    def _machine_of(self, name: str) -> Connection:
         return self._machine(self._pods[name].machine)
 
     def delete(self, names: Sequence[str], with_volumes: bool) -> None:

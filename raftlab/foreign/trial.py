@@ -6,6 +6,7 @@ loses a value gets a finding instead.
 
 import math
 import os
+import re
 import shlex
 import time
 from collections.abc import Sequence
@@ -24,7 +25,7 @@ from raftlab.checker.gather import OUTPUT
 from raftlab.checker.words import shortened, utc
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.client import finish
-from raftlab.foreign.cluster import Cluster
+from raftlab.foreign.cluster import Cluster, LocalCluster
 from raftlab.foreign.first_answers import COPY_S, FirstAnswers, Problem
 from raftlab.foreign.meaning import Answer
 from raftlab.foreign.operation_trial import try_operations
@@ -34,10 +35,17 @@ ANSWER_S = 3.0
 SHOW_S = 5.0  # after this time, report what is not working yet
 READ_S = 5.0  # time for a node that serves stale reads to catch up
 LINES = 8  # from both the start and the end of a program's output; some print the reason first
+REASON = re.compile(r"\b(?:error|fatal|panic|panicked|assertion)\b|\wException\b", re.IGNORECASE)
+TENTATIVE_S = 15.0  # for the first start in network namespaces, if the proxy is an alternative
+NOT_IN_NAMESPACES = (
+    "the nodes failed or were slow to start in network namespaces. Add `network: namespaces` to server.yaml to see "
+    "why, or `network: proxy` to skip this attempt"
+)
 ABSENT = "-none"  # suffix of a key that is never written
 NO_PROXY = (
     "The nodes do not talk to each other through the lab's proxy, so it cannot inject network faults. To enable "
-    "them, configure the nodes to use the addresses in {peers}, or to advertise {advertise}."
+    "them, configure the nodes to use the addresses in {peers}, or to advertise {advertise}. On Linux, they can "
+    "instead listen on {host}, with `network: namespaces` in server.yaml."
 )
 
 
@@ -54,12 +62,26 @@ class ServerFailedError(RaftLabError):
 
 def begin(cluster: Cluster, folder: Path) -> "Trial":
     """Start the nodes and run the smoke test, storing the evidence in `folder`. Raises RaftLabError."""
+    limit_s = cluster.behavior.start_timeout_s
+    if isinstance(cluster, LocalCluster) and cluster.network.is_tentative:
+        cluster.network.is_tentative = False
+        try:
+            return _begin(cluster, folder, min(limit_s, TENTATIVE_S))
+        except RaftLabError as error:
+            if isinstance(error, ServerFailedError) and isinstance(error.finding, LostWrite):
+                raise  # no network explains it, and it may not happen again
+            cluster.use_proxy(NOT_IN_NAMESPACES)
+            click.echo(cluster.network)
+    return _begin(cluster, folder, limit_s)
+
+
+def _begin(cluster: Cluster, folder: Path, limit_s: float) -> "Trial":
     folder = folder.resolve()
     tag = f"{os.urandom(2).hex()}-"
     began_s = time.monotonic()
     cluster.start(folder, tag)
     trial = Trial(cluster, folder, tag)
-    if problem := trial.run(cluster.behavior.start_timeout_s):
+    if problem := trial.run(limit_s):
         raise RaftLabError(problem)
     cluster.start_s = cluster.start_s or time.monotonic() - began_s
     return trial
@@ -121,10 +143,10 @@ class Trial:
         in_memory = "If the nodes keep nothing on disk by design, add to server.yaml: in_memory: true"
         if not (problem := self.run(limit_s)):
             reads = [self._request(name, "get", write.key)[0] for name in self._names for write in written]
-            if any(one.output for one in reads):
+            if any(read.output for read in reads):
                 self.steps = ["the values survived killing and restarting all nodes"]
                 return ""
-            read = next((one for one in reads if one.result == "ok"), None)
+            read = next((read for read in reads if read.result == "ok"), None)
             if read and not self._cluster.behavior.asynchronous:
                 lost = LostWrite(read, (self._acknowledged[read.key],))
                 raise ServerFailedError(lost, f"All nodes had been killed and restarted. {in_memory}")
@@ -133,20 +155,23 @@ class Trial:
 
     def _ended(self) -> str:
         """Describe a node that has exited, with its output. Raises ServerFailedError if it was working before."""
-        ended: dict[str, int] = self._cluster.control.ended()
+        ended = self._cluster.control.ended()
         if ended:
             self._cluster.save()
         for name, code in ended.items():
             if code and (name in self._responded or self._cluster.start_s):
                 output = some_lines(self._folder / f"{name}{OUTPUT}")
-                raise ServerFailedError(NodeCrashed(name, code, tuple(output)))
+                raise ServerFailedError(NodeCrashed(name, code, tuple(output)), self._log(name))
         for name, code in ended.items():
             lines = self._output(name)
             command = shlex.join(next(node.command for node in self._nodes if node.name == name))
             must = "A node's command must keep running until it is stopped"
-            said = f"It printed:{lines}" if lines else "It printed nothing."
+            said = f"{self._log(name)}\nIt printed:{lines}" if lines else "It printed nothing."
             return f"{name} exited with code {code}. {must}: {command}\n{said}"
         return ""
+
+    def _log(self, name: str) -> str:
+        return f"Full output: {self._folder / name}{OUTPUT}"
 
     def _output(self, name: str) -> str:
         """A node's output, with each line preceded by a line break."""
@@ -158,7 +183,7 @@ class Trial:
         errors = some_lines(self._folder / ERRORS)
         client = f" The client program printed: {errors[-1]}" if errors else ""
         outputs = ((node.name, self._output(node.name)) for node in self._nodes)
-        return client + next((f"\n{name} printed:{lines}" for name, lines in outputs if lines), "")
+        return client + next((f"\n{name} printed:{lines}\n{self._log(name)}" for name, lines in outputs if lines), "")
 
     def _attempt(self) -> Problem | None:
         """Execute operations on new keys."""
@@ -166,7 +191,7 @@ class Trial:
             return waiting
         self._number += 1
         writes = {name: self._ask(name, "put", name) for name in self._names}
-        self.forwards = sum(one.result == "ok" for one in writes.values()) > 1
+        self.forwards = sum(write.result == "ok" for write in writes.values()) > 1
         until_s = time.monotonic() + READ_S
         self._read(writes)  # reading twice reveals whether a read destroys the value
         while (found := self._read(writes)).is_behind() and time.monotonic() < until_s:
@@ -201,7 +226,7 @@ class Trial:
         )
 
     def _try_operations(self, writes: dict[str, Answer]) -> Problem | None:
-        node, clients = next(name for name, one in writes.items() if one.result == "ok"), self._cluster.clients
+        node, clients = next(name for name, write in writes.items() if write.result == "ok"), self._cluster.clients
 
         def ask(op: str, key: str, value: str, expected: str) -> Answer:
             return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
@@ -263,21 +288,22 @@ class Trial:
     def _check_proxy(self) -> None:
         """Network faults work only if the nodes communicate through the proxy."""
         self.uses_proxy = True
-        if not self._cluster.proxy:
+        if not self._cluster.proxy or self._cluster.has_namespaces:
             return
         if len(self._nodes) > 1 and not self._cluster.proxy.traffic():
             self.uses_proxy = False
             self.notes.append(NO_PROXY)
             return
         self.steps.append("the nodes talk to each other through the lab's proxy")
-        self.notes += [str(one) for one in self._cluster.shortcuts()[:1]]
+        self.notes += [str(shortcut) for shortcut in self._cluster.shortcuts()[:1]]
 
 
 def some_lines(path: Path) -> list[str]:
-    """The first and last lines of a program's output, without timestamps."""
+    """The first and last lines of a program's output and the last errors between them, without timestamps."""
     if not path.exists():
         return []
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
     if len(lines) > 2 * LINES:
-        lines[LINES:-LINES] = [" …"]
+        errors = [line for line in lines[LINES:-LINES] if REASON.search(line)][-LINES:]  # a stack dump may follow them
+        lines[LINES:-LINES] = [" …", *errors, " …"] if errors else [" …"]
     return [line.partition(" ")[2] if path.suffix == OUTPUT else line for line in lines]

@@ -13,15 +13,15 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError
 
-Calls = Any  # a Connection, which exposes the remote object's methods
+PYTHON = (sys.executable, "-P")  # -P: the user's files may shadow modules
 
 
-def start_process(module: Any, config: object, python: Sequence[str] = (sys.executable, "-P")) -> Calls:
+def start_process(module: Any, config: object, python: Sequence[str] = PYTHON) -> "Connection":
     """Run a module in a new process. `config` is its first input line."""
-    return open_calls([*python, "-m", module.__name__], config)  # -P: the user's files may shadow modules
+    return open_calls([*python, "-m", module.__name__], config)
 
 
-def open_calls(command: Sequence[str], config: object) -> Calls:
+def open_calls(command: Sequence[str], config: object) -> "Connection":
     """Start a process that serves calls (calls.py)."""
     text = config if isinstance(config, str) else msgspec.json.encode(config).decode()
     return Connection(command, text, {})
@@ -30,13 +30,13 @@ def open_calls(command: Sequence[str], config: object) -> Calls:
 class Broadcast:
     """Broadcasts each call to several processes concurrently. Each handles the part that concerns it."""
 
-    def __init__(self, connections: Sequence[Calls]) -> None:
+    def __init__(self, connections: Sequence["Connection"]) -> None:
         self._connections = connections
 
     def __getattr__(self, name: str) -> Callable[..., Any]:
         def call(*arguments: object, **options: object) -> Any:
             with ThreadPoolExecutor(len(self._connections)) as pool:
-                return merge([*pool.map(lambda one: getattr(one, name)(*arguments, **options), self._connections)])
+                return merge([*pool.map(lambda calls: getattr(calls, name)(*arguments, **options), self._connections)])
 
         return call
 

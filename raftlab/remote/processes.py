@@ -15,6 +15,7 @@ import subprocess
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
+from typing import Protocol
 
 import msgspec
 
@@ -135,6 +136,24 @@ async def _line(stream: asyncio.StreamReader) -> bytes:
         return await stream.read(OUTPUT_LINE_BYTES_MAX)
 
 
+class ProcessControl(Protocol):
+    """`Nodes` as the lab sees it through a connection: every call blocks, and structs travel as plain JSON values."""
+
+    def late_s(self) -> float: ...
+    def begin(self, folder: str, names: Sequence[str], ending: str = OUTPUT) -> str: ...
+    def start(self, nodes: Sequence[Program], watched: bool = False) -> dict[str, int]: ...
+    def restart(self, names: Sequence[str]) -> dict[str, int]: ...
+    def end(self, names: Sequence[str], clean: bool, delete_data: bool) -> str: ...
+    def lose_power(self, names: Sequence[str]) -> dict[str, object]: ...
+    def sync_disks(self, names: Sequence[str]) -> str: ...
+    def disk_problem(self, name: str) -> str: ...
+    def change_disk(self, name: str, delay_s: float, fails: bool) -> int: ...
+    def signal(self, names: Sequence[str], name: str) -> str: ...
+    def connections(self) -> dict[str, object]: ...
+    def ended(self) -> dict[str, int]: ...
+    def close(self) -> None: ...
+
+
 class Nodes:
     """The methods that the lab calls remotely.
 
@@ -180,19 +199,19 @@ class Nodes:
 
     async def end(self, names: Sequence[str], clean: bool, delete_data: bool) -> str:
         """Kill nodes, or shut them down gracefully."""
-        chosen = [one for name, one in self._processes.items() if name in names]
-        for one in () if clean else chosen:  # stop all first, so that none sees another one die
-            one.send(signal.SIGSTOP)
-        await asyncio.gather(*(one.end(signal.SIGTERM if clean else signal.SIGKILL) for one in chosen))
-        for one in chosen:
+        chosen = [process for name, process in self._processes.items() if name in names]
+        for process in () if clean else chosen:  # stop all first, so that none sees another one die
+            process.send(signal.SIGSTOP)
+        await asyncio.gather(*(process.end(signal.SIGTERM if clean else signal.SIGKILL) for process in chosen))
+        for process in chosen:
             if delete_data:
-                shutil.rmtree(one.node.folder, ignore_errors=True)
+                shutil.rmtree(process.node.folder, ignore_errors=True)
         return ""
 
     async def lose_power(self, names: Sequence[str]) -> dict[str, Loss]:
         """Kill nodes and discard their unsynced data."""
         await self.end(names, clean=False, delete_data=False)
-        return {name: one.disk.lose_unsynced() for name, one in self._processes.items() if name in names}
+        return {name: process.disk.lose_unsynced() for name, process in self._processes.items() if name in names}
 
     def sync_disks(self, names: Sequence[str]) -> str:
         """Mark everything that these nodes have written as synced."""
@@ -220,16 +239,16 @@ class Nodes:
 
     def connections(self) -> dict[str, list[Connection]]:
         """The TCP connections of each running node."""
-        running = {name: one.pid for name, one in self._processes.items() if one.exit_code is None}
+        running = {name: process.pid for name, process in self._processes.items() if process.exit_code is None}
         return connections_of(running) if is_possible() else {}
 
     def ended(self) -> dict[str, int]:
         """The exit codes of the nodes that have exited."""
-        return {name: one.exit_code for name, one in self._processes.items() if one.exit_code is not None}
+        return {name: process.exit_code for name, process in self._processes.items() if process.exit_code is not None}
 
     async def close(self) -> None:
         """Kill the nodes and all their descendants, and delete their data."""
-        await asyncio.gather(*(one.end(signal.SIGKILL) for one in self._processes.values()))
+        await asyncio.gather(*(process.end(signal.SIGKILL) for process in self._processes.values()))
         kill_children()  # daemons that could not be attributed to a node
         shutil.rmtree(self._folder / DATA, ignore_errors=True)
         with contextlib.suppress(OSError):  # it still contains output files

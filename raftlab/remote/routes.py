@@ -16,17 +16,16 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
+from raftlab.remote.netlink import CREATE, DELETE_RULE, NEW_ROUTE, NEW_RULE, REPLACE, attribute, bring_up, request
+
 PRIORITY = 7070  # of these rules; the main table's is 32766
 TABLE = 77
 MAIN = 254
 
-NETLINK, NETLINK_ROUTE = 16, 0  # `socket` defines these only on Linux
-NEW_ROUTE, NEW_RULE, DELETE_RULE = 24, 32, 33  # linux/rtnetlink.h
 DESTINATION, OUTPUT_DEVICE, RULE_PRIORITY = 1, 4, 6  # attributes
-REQUEST, ACKNOWLEDGE, REPLACE, CREATE = 0x1, 0x4, 0x100, 0x400  # linux/netlink.h
 DEVICE = "raftlab"
-TUN, NEW_DEVICE, SET_FLAGS = "/dev/net/tun", 0x400454CA, 0x8914  # linux/if_tun.h, linux/sockios.h
-IS_TUN, WITHOUT_HEADER, UP = 0x1, 0x1000, 0x1
+TUN, NEW_DEVICE = "/dev/net/tun", 0x400454CA  # linux/if_tun.h
+IS_TUN, WITHOUT_HEADER = 0x1, 0x1000
 TO_TABLE, UNICAST, STATIC, SCOPE_LINK = 1, 1, 4, 253
 FILTER = Path("/proc/sys/net/ipv4/conf/all/rp_filter")
 STRICT = "1"
@@ -41,13 +40,13 @@ class Cut(NamedTuple):
 
 def cut(allowed: Iterable[str]) -> Cut:
     """Allow packets to reach only these addresses."""
-    addresses = [ip_address(one) for one in allowed]
+    addresses = [ip_address(address) for address in allowed]
     done = Cut(_open_device(), FILTER.read_text(encoding="utf-8").strip())
     FILTER.write_text(STRICT, encoding="utf-8")
     try:
         for family, version in ((socket.AF_INET, 4), (socket.AF_INET6, 6)):
             with contextlib.suppress(_NoSuchFamily):
-                _add_rules(family, [one.packed for one in addresses if one.version == version])
+                _add_rules(family, [address.packed for address in addresses if address.version == version])
     except OSError:
         heal(done)
         raise
@@ -58,15 +57,14 @@ def _open_device() -> int:
     """Create a device that exists as long as its file is open."""
     device = os.open(TUN, os.O_RDWR)
     fcntl.ioctl(device, NEW_DEVICE, struct.pack("16sH22x", DEVICE.encode(), IS_TUN | WITHOUT_HEADER))
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
-        fcntl.ioctl(any_socket, SET_FLAGS, struct.pack("16sH22x", DEVICE.encode(), UP))
+    bring_up(DEVICE)
     return device
 
 
 def _add_rules(family: int, allowed: Iterable[bytes]) -> None:
     route = struct.pack("=8BI", family, 0, 0, 0, TABLE, STATIC, SCOPE_LINK, UNICAST, 0)
     _request(
-        NEW_ROUTE, REPLACE | CREATE, route + _attribute(OUTPUT_DEVICE, struct.pack("=I", socket.if_nametoindex(DEVICE)))
+        NEW_ROUTE, REPLACE | CREATE, route + attribute(OUTPUT_DEVICE, struct.pack("=I", socket.if_nametoindex(DEVICE)))
     )
     for address in allowed:
         _request(NEW_RULE, CREATE, _rule(family, PRIORITY, MAIN, address))
@@ -97,23 +95,18 @@ class _NoSuchFamily(Exception):
 
 def _rule(family: int, priority: int, table: int, destination: bytes = b"") -> bytes:
     header = struct.pack("=8BI", family, 8 * len(destination), 0, 0, table, 0, 0, TO_TABLE, 0)
-    return header + _priority(priority) + (_attribute(DESTINATION, destination) if destination else b"")
+    return header + _priority(priority) + (attribute(DESTINATION, destination) if destination else b"")
 
 
 def _priority(priority: int) -> bytes:
-    return _attribute(RULE_PRIORITY, struct.pack("=I", priority))
-
-
-def _attribute(kind: int, value: bytes) -> bytes:
-    return struct.pack("=HH", 4 + len(value), kind) + value
+    return attribute(RULE_PRIORITY, struct.pack("=I", priority))
 
 
 def _request(kind: int, flags: int, body: bytes) -> None:
     """Send a request to the kernel. Raises OSError if it refuses."""
-    with socket.socket(NETLINK, socket.SOCK_RAW, NETLINK_ROUTE) as kernel:
-        kernel.send(struct.pack("=IHHII", 16 + len(body), kind, REQUEST | ACKNOWLEDGE | flags, 1, 0) + body)
-        (number,) = struct.unpack_from("=i", kernel.recv(1 << 16), 16)
-    if -number in (errno.EAFNOSUPPORT, errno.EOPNOTSUPP):
-        raise _NoSuchFamily
-    if number:
-        raise OSError(-number, os.strerror(-number))
+    try:
+        request(kind, flags, body)
+    except OSError as error:
+        if error.errno in (errno.EAFNOSUPPORT, errno.EOPNOTSUPP):
+            raise _NoSuchFamily from error
+        raise

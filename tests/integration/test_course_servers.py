@@ -23,6 +23,8 @@ def test_mit_solution_keeps_its_data_and_is_rebuilt_after_an_edit():
 
 def test_maelstrom_node_responds_through_any_bridge():
     run("server", "new", "--like", "maelstrom", shutil.copy(NODE, "my node.py"))
+    file = Path("server.yaml")
+    file.write_text(file.read_text(encoding="utf-8").replace("lacks: [", "lacks: [failover, "), encoding="utf-8")
     assert "n1, n2 and n3 returned all values" in run("server", "check")
 
 

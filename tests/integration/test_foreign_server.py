@@ -4,15 +4,18 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.servers.foreign import MISTAKES, raftlab, run_experiment, write_server
+from raftlab.remote import namespaces
+from tests.servers.foreign import HTTP, MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
 from tests.verdicts import stall_in_output
 from tests.waiting import wait_until
 
@@ -39,6 +42,7 @@ def test_check_starts_a_server_and_reads_a_value_back(tmp_path):
         r"referred the client to another node: status 421",
         output,
     )
+    assert re.search(r"✓ failover: n\d was killed, and n\d acknowledged a write", output)
     assert "✓ the values survived killing and restarting all nodes" in output
 
 
@@ -86,7 +90,7 @@ def test_mistake_is_found_and_explained(tmp_path):
 
 def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     """They tell each other their real addresses, as those of NATS do without a setting."""
-    write_server(tmp_path, "tells-address")
+    write_server(tmp_path, "tells-address", "network: proxy")
     (tmp_path / "short.yaml").write_text(SHORT)
     code, output = run_experiment(tmp_path, "short.yaml")
     assert code == 1, output
@@ -95,6 +99,64 @@ def test_partition_that_nodes_go_past_proves_nothing(tmp_path):
     )
     assert "Configure them to advertise {advertise} instead" in output
     assert "INCONCLUSIVE" in output
+
+
+@pytest.mark.slow
+@pytest.mark.namespaces
+def test_nodes_that_advertise_their_real_addresses_are_partitioned_in_namespaces(tmp_path):
+    write_server(tmp_path, "tells-address")
+    assert "Network: a namespace for each node" in assert_passes(tmp_path, "leader-isolated")
+
+
+@pytest.mark.slow
+@pytest.mark.namespaces
+def test_server_that_needs_a_service_on_the_host_gets_the_proxy(tmp_path, monkeypatch):
+    """Nothing in its files shows that."""
+    write_server(tmp_path)
+    (tmp_path / "start.sh").write_text(': > "/dev/tcp/$SERVICE" && exec "$@"\n')
+    file = tmp_path / "server.yaml"
+    file.write_text(file.read_text().replace("node: ", "node: bash ./start.sh "))
+    with socket.create_server(("127.0.0.1", 0)) as service:
+        monkeypatch.setenv("SERVICE", "{}/{}".format(*service.getsockname()))
+        assert "Network: the lab's proxy, because the nodes failed" in assert_passes(tmp_path, "leader-isolated")
+
+
+def write_leaderless(folder, lag_s=0, more=""):
+    node = quoted(sys.executable, SERVERS / "leaderless.py")
+    (folder / "server.yaml").write_text(f"node: {node} {{listen}} {lag_s} {{others}}{HTTP}{more}")
+
+
+@pytest.mark.slow
+def test_server_without_a_leader_is_asked_to_say_so(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    write_leaderless(tmp_path)
+    code, output = raftlab(tmp_path, "server", "check")
+    assert code == 0, output
+    assert re.search(r"! Experiments that need a failover .* add `lacks: \[leader\]`", output)
+    _, output = run_experiment(tmp_path, "leader-killed")
+    assert "A fault may have missed its target" in output
+    assert "no effect" not in output
+    write_leaderless(tmp_path, more="lacks: [leader]")
+    assert "because the server has no leader" in assert_passes(tmp_path, "leader-killed")
+
+
+@pytest.mark.slow
+def test_replica_that_lags_for_milliseconds_is_found(tmp_path):
+    write_leaderless(tmp_path, lag_s=0.005)
+    code, output = run_experiment(tmp_path, "concurrent-writes")
+    assert code == 1, output
+    assert "stale-read" in output
+    assert "at another node right after a write" in output
+
+
+def test_check_shows_why_a_node_aborted_and_keeps_its_output(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    (tmp_path / "node.sh").write_text("seq 50; echo '[ERROR] two addresses'; seq 50; exit 134")
+    (tmp_path / "server.yaml").write_text(f"node: sh node.sh {{peers}}{HTTP}")
+    code, output = raftlab(tmp_path, "server", "check")
+    assert code == 1, output
+    assert "8 … [ERROR] two addresses … 43" in output
+    assert len(Path(re.search(r"Full output: (.+\.out)", output)[1]).read_text(encoding="utf-8").splitlines()) == 101
 
 
 @pytest.mark.slow
@@ -133,7 +195,7 @@ def test_bug_report_repeats_the_failure_elsewhere(tmp_path):
     text = issue.read_text()
     assert "A write is acknowledged without a quorum: in 1 of 1 run" in text  # a loss also needs an election
     assert "`status 200`" in text
-    assert re.search(r"Test harness during this run: .*proxy \d", text)
+    assert re.search(r"Test harness during this run: .*(switch|proxy) \d", text)
     assert str(tmp_path) not in text
     elsewhere = tmp_path / "elsewhere"
     shutil.unpack_archive(issue.parent.with_suffix(".zip"), elsewhere)
@@ -179,7 +241,8 @@ def test_lab_that_stands_still_is_named_first(tmp_path):
     late_s = {part: float(time_s) for part, time_s in re.findall(r"(\w+) ([\d.]+) s", first)}
     assert first.startswith("inconclusive lab too slow"), output
     assert stall_in_output(output), "the other tests would repeat this run"
-    assert [part for part, time_s in late_s.items() if time_s > 2] == ["proxy", "clients", "control"]
+    assert [part for part, time_s in late_s.items() if time_s > 2] == [*late_s]
+    assert len(late_s) == 3
     assert "INCONCLUSIVE short" in output
 
 
@@ -206,9 +269,22 @@ def test_killed_lab_leaves_no_process(tmp_path):
             assert line or lab.poll() is None
         processes = started_in(tmp_path)
         assert len(processes) >= 6, "three nodes, and what they have started"
+        created = user_namespaces(processes) - user_namespaces(["self"])
+        assert created or namespaces.problem()
         os.killpg(lab.pid, signal.SIGKILL)
+    wait_until(lambda: not created & user_namespaces(Path("/proc").glob("[0-9]*")), "the namespaces to vanish")
     wait_until(lambda: not started_in(tmp_path), "all processes of the server to end")
     wait_until(lambda: not list(tmp_path.glob("artifacts/experiments/servers/*/data")), "their data to be deleted")
+
+
+def user_namespaces(processes):
+    """Those of the processes that are still running: a zombie has no working directory."""
+    found = set()
+    for process in processes:
+        with suppress(OSError):
+            Path("/proc", process, "cwd").readlink()
+            found.add(Path("/proc", process, "ns/user").readlink())
+    return found
 
 
 def started_in(folder):

@@ -35,10 +35,10 @@ def quoted(*words):
     return " ".join(shlex.quote(str(word)) for word in words)
 
 
-def write_server(folder, mistake="none"):
+def write_server(folder, mistake="none", more=""):
     """Describe small_raft.py in server.yaml."""
     node = quoted(sys.executable, SERVERS / "small_raft.py")
-    (folder / "server.yaml").write_text(f"lacks: [snapshots]\nnode: {node} {{i}} {mistake} {{peers}}{HTTP}")
+    (folder / "server.yaml").write_text(f"lacks: [snapshots]\nnode: {node} {{i}} {mistake} {{peers}}{HTTP}{more}\n")
 
 
 def raftlab(folder, *arguments):

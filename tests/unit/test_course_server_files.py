@@ -11,8 +11,8 @@ from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
+from raftlab.experiments.server_command import TEMPLATES
 from raftlab.foreign import image, sources
-from raftlab.foreign.command import TEMPLATES
 from raftlab.foreign.file import read_server
 from tests.simulation import mit
 

@@ -74,7 +74,7 @@ def network_effect(step, messages, *shortcuts):
 
 
 @pytest.mark.parametrize(
-    ("action", "did"), [("partition", "held back"), ("delay", "delayed"), ("drop", "dropped packets from")]
+    ("action", "did"), [("partition", "blocked"), ("delay", "delayed"), ("drop", "dropped packets from")]
 )
 def test_network_fault_counts_the_messages_that_it_met(action, did):
     step = Step(action=action, target="leader")

@@ -10,7 +10,7 @@ from raft_zmq.measures import Counters
 from raftlab.drills.table import DRILLS, MEMORY_SHARE_MAX
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platforms import PLACES
-from raftlab.foreign.command import KINDS
+from raftlab.experiments.server_command import KINDS
 
 ROOT = Path(__file__).parents[2]
 INJECTORS = (ProcessFaults, DiskFaults, NetworkFaults)

@@ -6,8 +6,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
+from raftlab.experiments.server_command import TEMPLATES
 from raftlab.foreign.answers import REFUSED, Http, Program
-from raftlab.foreign.command import TEMPLATES
 from raftlab.foreign.contract import HttpClient, Read, Request
 from raftlab.foreign.meaning import Answer, Response, understand, value_at
 from tests.ports import free_port

@@ -9,7 +9,7 @@ import pytest
 from raft_zmq import old_names
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
-from raftlab.foreign.command import KINDS
+from raftlab.experiments.server_command import KINDS
 from raftlab.foreign.file import STRUCTS, read_server
 from raftlab.foreign.layout import plan
 from raftlab.foreign.sources import SOURCES
@@ -33,7 +33,7 @@ def planned(folder: Path, node: str, more: str = "", count: int = 3):
     [
         ("node: [1]\nclient: cat", ":1: node: expected a command"),
         ("node: cat {peers}", ":1: Object missing required field `client`"),
-        ("node: cat {peers}\nclient: cat\nport: 1", ":3: unknown field port. Allowed: client, "),
+        ("node: cat {peers}\nclient: cat\ncolor: 1", ":3: unknown field color. Allowed: client, "),
         (
             "node: cat {peers}\nclient:\n  put: {url: ftp://x}",
             ":3: url: expected a URL that starts with http:// or https://",

@@ -151,7 +151,7 @@ HTTP = "client:\n  put: {url: 'http://{node}/{key}/{value}'}\n  get: {url: 'http
         ("client: cat\nready: {url: 'http://leader/'}", ":3: ready: no {node} in url."),
         ("client: cat\nready: ./absent {node}", ":3: ready: "),
         ("client: cat\nstart_timeout_s: 2m", ":3: start_timeout_s: expected a number of seconds"),
-        ("client: cat\nlacks: [disks]", ":3: lacks: expected a list of failover and snapshots, found disks."),
+        ("client: cat\nlacks: [disks]", ":3: lacks: expected a list of failover, leader and snapshots, found disks."),
     ],
 )
 def test_mistake_in_the_file_is_named(tmp_path, lines, error):

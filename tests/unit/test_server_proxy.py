@@ -43,7 +43,7 @@ class Node(ThreadingTCPServer):
 @pytest.fixture(scope="module")
 def process():
     """A proxy with a link from n1 to n2 for each test."""
-    links = [Link(free_port(), "n2", free_port(), "n1") for _ in range(6)]
+    links = [Link(free_port(), "n2", free_port(), "n1") for _ in range(8)]
     proxy = start_process(proxy_module, links)
     proxy.traffic()  # it has started
     yield proxy, links
@@ -111,6 +111,8 @@ def test_end_of_the_requests_leaves_the_response(proxy, link):
 @pytest.mark.parametrize("cut", [("n1", "n2"), ("n2", "n1")])
 def test_cut_link_holds_messages_back(proxy, link, cut):
     with connected(link) as connection:
+        connection.sendall(b"open\n")
+        assert connection.recv(100) == b"open\n"
         before = proxy.broken().get(">".join(cut), 0)
         proxy.change([cut], {}, {})
         connection.sendall(b"hello\n")
@@ -121,6 +123,24 @@ def test_cut_link_holds_messages_back(proxy, link, cut):
         proxy.change([], {}, {})
         connection.settimeout(TIMEOUT_S)
         assert connection.recv(100) == b"hello\n"
+
+
+@pytest.mark.parametrize("cut", [("n1", "n2"), ("n2", "n1")])
+def test_no_connection_opens_across_a_partition(proxy, link, cut):
+    """Nor afterward, if the sender has given up."""
+    proxy.change([cut], {}, {})
+    with socket.create_server(("127.0.0.1", link.to_port)) as node:
+        node.accept()[0].close()  # the proxy's check that the node listens
+        wait_until(lambda: accepts(link.port), "the proxy to accept connections")
+        with socket.create_connection(("127.0.0.1", link.port), TIMEOUT_S) as connection:
+            connection.sendall(b"hello")
+            node.settimeout(HELD_S)
+            with pytest.raises(TimeoutError):
+                node.accept()
+            proxy.change([], {}, {})
+            node.settimeout(TIMEOUT_S)
+            with node.accept()[0] as accepted:
+                assert accepted.recv(100) == b"hello"
 
 
 def test_messages_are_delayed_in_their_order(proxy, link):
@@ -136,11 +156,12 @@ def test_messages_are_delayed_in_their_order(proxy, link):
 
 
 def test_messages_for_a_closed_connection_are_dropped(capfd):
-    """The node closed it while the link was cut."""
+    """The node has closed it, and the link is cut."""
     link = Link(free_port(), "n2", free_port(), "n1")
     proxy = start_process(proxy_module, [link])
-    proxy.change([("n1", "n2")], {}, {})
     with connected(link, Closer) as connection:
+        assert connection.recv(100) == b""
+        proxy.change([("n1", "n2")], {}, {})
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         for number in range(20):
             connection.sendall(b"%d" % number)

@@ -51,6 +51,7 @@ def run_trial(folder, answer, check=None, **parts):
         proxy=SimpleNamespace(traffic=lambda: {"n1>n2": 1}),
         save=lambda: None,
         shortcuts=list,
+        has_namespaces=False,
     )
     vars(cluster).update(parts)
     tried = Trial(cluster, folder, "")

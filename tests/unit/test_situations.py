@@ -84,6 +84,9 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("write_without_quorum", fault("partition", *SPLIT, stops_majority=True), [put("n1", 11)], [put("n2", 11)]),
         ("backlog", FOLLOWER, [put("n2", 15)] * 60, [put("n2", 15)] * 59),
         ("concurrent_writes", None, [put("n1", 1), put("n1", 1.005)], [put("n1", 1), put("n1", 1, key="other")]),
+        ("read_elsewhere", None, [put("n1", 1), get("n2", 1.02)], [put("n1", 1), get("n1", 1.02), get("n2", 2)]),
+        ("read_elsewhere", None, [put("n1", 1), get("n2", 1.02, result="fail")], [put("n1", 1), get("n2", 1.005)]),
+        ("read_elsewhere", None, [put("", 1), get("", 1.02, client="d")], [put("", 1), get("", 1.02)]),
         ("read_after_write", None, [put("n1", 1), get("n1", 2)], [get("n1", 1), put("n1", 2)]),
     ],
 )

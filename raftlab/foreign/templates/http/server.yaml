@@ -2,7 +2,7 @@
 
 # The command that starts a node. Paths are relative to this file. Each node runs in its own directory.
 #   {peers}                 the addresses of all nodes, including this one
-#   {listen} {port}         this node's address, such as 127.0.0.1:12001, and just its port
+#   {listen} {host} {port}  this node's address, such as 10.77.0.1:12001, and its two parts
 #   {client} {client_port}  a separate address for clients, if your server has one, and just its port
 #   {i} {number} {name}     0, 1, 2; 1, 2, 3; and n1, n2, n3
 node: ./my-server --id {i} --listen {listen} --peers {peers}

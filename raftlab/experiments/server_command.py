@@ -1,26 +1,42 @@
 """The `raftlab server` command."""
 
+import random
 import shlex
+import shutil
 import tempfile
+import time
 from collections.abc import Iterable
 from pathlib import Path
 from string import Template
 
 import click
+from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.cluster import local_cluster
-from raftlab.foreign.file import describes_pods, read_server
+from raftlab import foreign
+from raftlab.experiments.describe import Expectations, Experiment, Step
+from raftlab.experiments.described_server import ServerProcesses
+from raftlab.experiments.foreign import ServerPlatform
+from raftlab.experiments.run import warm_up
+from raftlab.experiments.situations import SITUATIONS, proof
+from raftlab.experiments.steps import play
+from raftlab.foreign.file import describes_pods
 from raftlab.foreign.sources import SOURCES
 from raftlab.foreign.trial import begin
 from raftlab.foreign.workflow import ADDRESS, workflow_for
 
-TEMPLATES = Path(__file__).with_name("templates")
+TEMPLATES = Path(foreign.__file__).with_name("templates")
 FILE = "server.yaml"
 OWN = "own"  # directory of the generic template; the others are for specific servers
 KINDS = sorted(folder.name for folder in TEMPLATES.iterdir() if folder.name != OWN)
 NODES = 3
 RESTART_S = 10.0  # allowed after killing all nodes, in addition to the initial startup time
+FAILOVER = Experiment(
+    name="failover",
+    lesson=SITUATIONS["failover"].meaning,
+    steps=(Step(action="kill", duration="0s", until="failover"),),
+    expect=Expectations(),
+)
 
 
 @click.group()
@@ -85,7 +101,7 @@ def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path
 @server.command()
 @click.argument("file", type=click.Path(path_type=Path, exists=True, dir_okay=False), default=FILE)
 def check(file: Path) -> None:
-    """Start three nodes, write to each, read everything back, then kill and restart them. Report any problems.
+    """Start three nodes, write to each, read everything back, restart them, and try a failover. Report any problems.
 
     Lines that start with ! are warnings: the server works, but server.yaml is incomplete.
     """
@@ -93,17 +109,51 @@ def check(file: Path) -> None:
         raise SettingsError(
             f"This server is already running. Run: raftlab experiment run leader-restarted --server {file}"
         )
-    description = read_server(file)
-    with tempfile.TemporaryDirectory(prefix="raftlab-") as folder:
-        count = description.nodes or NODES
-        with local_cluster(description, file.parent, count, Path(folder)) as cluster:
-            click.echo(f"Starting {count} nodes: {shlex.join(cluster.nodes[0].command)}")
-            trial = begin(cluster, Path(folder))
-            _show(trial.steps, trial.notes)
-            if not description.in_memory:
-                problem = trial.restart(RESTART_S + 2 * cluster.start_s)
-                _show([] if problem else trial.steps, filter(None, [problem]))
+    folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
+    has_problems = True
+    try:
+        deployment = ServerProcesses(file, folder)
+        with ServerPlatform(deployment) as platform:
+            has_problems = _check_operations(deployment, folder) | _check_failover(platform, folder / FAILOVER.name)
+    finally:
+        if not has_problems or not any(folder.iterdir()):  # otherwise, the messages refer to the nodes' output
+            shutil.rmtree(folder)
     click.echo(f"Next: raftlab experiment run leader-killed --server {shlex.quote(str(file))}")
+
+
+def _check_operations(deployment: ServerProcesses, folder: Path) -> bool:
+    """Run the smoke test before and after a restart. Returns whether the restart caused a problem."""
+    with deployment.start(deployment.nodes or NODES) as cluster:
+        click.echo(f"Starting {len(cluster.nodes)} nodes: {shlex.join(cluster.nodes[0].command)}")
+        trial = begin(cluster, folder)
+        _show(trial.steps, trial.notes)
+        if deployment.wipes("kill"):
+            return False
+        problem = trial.restart(RESTART_S + 2 * cluster.start_s)
+        _show([] if problem else trial.steps, filter(None, [problem]))
+    return bool(problem)
+
+
+def _check_failover(platform: ServerPlatform, folder: Path) -> bool:
+    """Kill the leader of a new cluster, whose nodes may not all be voters yet. Returns whether there was a problem."""
+    count = platform.nodes or NODES
+    if count < NODES or platform.cannot_reach("failover"):
+        return False
+    click.echo(f"Trying a failover with new nodes, for up to {platform.behavior.failover_timeout_s:g} s")
+    folder.mkdir()
+    platform.prepare(replace(FAILOVER, nodes=count), 1, folder)
+    platform.start_clients()
+    for wait_s in play(FAILOVER.steps, platform, warm_up(platform), random.Random(1), platform.begin, lambda _: None):
+        time.sleep(wait_s)
+    (fault,) = platform.faults
+    if found := proof("failover", platform.seen(), [fault]):
+        _show([f"failover: {fault.nodes[0]} was killed, and {found}"], [])
+        return False
+    why = fault.effect.what
+    if fault.can_cause_failover:
+        why = f"no write succeeded for {fault.held_s:.0f} s without {fault.nodes[0]}. {SITUATIONS['failover'].setting}"
+    _show([], [f"Experiments that need a failover will be inconclusive: {why}\nThe nodes' output is in {folder}"])
+    return True
 
 
 def _show(steps: Iterable[str], notes: Iterable[str]) -> None:
