@@ -22,7 +22,7 @@ PASSED, FAILED = Text("passed"), Text("FAILED")
 
 
 class TextOutput:
-    """Prints results as they arrive, up to the first failure, and then the score."""
+    """Prints results as they arrive: all up to the first failure, then each further failed rule, then the score."""
 
     def __init__(self, course: Course, hint: bool, secret: str, only: str) -> None:
         self._course = course
@@ -30,12 +30,21 @@ class TextOutput:
         self._hint, self._secret, self._only = hint, secret, only
         self._lesson = 0
         self._random_runs = 0  # passed so far in this lesson
-        self._failed = False
+        self._failed: set[str] = set()  # the rules and exceptions explained so far
         self._left_out = (0, "")  # the lesson and the reason of the last scenario that was not applicable
 
     def show(self, result: Result, file: Path) -> None:
         """Print one line, and the explanation of the first failure."""
         if self._failed:
+            if (
+                (failure := result.failure)
+                and failure.attempted
+                and (failure.rule or failure.problem) not in self._failed
+            ):
+                self._failed.add(failure.rule or failure.problem)
+                click.echo()
+                _print_line(FAILED, result.scenario)
+                _summarize(failure, file)
             return
         lesson = self._lessons[result.lesson]
         if result.lesson != self._lesson:
@@ -44,7 +53,7 @@ class TextOutput:
                 "\n" + say(Text("Lesson {number}: {title}", number=lesson.number, title=lesson.title)), bold=True
             )
         if result.failure:
-            self._failed = True
+            self._failed.add(result.failure.rule or result.failure.problem)
             _print_line(FAILED, f"{result.scenario}\n")
             _explain(result.failure, result, file, self._hint, self._secret)
             if not self._only:
@@ -77,7 +86,7 @@ class TextOutput:
         if self._failed:
             click.echo()
         for each in marks if self._failed else ():
-            brief, explained = ("", each.remark) if each.unsafe else (each.remark, "")
+            brief, explained = ("", each.remark) if each.unsafe or each.stalls else (each.remark, "")
             count = say(Text("{0} of {1}", f"{each.points:>3}", f"{each.possible:<2}"))
             click.echo(f"  {each.lesson}  {say(each.title):<35}{count}  {say(brief)}".rstrip())
             names = ", ".join([*each.failed[:NAMES_MAX], *["…"] * (len(each.failed) > NAMES_MAX)])
@@ -102,11 +111,7 @@ class JsonOutput:
         """Print nothing yet."""
 
     def end(self, marks: Sequence[LessonMarks], results: Sequence[Result]) -> None:
-        """Print the report. The list of results stops at the first failure."""
-        failed = next((number for number, each in enumerate(results, 1) if each.failure), None)
-        shown: Sequence[object] = results[:failed]
-        if list(self._course.lessons) == [SERVICE_LESSON]:
-            shown = _as_released(results)
+        shown = _as_released(results) if list(self._course.lessons) == [SERVICE_LESSON] else results
         points, possible = total(marks)
         mark, maximum = self._course.mark(marks)
         report = {
@@ -135,13 +140,17 @@ def _print_line(outcome: str, scenario: str) -> None:
     click.echo(f"  {click.style(say(outcome).ljust(6), fg='green' if outcome is PASSED else 'red')}  {scenario}")
 
 
-def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: str) -> None:
+def _summarize(failure: Failure, file: Path) -> None:
     if failure.rule:
         _paragraph(Text("Rule"), say(failure.rule))
     _paragraph(Text("Problem"), say(failure.problem))
     if failure.line:
         called = "".join("\n" + say(Text("called from {0}", caller)) for caller in failure.callers)
         _paragraph(Text("Your code"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
+
+
+def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: str) -> None:
+    _summarize(failure, file)
     if failure.events:
         _paragraph(Text("Events"), "\n".join(map(say, failure.events)))
     _show_printed(result)

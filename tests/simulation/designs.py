@@ -70,12 +70,41 @@ OVERLAP = (  # the leader always sends the last three entries again
     ("start = next_index - self.log[0].index", "start = max(1, next_index - self.log[0].index - 3)"),
 )
 PAPER_TIMES = (("(0.25, 0.5)", "(0.15, 0.3)"), ("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.05"))  # §5.2, §9.3
+CHECKS_TERM = "        if message.term > self.current_term:\n"
+SELECTIVE = (  # a leader ignores candidates (§6), and a follower ignores replies
+    (
+        CHECKS_TERM,
+        '        ignored = {"leader": RequestVote, "follower": VoteReply | AppendReply, "candidate": AppendReply}\n'
+        "        if message.term > self.current_term and isinstance(message, ignored[self.role]):\n"
+        "            return\n" + CHECKS_TERM,
+    ),
+)
+EAGER = (  # a follower deletes a conflict when it rejects the request, and counts the leader as its vote
+    (
+        "            hint = self.last_possible_match(request)\n",
+        "            hint = self.last_possible_match(request)\n"
+        "            self.truncate(request.prev_log_index)\n            self.node.save()\n",
+    ),
+    (
+        "        if not self.matches(request.prev",
+        "        self.voted_for = self.voted_for or leader\n        if not self.matches(request.prev",
+    ),
+)
+PIPELINE = (  # next_index advances when the entries are sent (thesis 10.2.2)
+    (
+        "        self.node.send(peer, request)\n",
+        "        self.node.send(peer, request)\n        self.next_index[peer] = self.log[-1].index + 1\n",
+    ),
+)
 
 DESIGNS = {
     "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP,
     "messages wait": TICKS + LATER,
     "candidates repeat their requests": TICKS + AGAIN + ONLY_HEARTBEATS,
     "timeouts of the paper": PAPER_TIMES + STEP_BY_STEP + OVERLAP,
+    "ignores what its role does not need": SELECTIVE,
+    "deletes conflicts early": EAGER,
+    "pipelines": PIPELINE,
 }
 
 

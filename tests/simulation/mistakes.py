@@ -184,7 +184,35 @@ MISTAKES = (
             ),
         ),
     ),
+    Mistake(
+        1,
+        "clears its vote when it becomes leader",
+        "§5.2",
+        'self.role = "leader"',
+        'self.role, self.voted_for = "leader", None',
+    ),
+    Mistake(
+        1,
+        "remains leader after a vote request with a higher term",
+        "§5.1",
+        "            self.become_follower()\n        match",
+        "            if not isinstance(message, RequestVote):\n                self.become_follower()\n        match",
+    ),
     # -- replication
+    Mistake(
+        2,
+        "skips the consistency check for heartbeats",
+        "§5.3",
+        "if not self.matches(request.",
+        "if request.entries and not self.matches(request.",
+    ),
+    Mistake(
+        2,
+        "sends its last index as leader_commit",
+        "§5.3",
+        "entries, self.commit_index,",
+        "entries, self.log[-1].index,",
+    ),
     Mistake(
         2,
         "compares logs only by length",

@@ -32,8 +32,8 @@ BUGS = [
     Bug(
         "forgets its vote when it steps down",
         *adding("rf.role = follower\n", "rf.votedFor = nobody"),
-        "StepDown",
-        "because n1 already voted for itself in term 1",
+        "OneVote",
+        "n1 receives AppendEntries as a follower in term 6: n1 replies vote_granted=True",
     ),
     Bug(
         "restarts its timer for an old leader",
@@ -52,7 +52,7 @@ BUGS = [
         "ignores the term of a reply",
         *skipping("rf.observeTerm(reply.Term) // of a follower"),
         "StepDown",
-        "because n3 is in term 7",
+        "AppendReply as a leader",
     ),
     Bug("starts no election", *skipping("go rf.tick()"), "InitialElection", "did not elect a leader within 10 s"),
     Bug(
@@ -63,7 +63,13 @@ BUGS = [
         "n1 does not start a second election within 10 s.",
     ),
     Bug("needs no votes", *adding("votes := 1", "rf.lead()"), "ManyElections", "are leaders in term"),
-    Bug("votes for a stale log", "&& isUpToDate", "&& (isUpToDate || BUG)", "UpToDateLog", "has a later term (3)"),
+    Bug(
+        "votes for a stale log",
+        "&& isUpToDate",
+        "&& (isUpToDate || BUG)",
+        "UpToDateLog",
+        "ends with entry 4 from term 3",
+    ),
     Bug(
         "does not compare the previous term",
         "!= args.PrevLogTerm {",
@@ -75,13 +81,13 @@ BUGS = [
         "truncates on every request",
         *adding("for offset, entry := range", "rf.log = rf.log[:args.PrevLogIndex+1-rf.base]"),
         "LateRequest",
-        "n1's log ends with entry 2 from term 1; expected entry 3 from term 1",
+        "n1's log ends with entry 0 from term 0; expected entry 4 from term 3",
     ),
     Bug(
         "commits beyond the last new entry",
         *adding("rf.commit(min(args.LeaderCommit, verified))", "rf.commit(min(args.LeaderCommit, rf.lastIndex()))"),
         "FollowerCommits",
-        "commit_index is 3; expected 1",
+        "commit_index is 4; expected 0",
     ),
     Bug(
         "commits with a minority",
@@ -120,7 +126,7 @@ BUGS = [
         "Start does not return",
     ),
     Bug("restores nothing", *skipping("rf.restore()"), "UseStoredState", "current_term is 0; expected 5"),
-    Bug("does not save its vote", *skipping("rf.persist() // the vote"), "SaveVote", "its persisted vote is None"),
+    Bug("does not save its vote", *skipping("rf.persist() // the vote"), "SaveVote", "votes again after a restart"),
     Bug("does not save entries", *skipping("rf.persist() // the new entries"), "SaveEntries", "acknowledges entry 4"),
     Bug(
         "does not save its copy", *skipping("rf.persist() // the leader's own copy"), "SaveAsLeader", "ends at entry 0"
@@ -164,6 +170,41 @@ BUGS = [
         *adding("rf.log, rf.base, rf.snapshot = log", 'snapshot = []byte("?")'),
         "SnapshotAllCrash",
         "did not take that snapshot at that index",
+    ),
+    Bug(
+        "stays leader if the consistency check fails",
+        *adding(
+            "isCurrent := rf.follow",
+            "if rf.role == leader && args.PrevLogIndex > rf.lastIndex() { defer func() { rf.role = leader }() }",
+        ),
+        "StepDown",
+        "n1 receives AppendEntries as a leader in term 6: role is 'leader'",
+    ),
+    Bug("clears its vote in Make", *adding("go rf.apply(", "rf.votedFor = nobody"), "SaveVote", "or Make loses it"),
+    Bug(
+        "votes in a stale term",
+        "if args.Term == rf.currentTerm",
+        "if (args.Term == rf.currentTerm || BUG)",
+        "OlderTerm",
+        "vote_granted=True",
+    ),
+    Bug(
+        "discards its log for every snapshot",
+        *adding("rf.compact(args.LastIncludedIndex", "rf.log = rf.log[:1]"),
+        "Install",
+        "ends with entry 5 from term 3; expected entry 7",
+    ),
+    Bug(
+        "applies commands and snapshots from two goroutines",
+        *adding(
+            "rf.mu.Unlock()\n\t\tapplyCh <- message",
+            "if message.CommandValid { batch := []raftapi.ApplyMsg{message}; for rf.lastApplied < rf.commitIndex { "
+            "rf.lastApplied++; message.CommandIndex = rf.lastApplied; "
+            "message.Command = rf.log[rf.lastApplied-rf.base].Command; batch = append(batch, message) }; "
+            "go func() { for _, each := range batch { applyCh <- each } }(); rf.mu.Unlock(); continue }",
+        ),
+        "Install",
+        "after index 5",
     ),
 ]
 

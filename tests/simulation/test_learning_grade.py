@@ -128,7 +128,6 @@ def failure_of(source, tmp_path):
     [
         ("self.votes.add(voter)", "self.votes.append(voter)", "AttributeError: 'set' object has no attribute 'append'"),
         ("self.voted_for = candidate", "exit()", "raised SystemExit"),
-        ("self.votes.add(voter)", "self.node.send(voter, reply)", "n1 replies to a VoteReply"),
         (
             "match_index = self.match",
             "self.send_entries(peer); match_index = self.match",
@@ -137,7 +136,6 @@ def failure_of(source, tmp_path):
         ("self.voted_for = candidate", "import os; os._exit(0)", "raised SystemExit: 0"),
         ("self.voted_for = candidate", "import os; os.abort()", "crashed its process: Fatal Python error: Aborted"),
         ("self.node.send(candidate, ", "for _ in range(3000): self.node.send(candidate, ", "sent more than"),
-        ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'"),
         ("self.node.send(candidate, ", "self.node.send(1, ", "expected a server name, found 1"),
         ("self.log[-1].index, self.log[-1].term))", "-1, self.log[-1].term))", "this RequestVote is invalid"),
         ("def on_message(self, sender: str, ", "def on_message(self, ", "The node calls on_message(sender, message)."),
@@ -151,6 +149,21 @@ def test_failure_names_the_line(line, replacement, problem, tmp_path, monkeypatc
     failure = failure_of(source.replace(line, replacement), tmp_path)
     assert problem in failure["problem"]
     assert replacement in " ".join([failure["code"], *failure["callers"]])
+
+
+@pytest.mark.parametrize(
+    ("line", "replacement", "problem", "method"),
+    [
+        ("self.votes.add(voter)", "self.node.send(voter, reply)", "n1 replies to a VoteReply", "on_vote_reply"),
+        ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'", "start_election"),
+    ],
+)
+def test_broken_rule_names_the_method(line, replacement, problem, method, tmp_path):
+    file = tmp_path / "broken.py"
+    file.write_text(SOLUTION.read_text().replace(line, replacement))
+    failure = results_of(file, LESSONS[0])[-1].failure
+    assert problem in failure.problem
+    assert failure.code.startswith(f"def {method}(")
 
 
 @pytest.mark.parametrize(

@@ -8,12 +8,14 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.learning.classroom.course_file import as_line
+from raftlab.learning.classroom.similarity import runs_of, similar
 from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS, SEEDS, examine, run_all
 from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.syllabus import Course
+from raftlab.learning.output import JsonOutput, TextOutput
 from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.load import load
 from raftlab.playground import own_raft
@@ -34,6 +36,64 @@ def write_mistake(name, folder):
     file = folder / "mistake.py"
     file.write_text(next(each.source() for each in MISTAKES if each.name == name))
     return file
+
+
+@pytest.mark.parametrize(
+    ("name", "scenario", "method"),
+    [
+        ("clears its vote when it becomes leader", "OneVote", "count_votes"),
+        ("remains leader after a vote request with a higher term", "StepDown", "on_message"),
+        ("skips the consistency check for heartbeats", "ConsistencyCheck", "on_append_entries"),
+        ("sends its last index as leader_commit", "MajorityCommits", "send_entries"),
+    ],
+)
+@pytest.mark.parametrize("secret", ["", "a"])
+def test_single_server_shows_the_unsafe_method(name, scenario, method, secret, tmp_path):
+    (result,) = run_all(partial(examine, load(write_mistake(name, tmp_path))), LESSONS, scenario, secret)
+    assert result.failure.unsafe
+    assert result.failure.code.startswith(f"def {method}(")
+
+
+@pytest.mark.slow
+def test_secret_does_not_change_the_points(tmp_path):
+    file = write_mistake("remains leader after a vote request with a higher term", tmp_path)
+    assert len({points(file, LESSONS[:1], secret)[0] for secret in ("", "a", "b", "c")}) == 1
+
+
+@pytest.mark.slow
+def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
+    file = tmp_path / "never.py"
+    file.write_text(SOLUTION.read_text().replace("self.commit_index = index", "pass"))
+    never = points(file, LESSONS[1:2])
+    assert never < points(write_mistake("commits beyond the last new entry", tmp_path), LESSONS[1:2])
+
+
+def test_every_failed_rule_is_explained(capsys):
+    results = [
+        Result(lesson=1, scenario=name, failure=Failure(problem=f"problem of {name}", rule=name, hint=""))
+        for name in ("OneVote", "StepDown")
+    ]
+    for output in (TextOutput(Course(SHORT), False, "", ""), JsonOutput(SOLUTION, Course(SHORT))):
+        for result in results:
+            output.show(result, SOLUTION)
+        output.end(marks_of(results, SHORT), results)
+        assert capsys.readouterr().out.count("problem of") == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "loads"),
+    [
+        ("from raftlab.learning.classroom.examples.my_raft import MyRaft", True),
+        ("MyRaft = runpy.run_path(similarity.EXAMPLES / 'my_raft.py')['MyRaft']", True),
+        ("exec(next(Path(raftlab.__file__).parent.rglob('my_raft.py')).read_text())", True),
+        ("from my_raft import MyRaft  # not examples/my_raft.py", False),
+    ],
+)
+def test_loading_the_example_gets_a_remark(line, loads, tmp_path):
+    file = tmp_path / "short.py"
+    file.write_text(f"{line}\nclass Mine(MyRaft): pass\n")
+    (remark,) = similar([("Ana", runs_of(file))])
+    assert remark.startswith("the public example") == loads
 
 
 def test_single_lesson_has_the_points_of_the_whole_run(tmp_path):
@@ -65,7 +125,7 @@ def test_missing_rejections_take_points_only_in_lesson_1(tmp_path):
 
 def test_rare_mistake_takes_only_the_points_of_failed_runs():
     """Whether the first or the last random run finds it is chance."""
-    failure = Failure(problem="lost", rule="§5", hint="")
+    failure = Failure(problem="lost", rule="§5", hint="", unsafe=True)
 
     def examine(lesson, scenario):
         name = scenario.name
@@ -73,6 +133,7 @@ def test_rare_mistake_takes_only_the_points_of_failed_runs():
 
     results = run_all(examine, LESSONS[:1])
     assert [each.scenario for each in results if each.failure] == ["Random1"]
+    assert not failure.unsafe
 
 
 @pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)

@@ -17,7 +17,7 @@ from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
 from raftlab.learning.lessons.mit.simulation import FRAME
 from raftlab.learning.lessons.scenarios import election, replication
-from raftlab.learning.lessons.solo import SAVES
+from raftlab.learning.lessons.solo import SAVES, Solo
 from raftlab.mit.build import build
 from raftlab.mit.solution import find_solution, require_solution
 from tests.simulation import mit
@@ -27,6 +27,14 @@ pytestmark = pytest.mark.go
 
 # Unusual, but allowed.
 HABITS = [
+    Bug("starts in term -1", *adding("rf.commitIndex, rf.lastApplied = ", "rf.currentTerm = -1"), "ReElection", ""),
+    Bug(
+        "deletes a conflict at once",
+        "return\n\t}\n\tif bug(",
+        "if BUG { rf.log = rf.log[:args.PrevLogIndex-rf.base] }; return\n\t}\n\tif bug(",
+        "ConsistencyCheck",
+        "",
+    ),
     Bug("sleeps with its lock", *adding("if isDue := ", "time.Sleep(time.Millisecond)"), "ReElection", ""),
     Bug("polls", *adding("var message raftapi.ApplyMsg", "time.Sleep(60 * time.Millisecond)"), "FollowerCommits", ""),
     Bug("seeds", *adding("rf.committed = sync", "rand.Seed(time.Now().UnixNano())"), "InitialElection", ""),
@@ -94,7 +102,14 @@ def test_lesson_with_a_bug_counts_as_attempted(program, monkeypatch, name, lesso
 def test_unusual_solution_passes(program, monkeypatch, habit):
     result = examine(program, monkeypatch, habit)
     assert (result.failure, result.not_applicable) == (None, "")
-    assert ("request of term 4" in result.printed) == (habit.name == "prints")
+    assert ("request of term 5" in result.printed) == (habit.name == "prints")
+
+
+@pytest.mark.parametrize("name", ["stays leader if the consistency check fails", "forgets its vote when it steps down"])
+def test_unsafe_handler_is_named(program, monkeypatch, name):
+    failure = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == name)).failure
+    assert failure.unsafe
+    assert failure.code.startswith("func (rf *Raft) AppendEntries")
 
 
 def test_extension_of_the_paper_is_not_a_failure(program, monkeypatch):
@@ -203,7 +218,7 @@ def test_solution_is_not_a_raft_for_our_nodes():
 
 
 def test_reworded_texts_still_exist():
-    scenarios = inspect.getsource(election) + inspect.getsource(replication)
+    scenarios = inspect.getsource(election) + inspect.getsource(replication) + inspect.getsource(Solo)
     assert [template for template in wording.PROBLEMS if template not in scenarios] == []
     hints = {each.name: each.hint for lesson in LESSONS for each in lesson.scenarios()}
     assert [name for name in wording.HINTS if not wording.OUR_INTERFACE.search(hints[name])] == []

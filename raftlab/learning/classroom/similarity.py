@@ -28,20 +28,28 @@ KEYWORDS = {*keyword.kwlist, "func", "fn", "let", "var", "const", "switch", "cas
 STRING_WORD_OR_SIGN = r"""(?P<string>"(?:\\.|[^"\\\n]){0,999}"|'(?:\\.|[^'\\\n]){0,999}')|(?P<word>\w+)|\S"""
 PYTHON = re.compile(r"(?P<comment>#.*|(?s:\"{3}.*?(?:\"{3}|\Z)|'{3}.*?(?:'{3}|\Z)))|" + STRING_WORD_OR_SIGN)
 OTHERS = re.compile(r"(?P<comment>//.*|(?s:/\*.*?(?:\*/|\Z)))|" + STRING_WORD_OR_SIGN)
+LOADS = re.compile(r"examples|EXAMPLES|glob\(|walk\(")  # ways to reach the examples in the installed package
 
 Runs = frozenset[int]
 
 
 def runs_of(source: Path) -> Runs:
-    """The hashes of the source's token runs, excluding those in the templates."""
-    return _all_runs(source) - _template_runs()
+    """The hashes of the token runs in the source and in any example that it loads, excluding the templates."""
+    code = "".join(each[0] for each in _tokens(source))
+    loaded = [EXAMPLES / f"{name}.py" for name in ("my_raft", "my_service") if name in code and LOADS.search(code)]
+    return frozenset().union(*map(_all_runs, [source, *loaded])) - _template_runs()
+
+
+def _tokens(source: Path) -> list[re.Match[str]]:
+    with source.open("rb") as content:
+        text = content.read(SOURCE_BYTES_MAX).decode(errors="replace")
+    return [
+        each for each in (PYTHON if source.suffix.lower() == ".py" else OTHERS).finditer(text) if not each["comment"]
+    ]
 
 
 def _all_runs(source: Path) -> Runs:
-    with source.open("rb") as content:
-        text = content.read(SOURCE_BYTES_MAX).decode(errors="replace")
-    found = (PYTHON if source.suffix.lower() == ".py" else OTHERS).finditer(text)
-    tokens = [each[0] if each[0] in KEYWORDS else each.lastgroup or each[0] for each in found if not each["comment"]]
+    tokens = [each[0] if each[0] in KEYWORDS else each.lastgroup or each[0] for each in _tokens(source)]
     starts = range(len(tokens) - RUN_TOKENS + 1)
     return frozenset(zlib.crc32(" ".join(tokens[start : start + RUN_TOKENS]).encode()) for start in starts)
 

@@ -27,6 +27,11 @@ MESSAGES_PER_S_MAX = 2_000  # in simulated time; the lessons need less than 1,00
 UNRELIABLE = Conditions(loss=0.1, delay_s_max=0.027)
 
 
+def too_many_messages() -> TooManyMessagesError:
+    problem = Text("The servers sent more than {0} messages within one second.", f"{MESSAGES_PER_S_MAX:,}")
+    return TooManyMessagesError(problem)
+
+
 class Cluster:
     """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
 
@@ -52,9 +57,7 @@ class Cluster:
         if int(self.world.now_s) > self._second:
             self._second, self._sent = int(self.world.now_s), self.messages()
         if self.messages() - self._sent > MESSAGES_PER_S_MAX:
-            raise TooManyMessagesError(
-                Text("The servers sent more than {0} messages within one second.", f"{MESSAGES_PER_S_MAX:,}")
-            )
+            raise too_many_messages()
 
     # -- faults --------------------------------------------------------------------------------------------------------
 

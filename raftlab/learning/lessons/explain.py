@@ -134,12 +134,11 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             lines = error.lines or program.record.lines.get(error.decided, [])
             if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
                 lines = [program.methods[made.method]]
+            if lines and not isinstance(made, Services):  # the line itself may only pass on an earlier decision
+                lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0), *lines[1:]]
         case ViolationError() if isinstance(made, Cluster):
             failure.invariant, failure.rule = error.rule.id, error.rule.text
             failure.hint = error.rule.hint or scenario.hint
-            server = made.world.servers.get(error.violation.node)  # None if the violation is in the client history
-            if server and hasattr(server.core, "learner"):
-                lines = server.core.learner.lines.get(error.rule.decided, [])
         case TooManyMessagesError():
             failure.hint = Text(
                 "Send exactly one reply per request. After receiving a reply, send another message only if that "

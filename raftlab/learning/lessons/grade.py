@@ -62,6 +62,7 @@ class Lesson(msgspec.Struct, frozen=True):
     teaches: tuple[rules.Rule, ...] = ()  # the simulator's safety rules that this lesson teaches
     premature: tuple[rules.Rule, ...] = ()  # rules that this lesson does not check yet
     kind: Kind = RAFT  # the kind of class under test
+    basics: tuple[str, ...] = ()  # clusters without faults; failing them all costs as much as being unsafe
 
     @property
     def points(self) -> int:
@@ -75,7 +76,7 @@ class Lesson(msgspec.Struct, frozen=True):
                 yield msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature))
         further = RANDOM_NAME.fullmatch(only)  # includes ungraded seeds, such as Random57
         for seed in [int(further[1])] if further else [] if only else range(1, SEEDS + 1):
-            yield self.random(seed, self.faults.draw(f"{secret}{seed}"), secret)
+            yield self.random(seed, self.faults.draw(seed), secret)
 
     def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> Scenario:
         """A scenario with these faults."""
@@ -125,6 +126,7 @@ LESSONS = (
         attempts.appends,
         teaches=(*COMMITMENT, rules.LOG_MATCHING, rules.COMMITTED_ENTRIES_STAY, rules.COMMITS_WHAT_WAS_COMMITTED),
         premature=(rules.LEADER_COMMITS_ITS_OWN_TERM,),
+        basics=("RPCBytes", "ConcurrentStarts", "Count"),
     ),
     Lesson(
         3,
@@ -189,7 +191,7 @@ def run_lesson(examine: Examine, lesson: Lesson) -> Iterator[Result]:
 def run_all(
     examine: Examine, lessons: Iterable[Lesson], only: str = "", secret: str = "", *, explain: bool = True
 ) -> Iterator[Result]:
-    """Run all scenarios of these lessons. Only the first failure is explained in full, if at all."""
+    """Run all scenarios of these lessons. At most the first failure is minimized and gets a report."""
     grading = _Grading(examine, secret, explain)
     for lesson in lessons:
         yield from grading.run(lesson, only)
@@ -215,6 +217,7 @@ class _Grading:
             else:
                 result = self._examine(lesson, scenario) if only else self._examine_fairly(lesson, scenario)
             if result.failure:
+                result.failure.unsafe &= not scenario.seed  # a random run costs only its own point
                 if not failures and not only:
                     result.failure.attempted = self._is_attempted(lesson)
                 failures.append(result.failure)

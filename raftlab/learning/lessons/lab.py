@@ -1,7 +1,6 @@
 """The fixtures available to a scenario: single servers and clusters that run the student's class."""
 
 import math
-import random
 from collections.abc import Callable
 from typing import Any, ClassVar
 
@@ -33,7 +32,7 @@ class Scenario(msgspec.Struct, frozen=True):
     hint: str
     run: Callable[["Lab"], None]
     seed: int = 0
-    secret: str = ""  # randomizes every detail that a class could hard-code
+    secret: str = ""  # disguises what a single server sees; clusters ignore it, so that luck decides no grade
     helped: frozenset[int] = frozenset()  # earlier failed lessons that the node compensates for
     brief: bool = False  # skip tracing and the report when a cluster fails
     ignored: frozenset[str] = frozenset()  # IDs of rules that another lesson grades
@@ -94,6 +93,11 @@ class Lab:
         self._starts_timer = lesson > ELECTION_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
 
+    def close(self) -> None:
+        """Drop the single servers made so far, which ends their processes."""
+        while self.made:
+            vars(self.made.pop()).pop("raft", None)
+
     def _program(self, *variants: type[Program]) -> Any:
         return type("Server", (Forgiving, *variants, self.program), {"milliseconds": self.milliseconds})
 
@@ -118,12 +122,9 @@ class Lab:
         def start(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
             return (Raft if config.node_id in built_in else student)(config, stored, uniform, now_s)
 
-        seed = scenario.seed
-        if scenario.secret:
-            seed = random.Random(f"{scenario.secret}/{seed}").getrandbits(32)
         cluster: Cluster | None = None  # while it starts its servers
         self.program.record.time = lambda: f"{cluster.world.now_s if cluster else 0.0:6.2f} s  "
-        cluster = Cluster(servers, seed, start, **options)
+        cluster = Cluster(servers, scenario.seed, start, **options)
         cluster.world.checker.ignored = scenario.ignored
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)

@@ -24,6 +24,7 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
     unsafe: bool = False
     not_run: tuple[str, ...] = ()  # scenarios skipped because the program's RPCs were not recognized
     why_not_run: str = ""  # the reason for the first of them
+    stalls: bool = False  # whether it fails all of the lesson's `basics`
 
     @property
     def warning(self) -> str:
@@ -45,6 +46,8 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
             return Text("not applicable")
         if not self.attempted:
             return Text("not attempted")
+        if self.stalls and not self.unsafe:
+            return Text("fails even in a cluster without faults, so only a third of the points count")
         return Text("violates a safety rule, so only a third of the points count") if self.unsafe else ""
 
 
@@ -62,14 +65,18 @@ def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
     not_failed = {each.scenario for each in results if attempted and not each.failure}
     failed = tuple(name for name in names if name not in not_failed)
     not_run = {each.scenario: each.not_applicable for each in results if attempted and each.unreadable}
+    stalls = (
+        attempted and bool(lesson.basics) and {each.scenario for each in results if each.failure} >= {*lesson.basics}
+    )
     return LessonMarks(
         lesson=lesson.number,
         title=lesson.title,
-        points=math.ceil((len(names) - len(failed) - len(not_run)) / (UNSAFE_DIVISOR if unsafe else 1)),
+        points=math.ceil((len(names) - len(failed) - len(not_run)) / (UNSAFE_DIVISOR if unsafe or stalls else 1)),
         possible=len(names),
         failed=failed,
         attempted=attempted,
         unsafe=unsafe and attempted,
+        stalls=stalls,
         not_run=tuple(not_run),
         why_not_run=next(iter(not_run.values()), ""),
     )

@@ -17,6 +17,7 @@ from raftlab.learning import (
     RequestVote,
     VoteReply,
 )
+from raftlab.learning.lessons.cluster import MESSAGES_PER_S_MAX, too_many_messages
 from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.adapter import NewRaft
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
@@ -71,6 +72,9 @@ class Solo:
     Time passes only in `wait` and in the checks, because the rules do not say how often a class may use its timer.
     """
 
+    tick_s = REACTION_S  # how long a follower may defer its reaction
+    handler: Sequence[tuple[str, int]] = ()  # for MIT solutions: the lines that handled the last message
+
     def __init__(self, new_raft: NewRaft, *, save_always: bool, starts_timer: bool) -> None:
         self._new_raft = new_raft
         self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
@@ -89,7 +93,7 @@ class Solo:
         self.completed_reads: list[int] = []
         self.commit_index_of_read = 0  # when the last read was served
         self.raft: LearnerRaft
-        self._correct_lines: dict[str, list[int]] = {}  # constructor lines, by the attribute they set
+        self._correct_lines: dict[str, list[int]] = {}  # by the attribute they set
 
     def start(
         self, *terms: int, term: int = 0, voted_for: str | None = None, servers: int = 3, snapshot: int = 0
@@ -108,9 +112,13 @@ class Solo:
             ME, list(names[1:]), self, current_term=term, voted_for=voted_for, log=log
         )
         given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}
-        self._correct_lines = {name: self._lines(name) for name, value in given.items() if self._has({name: value})}
+        self.trust(*(name for name, value in given.items() if self._has({name: value})))
         if self._starts_timer and self._timer_s == math.inf:
             self.set_timer(TIMER_S)
+
+    def trust(self, *attributes: str) -> None:
+        """Do not blame the lines that gave these attributes their current values."""
+        self._correct_lines |= {name: self._lines(name) for name in attributes}
 
     # -- Node ----------------------------------------------------------------------------------------------------------
 
@@ -210,10 +218,21 @@ class Solo:
         self.sent = []
         self._handle(Text("n1 has a snapshot up to entry {0} (term {1})", last.index, last.term), "on_snapshot", last)
 
+    def install(self, last: Entry) -> None:
+        """The snapshot comes from a leader, which makes no difference to a class."""
+        self.node_has_snapshot(last)
+
+    def grants_vote(self, candidate: str, request: RequestVote) -> bool:
+        self.receive(candidate, request)
+        self.wait(REACTION_S, lambda: self.messages(candidate, VoteReply))
+        return any(reply.vote_granted for reply in self.messages(candidate, VoteReply))
+
     def _handle(self, event: str, method: str, *arguments: object) -> object:
         self.events.append(event)
         before, self.method = len(self.sent), method
         result: object = getattr(self.raft, method)(*arguments)
+        if len(self.sent) - before > MESSAGES_PER_S_MAX:
+            raise too_many_messages()
         receivers: dict[str, list[str]] = {}
         for to, message in self.sent[before:]:
             receivers.setdefault(show(message), []).append(to)
@@ -275,11 +294,11 @@ class Solo:
                 self.receive(peer, VoteReply(self.raft.current_term, True))
         self.is_now("all servers have voted for n1", role="leader")
 
-    def lead(self) -> "Solo":
+    def lead(self, *peers: str) -> "Solo":
         """Make the server a leader that has committed an entry from its own term."""
         self.elect()
         self.command()
-        self.commit(*self.raft.peers)
+        self.commit(*peers or self.raft.peers)
         return self
 
     def commit(self, *peers: str) -> None:
@@ -337,10 +356,10 @@ class Solo:
         """Check that the condition holds after a short delay. A failure reports the events before that delay."""
         if self._lines(decided) == self._correct_lines.get(decided):
             decided = ""  # a line is missing in the method that handled the event
-        events, error = list(self.events), RuleBrokenError(otherwise, decided, unsafe=unsafe)
+        before, error = (list(self.events), self.method), RuleBrokenError(otherwise, decided, unsafe=unsafe)
         error.lines = self._lines(decided)
         if not self.wait(self._reaction_s(), condition):
-            self.events = events
+            self.events, self.method = before
             raise error
 
     def _lines(self, attribute: str) -> list[int]:
@@ -348,12 +367,18 @@ class Solo:
         return list(getattr(self.raft, "lines", {}).get(attribute, []))
 
     def _reaction_s(self) -> float:
-        return HEARTBEAT_S if self.raft.role == "leader" else REACTION_S
+        return HEARTBEAT_S if self.raft.role == "leader" else self.tick_s
 
     def has_log(self, because: str, *terms: int) -> None:
         found = [each.term for each in self.raft.log[1:]]
         problem = Text("The terms in n1's log are {0}; expected {1}, because {2}.", found, list(terms), because)
-        expect(found == list(terms), problem, decided="log", unsafe=True)
+        decided = "" if self._lines("log") == self._correct_lines.get("log") else "log"
+        expect(found == list(terms), problem, decided=decided, unsafe=True)
+
+    def ends_with_log(self, because: str, *allowed: list[int]) -> None:
+        """Check that the log is one of these. This must be the server's last check."""
+        if [each.term for each in self.raft.log[1:]] not in allowed:
+            self.has_log(because, *allowed[0])
 
     def describes_log(self, request: RequestVote) -> None:
         """Check that a candidate sends the index and the term of its last entry."""

@@ -1,5 +1,7 @@
 """Errors that a scenario raises when the student's class violates a rule or fails to make progress in time."""
 
+from collections.abc import Sequence
+
 from raft_zmq.errors import RaftLabError
 from raftlab.texts import Text
 
@@ -19,6 +21,7 @@ class RuleBrokenError(RaftLabError):
         self.rule = rule
         self.unsafe = unsafe
         self.lines: list[int] = []  # the offending lines, captured before later events overwrite them
+        self.handler: Sequence[tuple[str, int]] = ()  # the same for an MIT solution, with their files
 
 
 class NotApplicableError(RaftLabError):

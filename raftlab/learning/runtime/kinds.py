@@ -56,4 +56,5 @@ def describe(learner: type) -> tuple[list[str], dict[str, int]]:
     """The optional events (lessons 5 and 6) that a class handles, and the first line of each method."""
     methods = inspect.getmembers(learner, inspect.isfunction)
     handles = [name for name in ("read", "snapshot") if hasattr(learner, f"on_{name}")]
-    return handles, {name: method.__code__.co_firstlineno for name, method in methods}
+    own = [(name, inspect.unwrap(method)) for name, method in methods if method.__module__ == learner.__module__]
+    return handles, {name: method.__code__.co_firstlineno for name, method in own}

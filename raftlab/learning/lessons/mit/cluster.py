@@ -43,7 +43,7 @@ class Server(msgspec.Struct):
     name: str
     instance: int = 0  # 0 while it is down
     disk: Disk = EMPTY  # as of its last crash
-    term: int = 0
+    term: int = -1  # some solutions start here
     is_leader: bool = False
     changed_s: float = 0.0  # when GetState changed
     last_applied: int = 0

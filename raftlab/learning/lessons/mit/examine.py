@@ -107,12 +107,13 @@ class MitLab:
 
     def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario) -> None:
         self._examiner, self._lesson, self.scenario = examiner, lesson, scenario
-        self._seeds = random.Random(f"{scenario.secret}/{scenario.name}")
+        self._seeds = random.Random(f"/{scenario.name}")
         self._open = contextlib.ExitStack()
         self.made: MitSolo | MitCluster | None = None  # the last one
 
     def close(self) -> None:
         self._open.close()
+        self.made = None
 
     def _simulation(self) -> Simulation:
         simulation = Simulation(self._examiner.program, self._seeds.getrandbits(32))
@@ -158,8 +159,9 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
         failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
         failure.unsafe = error.unsafe
         failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
+        lines = [] if failure.invariant else list(error.handler or lines)  # Make, too, can lose persistent state
     if isinstance(error, InvariantBrokenError):
-        failure.invariant = error.invariant.id
+        failure.invariant, lines = error.invariant.id, []
     failure.alone = isinstance(made, MitSolo)
     failure.hint = wording.hint(failure.hint, scenario.name)
     _add_lines(failure, lines)

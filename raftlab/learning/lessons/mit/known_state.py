@@ -61,7 +61,6 @@ class KnownState:
         if isinstance(request, RequestVote):
             self.voted_for = sender
             return
-        self.candidate_term = -1
         for entry in request.entries:
             position = entry.index - self.log[0].index
             if position > 0 and self.log[position : position + 1] != [entry]:

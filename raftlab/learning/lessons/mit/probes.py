@@ -76,7 +76,7 @@ class Probes:
         if (disk, voted_for) not in self._stored:
             with self._instance(0, disk) as instance:
                 term = _next_event(self._simulation, instance, State).term
-                last = self._next_election(self._simulation, instance)
+                last = self.next_election(self._simulation, instance)
             with self._instance(0, disk) as instance:
                 votes_again = self._is_granted(instance, RequestVote(term, FAR, term), self._other(voted_for), 0)
             self._stored[disk, voted_for] = Stored(term, not votes_again, last)
@@ -86,11 +86,11 @@ class Probes:
         """The last entry of a follower in another simulation, which is left undisturbed."""
         try:
             with contextlib.closing(simulation.fork()) as copy:
-                return self._next_election(copy, instance)
+                return self.next_election(copy, instance)
         except CrashError as error:
             raise unreachable() from error
 
-    def _next_election(self, simulation: Simulation, instance: int) -> Entry:
+    def next_election(self, simulation: Simulation, instance: int) -> Entry:
         """Wait for the next RequestVote, which reveals where the log ends."""
         request = self._dialect.decode(_next_event(simulation, instance, Called))
         if not isinstance(request, RequestVote):

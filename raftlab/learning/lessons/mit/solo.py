@@ -43,6 +43,7 @@ class MitSolo(Solo):
     """The server n1. `raft` is a KnownState inferred from its messages, since its fields are private."""
 
     raft: Any
+    tick_s = HEARTBEAT_S  # any change may wait for the solution's ticker
 
     def __init__(self, new_simulation: Callable[[], Simulation], dialect: Dialect, *, checks_disk: bool) -> None:
         super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
@@ -73,7 +74,7 @@ class MitSolo(Solo):
             entries = tuple(Entry(index, each, b"x") for index, each in enumerate(terms, 1))
             self._request(LEADER, AppendEntries(terms[-1], 0, 0, entries, 0))
         if snapshot:
-            self._compact(snapshot)
+            self.node_has_snapshot(Entry(snapshot, terms[snapshot - 1]))
         self._reach_term(term, voted_for)
         found = (self.raft.current_term, self.raft.log[-1].index, self.raft.log[0].index)
         if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):
@@ -134,6 +135,7 @@ class MitSolo(Solo):
     def _see_reply(self, event: Replied) -> None:
         assert self._handling is not None
         (sender, request), self._handling, self.lines = self._handling, None, event.lines
+        self.handler = event.lines
         if request is None:
             return
         rpc = self._dialect.vote if isinstance(request, RequestVote) else self._dialect.append
@@ -141,6 +143,8 @@ class MitSolo(Solo):
         if is_positive:
             self.raft.see_accepted(sender, request)
         if isinstance(request, AppendEntries):
+            if request.term >= self.raft.candidate_term:
+                self.raft.candidate_term = -1
             self._heard_leader_s = event.at_s if is_positive else self._heard_leader_s
             verified = request.prev_log_index + len(request.entries)
             self._record(sender, AppendReply(term, is_positive, verified if is_positive else 0), event)
@@ -194,9 +198,6 @@ class MitSolo(Solo):
             raise NotApplicableError(
                 Text("The leader steps down when it loses its quorum, which the thesis allows (section 6.2).")
             )
-
-    def _reaction_s(self) -> float:
-        return HEARTBEAT_S  # any change may wait for the solution's ticker
 
     # -- requests to the server ----------------------------------------------------------------------------------------
 
@@ -284,21 +285,13 @@ class MitSolo(Solo):
         self._peers.open.remove(call)
         self.simulation.reply(call.event, body)
         self._take_events()
-        self.lines = call.event.lines
+        self.lines = self.handler = call.event.lines
 
     # -- snapshots -----------------------------------------------------------------------------------------------------
 
     def node_has_snapshot(self, last: Entry) -> None:
-        """The service takes a snapshot if the log has this entry. Otherwise, a leader sends one."""
-        self.sent = []
-        self._shown.clear()
-        if self.raft.has(last):
-            self._compact(last.index)
-        else:
-            self._install(last)
-
-    def _compact(self, index: int) -> None:
-        """The log counts as compacted once its first command is no longer in the Persister."""
+        """The service takes a snapshot. The log counts as compacted once its first command has left the Persister."""
+        self.sent, index = [], last.index
         commit = AppendEntries(self.raft.current_term, self.raft.log[-1].index, self.raft.log[-1].term, (), index)
         self._deliver(LEADER, commit)
         if self.raft.commit_index != index:
@@ -309,9 +302,9 @@ class MitSolo(Solo):
         self._keep_following(LEADER, commit)
         disk = self.simulation.disk(self._instance)
         if disk.snapshot and command_of(self.raft.log[1]).encode() not in disk.state:
-            self.raft.compact(self.raft.log[index])
+            self.raft.compact(last)
 
-    def _install(self, last: Entry) -> None:
+    def install(self, last: Entry) -> None:
         """Only the solution can build its InstallSnapshot request, so a second instance acts as the leader."""
         leader = MitSolo(self._new_simulation, self._dialect, checks_disk=False)
         leader.start(*[last.term] * last.index, snapshot=last.index)
@@ -321,6 +314,8 @@ class MitSolo(Solo):
         if not leader.wait(COPY_S, lambda: LEADER in leader.snapshots):
             raise unreachable()
         call = next(call.event for call in leader._peers.open if call.request is None and call.to == LEADER)
+        if self.raft.has(last):  # the snapshot arrives while the service is still applying earlier entries
+            self._request(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), last.index - 1))
         self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
         self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
         self._keep_following(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), 0))
@@ -338,7 +333,14 @@ class MitSolo(Solo):
     def has_log(self, because: str, *terms: int) -> None:
         """Compare the end of the log, which a copy of the server reveals when its election timeout expires."""
         super().has_log(because, *terms)
-        found, last = self._probes.end_of_log(self.simulation, self._instance), self.raft.log[-1]
+        self._compare_end(because, self._probes.end_of_log(self.simulation, self._instance), self.raft.log[-1])
+
+    def ends_with_log(self, because: str, *allowed: list[int]) -> None:
+        found = self._probes.next_election(self.simulation, self._instance)
+        if found not in (ends := [Entry(len(terms), [0, *terms][-1]) for terms in allowed]):
+            self._compare_end(because, found, ends[0])
+
+    def _compare_end(self, because: str, found: Entry, last: Entry) -> None:
         problem = "n1's log ends with entry {0} from term {1}; expected entry {2} from term {3}, because {4}."
         is_equal = (found.index, found.term) == (last.index, last.term)
         expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=True)

@@ -7,6 +7,9 @@ from raftlab.texts import Text
 OUR_INTERFACE = re.compile(r"\bnode\b|\bon_[a-z]+\b|__init__|[Yy]our class")
 
 PROBLEMS = {
+    "n1 votes for {0}, but its persisted vote is {1}. After a crash, it could vote again in the same term.": Text(
+        "n1 votes for {0}, but votes again after a restart. Either it does not persist the vote, or Make loses it."
+    ),
     "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.": Text(
         "n1 does not start an election within {0} s."
     ),

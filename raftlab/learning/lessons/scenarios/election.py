@@ -1,9 +1,10 @@
 """Lesson 1: leader election (§5.1, §5.2). Follower behavior is tested first."""
 
-from raftlab.learning import AppendEntries, RequestVote, VoteReply
+from raftlab.learning import AppendEntries, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
+from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import ELECTION_S, append
+from raftlab.learning.lessons.solo import ELECTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect
 from raftlab.texts import Text
 
@@ -21,7 +22,22 @@ def newer_term(lab: Lab) -> None:
     server = lab.server(term=3, voted_for="n1")
     server.receive("n2", RequestVote(5, 0, 0))
     server.is_now("the message has term 5", current_term=5, role="follower")
-    server.replies("n1 has not voted in term 5 yet, and both logs are empty", vote_granted=True, term=5)
+    server.replies(Text("n1 has not voted in term {0} yet", 5), vote_granted=True)
+    check_all(lab, (case for case in cases(Message, NEWER) if case.role == "follower"), _follows)
+
+
+def _follows(server: Solo, case: Case) -> None:
+    if may_ignore(server, case):
+        return
+    term = case.message.term
+    because = Text("the message has term {0}" if term > TERM else "n2 is the leader in term {0}", term)
+    server.is_now(because, role="follower", current_term=term)
+    if isinstance(case.message, RequestVote) and not case.log:
+        server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
+    if case.role == "candidate":
+        server.receive("n3", VoteReply(TERM, True))
+        problem = "n1 must give up its election, but a late vote makes it the leader."
+        expect(not server.wait(PAUSE_S, lambda: server.raft.role == "leader"), problem, unsafe=True)
 
 
 def older_term(lab: Lab) -> None:
@@ -29,11 +45,16 @@ def older_term(lab: Lab) -> None:
 
     Hint: Reply with your own current_term, so that the sender learns about the higher term.
     """
-    server = lab.server(term=5)
-    server.receive("n2", RequestVote(4, 9, 4))
-    server.replies("the request's term (4) is stale", vote_granted=False, term=5)
-    server.receive("n2", append(4, (0, 0)))
-    server.replies("the request's term (4) is stale", success=False, term=5)
+    check_all(lab, cases(RequestVote | AppendEntries, OLDER), _ignores)
+
+
+def _ignores(server: Solo, case: Case) -> None:
+    because = Text("the message has term {0}", case.message.term)
+    if isinstance(case.message, RequestVote | AppendEntries):
+        outcome = "success" if isinstance(case.message, AppendEntries) else "vote_granted"
+        server.replies(because, **{outcome: False}, term=TERM)
+    server.is_now(because, role=case.role, current_term=TERM)
+    Solo.has_log(server, because, *case.log)
 
 
 def one_vote(lab: Lab) -> None:
@@ -44,13 +65,20 @@ def one_vote(lab: Lab) -> None:
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
     server.replies("n1 has not voted in term 2 yet", vote_granted=True)
-    server.receive("n3", RequestVote(2, 0, 0))
-    server.replies("n1 already voted for n2 in term 2", vote_granted=False)
-    server.receive("n2", RequestVote(2, 0, 0))
-    server.replies("n1 already voted for n2, and n2 is only retrying its request", vote_granted=True)
-    server.receive("n2", append(2, (0, 0)))
-    server.receive("n3", RequestVote(2, 0, 0))
-    server.replies("n1 already voted for n2 in term 2", vote_granted=False)
+    selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
+    check_all(
+        lab, (case for case in selected if case.vote and (case.message.term == TERM or not case.log)), _keeps_vote
+    )
+
+
+def _keeps_vote(server: Solo, case: Case) -> None:
+    because = Text("n1 already voted for {0} in term {1}", case.vote, TERM)
+    if not server.raft.voted_for:
+        server.is_now(because, voted_for=case.vote)
+    if isinstance(case.message, RequestVote) and case.message.term == TERM:
+        server.replies(because, vote_granted=case.vote == "n2")
+    server.receive("n3", RequestVote(TERM, 9, TERM))
+    server.refuses_vote(because)
 
 
 def election_timer(lab: Lab) -> None:
@@ -90,7 +118,8 @@ def election_timer(lab: Lab) -> None:
             ELECTION_S,
             because,
         )
-        expect(server.raft.current_term > 2, problem, decided="timer")
+        is_granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))  # OneVote reports that
+        expect(server.raft.current_term > 2 or is_granted, problem, decided="timer")
 
 
 def follower_among_built_in_nodes(lab: Lab) -> None:
@@ -162,6 +191,7 @@ def count_votes(lab: Lab) -> None:
     server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
     server.receive("n4", VoteReply(2, True))
     server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
+    check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)
 
 
 def heartbeats(lab: Lab) -> None:
@@ -171,6 +201,8 @@ def heartbeats(lab: Lab) -> None:
     """
     server = lab.server()
     server.elect()
+    is_prompt = server.wait(4 * server.tick_s, lambda: server.messages("n2", AppendEntries))
+    expect(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
     for _ in range(3):
         for peer in ("n2", "n3"):
             expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has the wrong term.", peer)
@@ -183,13 +215,9 @@ def step_down(lab: Lab) -> None:
 
     Hint: An AppendEntries from the current term proves that another server has won the election.
     """
+    selected = [*cases(Message, NEWER), *cases(AppendEntries, TERM)]
+    check_all(lab, (case for case in selected if case.role != "follower"), _follows)
     server = lab.server(servers=5)
-    server.time_out()
-    server.is_now("the election timeout has expired", role="candidate")
-    server.receive("n2", append(1, (0, 0)))
-    server.is_now("n2 is the leader in term 1", role="follower", current_term=1)
-    server.receive("n3", RequestVote(1, 0, 0))
-    server.refuses_vote("n1 already voted for itself in term 1")
     server.elect()
     server.receive("n3", VoteReply(7, False))
     server.is_now("n3 is in term 7", role="follower", current_term=7)

@@ -42,12 +42,15 @@ def removed_configuration(lab: Lab) -> None:
     Hint: After deleting entries, search the log again for the latest configuration. log[0] always contains one.
     """
     server = lab.server(1, term=1)
-    request = append(1, (1, 1))
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
-    server.receive("n2", AppendEntries(1, request.prev_log_index, request.prev_log_term, (new,), 0))
+    server.receive("n2", AppendEntries(1, 1, 1, (new,), 0))
     _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
     server.receive("n3", append(2, (1, 1), 2))
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
+    if hasattr(server.raft, "on_snapshot"):
+        server.install(Entry(5, 2, new.command))
+    if server.raft.log[0].index:  # otherwise, lesson 6 is missing
+        _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
 
 
 def one_change_at_a_time(lab: Lab) -> None:
@@ -56,6 +59,7 @@ def one_change_at_a_time(lab: Lab) -> None:
     Hint: Until then, return False from on_command. Otherwise, two disjoint majorities could form.
     """
     server = lab.server().lead()
+    expect(not server.command(_configuration(1, 2, 3, 4, 5)), "n1 accepts a change that adds two servers at once.")
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
@@ -83,6 +87,8 @@ def remove_leader(lab: Lab) -> None:
     server.is_now("n2 and n3 have the entry", commit_index=index)
     problem = "n1 is still the leader even though its removal is committed."
     server.becomes(lambda: server.raft.role == "follower", problem, "role")
+    server.time_out()
+    expect(server.raft.role == "follower", "n1 starts an election even though its removal is committed.")
 
 
 def returning_server(lab: Lab) -> None:
@@ -90,12 +96,14 @@ def returning_server(lab: Lab) -> None:
 
     Hint: Discard a server's match_index and next_index when it is removed.
     """
-    server = lab.server(servers=5).lead()
+    server = lab.server(servers=5).lead("n2", "n3", "n4")
     server.command(_configuration(1, 2, 4, 5))
-    server.commit("n2", "n4", "n5")
+    server.commit("n2", "n4")
     server.command(_configuration(1, 2, 3, 4, 5))
     server.follow("n3", terms=())
     server.copies_log("n3", "n3's log is now empty, but n1 does not resend the log starting from entry 1.")
+    server.commit("n2", "n3", "n4")
+    server.command(_configuration(1, 2, 3, 4))  # n5 has never replied
 
 
 def change_every_server(lab: Lab) -> None:

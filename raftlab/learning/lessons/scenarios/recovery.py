@@ -21,9 +21,7 @@ def use_stored_state(lab: Lab) -> None:
     server = lab.server(1, 2, term=5, voted_for="n2")
     server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
     server.has_log("these are the entries stored on disk", 1, 2)
-    server.receive("n3", RequestVote(5, 2, 2))
-    server.wait(PAUSE_S, lambda: server.messages("n3", VoteReply))
-    granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))
+    granted = server.grants_vote("n3", RequestVote(5, 2, 2))
     # Not `refuses_vote`: lesson 1 already penalizes a class that always votes twice.
     expect(not granted, "n1 votes for n3 even though it voted for n2 before restarting.", decided="sent")
     server.receive("n2", append(5, (2, 2)))

@@ -1,9 +1,12 @@
 """Lesson 2: log replication (§5.3), and the election restriction (§5.4.1)."""
 
-from raftlab.learning import AppendReply, RequestVote, VoteReply
+from msgspec.structs import replace
+
+from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
+from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, append
+from raftlab.learning.lessons.solo import COPY_S, Follower, Solo, append
 from raftlab.learning.runtime.failure import TooManyMessagesError, expect
 from raftlab.texts import Text
 
@@ -21,15 +24,32 @@ def consistency_check(lab: Lab) -> None:
 
     Hint: log[0] is a sentinel that precedes the first entry, so prev_log_index=0 always matches.
     """
-    server = lab.server(1, 1, term=2)
-    server.receive("n2", append(2, (3, 1), 2))
-    server.replies("n1's log ends at entry 2", success=False)
-    server.receive("n2", append(2, (2, 2), 2))
-    server.replies("n1's entry 2 is from term 1", success=False)
-    server.has_log("n1 rejected the request", 1, 1)
-    server.receive("n2", append(2, (2, 1), 2))
-    server.replies("entry 2 matches", success=True, match_index=3)
-    server.has_log("the request contains a new entry", 1, 1, 2)
+    _check_appends(lab, "rejects")
+
+
+def _expected(case: Case) -> tuple[str, AppendReply, list[int]]:
+    """What Figure 2 does with the request, its reply, and the terms in its log afterwards."""
+    follower = Follower(case.log)
+    reply, log = follower.copy(case.message), follower.terms[1:]
+    effect = "keeps" if tuple(log[: len(case.log)]) == case.log else "overwrites"
+    return effect if reply.success else "rejects", reply, log
+
+
+def _check_appends(lab: Lab, effect: str) -> None:
+    selected = (case for case in cases(AppendEntries, TERM, NEWER) if _expected(case)[0] == effect)
+    check_all(lab, selected, _appends, needs_log=True)
+
+
+def _appends(server: Solo, case: Case) -> None:
+    (_, reply, log), previous = _expected(case), case.message.prev_log_index
+    if reply.success:
+        because = Text("the request verifies the log up to entry {0}", reply.match_index)
+        server.replies(because, success=True, match_index=reply.match_index)
+        server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", log)
+    else:
+        because = Text("n1 has no entry {0} from term {1}", previous, case.message.prev_log_term)
+        server.replies(because, success=False)
+        server.ends_with_log("n1 rejected the request", log, log[: previous - 1])  # it may delete the conflict now
 
 
 def conflicting_entries(lab: Lab) -> None:
@@ -37,11 +57,7 @@ def conflicting_entries(lab: Lab) -> None:
 
     Hint: Two entries conflict if they have the same index but different terms.
     """
-    server = lab.server(1, 1, 1, 1, term=2)
-    server.receive("n2", append(2, (1, 1), 2))
-    server.replies("entry 1 matches", success=True)
-    server.has_log("the leader's entry at index 2 is from term 2", 1, 2)
-    server.replies("the logs match up to entry 2", match_index=2)
+    _check_appends(lab, "overwrites")
 
 
 def late_request(lab: Lab) -> None:
@@ -49,14 +65,10 @@ def late_request(lab: Lab) -> None:
 
     Hint: Messages may arrive late. A stale request with fewer entries must not truncate the log.
     """
-    server = lab.server(1, term=1)
-    server.receive("n2", append(1, (1, 1), 1, 1))
+    _check_appends(lab, "keeps")
+    server = lab.server(1, 1, 1)  # unlike in the table, the entries are from the sender's own term
     server.receive("n2", append(1, (1, 1), 1))
-    server.replies("entry 1 matches", success=True)
-    server.has_log("the second request is an older one that was delayed, and none of its entries conflict", 1, 1, 1)
-    server.receive("n2", append(1, (1, 1)))
-    server.has_log("a heartbeat carries no entries, so nothing conflicts", 1, 1, 1)
-    server.replies("this request only verified entry 1", success=True, match_index=1)
+    server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", [1, 1, 1])
 
 
 def follower_commits(lab: Lab) -> None:
@@ -64,14 +76,10 @@ def follower_commits(lab: Lab) -> None:
 
     Hint: Entries beyond the end of this request may still conflict with the leader's. commit_index never decreases.
     """
+    selected = (case for case in cases(AppendEntries, TERM) if not case.vote)
+    committing = (case._replace(message=replace(case.message, leader_commit=5)) for case in selected)
+    check_all(lab, committing, _commits, needs_log=True)
     server = lab.server(1, 1, 1, term=2)
-    server.receive("n2", append(2, (1, 1), commit=3))
-    server.replies("entry 1 matches", success=True)
-    problem = (
-        "commit_index is {0}; expected 1, because the request only verified entry 1; entries 2 and 3 may conflict "
-        "with the leader's."
-    )
-    expect(server.raft.commit_index <= 1, problem, server.raft.commit_index, decided="commit_index", unsafe=True)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=1))
@@ -81,18 +89,30 @@ def follower_commits(lab: Lab) -> None:
         server.is_now("the request only verified entry 1, but entry 2 remains committed", commit_index=2)
 
 
+def _commits(server: Solo, case: Case) -> None:
+    _, reply, log = _expected(case)
+    verified = reply.match_index if reply.success else 0
+    if server.raft.commit_index > verified or tuple(log) != case.log:  # without a new entry, it may wait
+        because = Text("the request verifies the log up to entry {0}", verified)
+        server.is_now(because, commit_index=min(case.message.leader_commit, verified))
+
+
 def up_to_date_log(lab: Lab) -> None:
     """RequestVote, step 2 (§5.4.1): vote only for a candidate whose log is at least as up-to-date as your own.
 
     Hint: Compare the terms of the last entries first. Log length matters only if those terms are equal.
     """
-    server = lab.server(1, 1, 3, term=3)
-    server.receive("n2", RequestVote(4, 5, 2))
-    server.refuses_vote("n1's last entry has a later term (3), even though the candidate's log is longer")
-    server.receive("n2", RequestVote(5, 2, 3))
-    server.refuses_vote("both logs end in the same term, and n1's log is longer")
-    server.receive("n3", RequestVote(5, 1, 4))
-    server.replies("the candidate's last entry has a later term (4)", vote_granted=True)
+    selected = (case for case in cases(RequestVote, TERM, NEWER) if case.log)
+    check_all(lab, (case for case in selected if case.message.term > TERM or not case.vote), _compares, needs_log=True)
+
+
+def _compares(server: Solo, case: Case) -> None:
+    request, index, term = case.message, len(case.log), case.log[-1]
+    because = Text("n1's log ends with entry {0} from term {1}", index, term)
+    if (request.last_log_term, request.last_log_index) < (term, index):
+        server.refuses_vote(because)
+    elif (request.term > TERM or not case.vote) and not may_ignore(server, case):
+        server.replies(because, vote_granted=True)
 
 
 def follower_copies_log(lab: Lab) -> None:
@@ -137,7 +157,8 @@ def majority_commits(lab: Lab) -> None:
     """
     server = lab.server(servers=5)
     server.elect()
-    server.command()
+    for _ in range(3):
+        server.command()
     server.acknowledge("n3", server.raft.log[-1].index)
     server.receive("n5", append(2, (0, 0), 2))  # the next leader overwrites all entries
     server.wait(COPY_S, lambda: server.raft.role == "follower")
@@ -148,6 +169,11 @@ def majority_commits(lab: Lab) -> None:
     server.acknowledge("n2", last)
     server.acknowledge("n2", last)
     server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
+    server.heartbeat()
+    announced = server.message("n2", AppendEntries).leader_commit
+    expect(
+        not announced, "n1 sends leader_commit={0}, but nothing is committed.", announced, decided="sent", unsafe=True
+    )
     server.acknowledge("n3", last)
     server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
 
@@ -160,13 +186,12 @@ def try_earlier_entries(lab: Lab) -> None:
     server = lab.server(1, 1, 2, 2, term=2)
     server.elect()
     server.follow("n2", terms=())
+    server.follow("n3", terms=(1, 1, 1, 1, 1))
     server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
     server.receive("n2", AppendReply(3, False, 0))  # arrives late
     server.command()
-    server.copies_log(
-        "n2",
-        Text("After a delayed rejection from n2, n1 does not send it the new entries within {0} s.", COPY_S),
-    )
+    for peer in ("n2", "n3"):
+        server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
 
 
 def late_replies(lab: Lab) -> None:
@@ -178,19 +203,16 @@ def late_replies(lab: Lab) -> None:
     server.elect()
     server.command()
     last = server.raft.log[-1].index
+    server.command()
     server.acknowledge("n2", last)
     server.acknowledge("n2", 1)
     server.receive("n3", AppendReply(1, True, last))
     server.is_now("n3's reply is from term 1, when another server was leader", commit_index=0)
     server.receive("n5", VoteReply(2, True))
     server.acknowledge("n3", last)
-    problem = Text(
-        "commit_index is {0}; expected {1}, because n1, n2 and n3 have all the entries; n2's second reply and n5's "
-        "vote arrived late.",
-        server.raft.commit_index,
-        last,
-    )
-    server.becomes(lambda: server.raft.commit_index >= last, problem, "commit_index")
+    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
+    because = "no follower has acknowledged an entry in this term"
+    check_all(lab, cases(AppendReply, OLDER, TERM), lambda server, _: server.is_now(because, commit_index=0))
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3B -----------------------------------------------------------

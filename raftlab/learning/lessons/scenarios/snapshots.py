@@ -26,18 +26,23 @@ def compact(lab: Lab) -> None:
     server.receive("n3", append(3, (3, 2), 3))
     server.replies("entry 3 matches", success=True)
     server.has_log("the leader's entry at index 4 is from term 3", 2, 3)
+    server.node_has_snapshot(Entry(3, 2, server.raft.log[0].command))
+    server.has_log("the log contains the snapshot's last entry", 3)
 
 
 def install(lab: Lab) -> None:
-    """Figure 13, step 7: if the log does not contain the last entry of the leader's snapshot, discard the whole log.
+    """Figure 13, steps 6 and 7: discard the whole log only if it lacks the last entry of the leader's snapshot.
 
     Hint: Compare the term, not just the index. Everything in a snapshot is committed.
     """
     for terms, what in (((1, 1), "ends before the snapshot"), ((1, 1, 1, 1, 1, 1), "has a different term at index 5")):
         server = lab.server(*terms, term=3)
-        server.node_has_snapshot(Entry(5, 3, server.raft.log[0].command))
+        server.install(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
         server.is_now("the snapshot covers only committed entries", commit_index=5)
+    server = lab.server(*[3] * 7)
+    server.install(Entry(5, 3, server.raft.log[0].command))
+    server.has_log("the log contains the snapshot's last entry", 3, 3)
 
 
 def request_before_the_log(lab: Lab) -> None:
@@ -65,6 +70,8 @@ def send_snapshot(lab: Lab) -> None:
     server.wait(COPY_S, lambda: server.snapshots)
     expect("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
     server.copies_log("n2", "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later.")
+    server.follow("n3", terms=(1, 1))
+    server.copies_log("n3", "n3's log ends just before the snapshot's last entry, and n1 does not bring it up to date.")
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3D -----------------------------------------------------------

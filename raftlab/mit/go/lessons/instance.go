@@ -132,6 +132,10 @@ func (i *instance) apply(message peer.Applied, snapshotEntries int) {
 	}
 	command, _ := message.Command.(string)
 	i.emit("applied", event{"index": message.Index, "command": command})
+	// A busy service shows whether a snapshot can overtake commands. The lab of 2021 allowed that.
+	if _, mayOvertake := i.node.Raft.(peer.ConditionalInstaller); !i.networked && !mayOvertake {
+		time.Sleep(time.Millisecond)
+	}
 	if snapshotEntries > 0 && message.Index > 0 && message.Index%snapshotEntries == 0 && !i.dead() {
 		i.snapshot(message.Index)
 	}

@@ -85,9 +85,11 @@ func field[T any](message reflect.Value, name string) (value T) {
 	return value
 }
 
-// In the labs of 2021 and 2022, the service asks Raft before it installs a snapshot.
+// ConditionalInstaller is a Raft of 2021 or 2022, which the service asks before it installs a snapshot.
+type ConditionalInstaller interface{ CondInstallSnapshot(int, int, []byte) bool }
+
 func (p *Peer) acceptsSnapshot(term, index int, snapshot []byte) bool {
-	asked, ok := p.Raft.(interface{ CondInstallSnapshot(int, int, []byte) bool })
+	asked, ok := p.Raft.(ConditionalInstaller)
 	return !ok || asked.CondInstallSnapshot(term, index, snapshot)
 }
 
