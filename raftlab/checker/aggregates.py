@@ -16,6 +16,8 @@ from raftlab.checker.facts import ANY_VALUE, Histories
 from raftlab.checker.findings import Finding
 from raftlab.history import Operation
 
+FAILED_SHOWN = 3
+
 
 def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Finding]:
     """For each key, find the lost additions and the first incorrect read."""
@@ -39,11 +41,20 @@ def final_read(operations: Sequence[Operation]) -> Operation | None:
     return last if last and all(one.end < last.call for one in writes) else None
 
 
+def out_of_range(read: Operation, low: int, high: int, increments: Sequence[Operation]) -> findings.CounterOutOfRange:
+    """The finding, with the slowest failed increments: a timeout is more likely to have taken effect than a refusal."""
+    excess = int(str(read.output)) - high
+    failed = (write for write in increments if write.result == "fail" and write.call <= read.end)
+    suspects = [write for write in failed if int(write.value or 0) * excess > 0]
+    suspects.sort(key=lambda write: write.call - (write.return_ or write.call))
+    return findings.CounterOutOfRange(read, low, high, tuple(suspects[:FAILED_SHOWN]))
+
+
 class Sum:
     """The increments of a counter."""
 
     def __init__(self, increments: Sequence[Operation], initial: str | None) -> None:
-        self._initial = int(initial or 0)
+        self._initial, self._increments = int(initial or 0), increments
         self._sent = [increment for increment in increments if increment.result != "fail"]
         self._acknowledged = sorted((one for one in increments if one.result == "ok"), key=lambda one: one.end)
         self._sent_up, self._sent_down = _running_sums(self._sent)
@@ -53,7 +64,7 @@ class Sum:
         """Yield a finding if the read is outside its bounds."""
         low, high = self._bounds(read, 0 if may_be_stale else self._required(read))
         if not low <= int(str(read.output)) <= high:
-            yield findings.CounterOutOfRange(read, low, high)
+            yield out_of_range(read, low, high, self._increments)
 
     def lost(self, last: Operation) -> Iterator[Finding]:
         """Yield a finding if the counter only grows and the last read is too low. The lost increment is unknown."""

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from raftlab.checker import findings
-from raftlab.checker.aggregates import check_aggregates
+from raftlab.checker.aggregates import check_aggregates, out_of_range
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import Finding, WrongValue
 from raftlab.checker.linearizability import Explanation, Loss, check_history
@@ -83,9 +83,16 @@ class Anomalies:
             return wrong
         read = found.loss.read if found.loss else found.stuck
         specific: Finding | None = self._wrong_value(read)
-        if not specific and not self.misrouted and found.key not in self._lost:
+        if not specific and not self.misrouted and found.key not in self._lost and not self._may_be_lost(found.loss):
             specific = findings.StaleRead(read, found.loss.writes) if found.loss else self._older_than_a_read(read)
         return specific or findings.NotLinearizable(found.stuck, found.involved, found.value)
+
+    def _may_be_lost(self, loss: Loss | None) -> bool:
+        """Whether a write never reappears in a run that lost earlier data. Overwriting the key hides such a loss."""
+        if not loss or not any(lost.writes[0].end < loss.read.call for lost in self._lost.values()):
+            return False
+        later = {read.output for read in self._reads(loss.read.key) if read.call > loss.read.call}
+        return all(write.op in STORES_VALUE and write.value not in later for write in loss.writes)
 
     def _older_than_a_read(self, read: Operation) -> findings.StaleRead | None:
         """Detect a read that misses no acknowledged write, but returns an older value than an earlier read."""
@@ -111,7 +118,7 @@ class Anomalies:
         if "incr" in kinds:
             return None
         if "append" in kinds:
-            return _appended_twice(read, writes)
+            return _appended_twice(read, writes) or _failed_append(read, writes)
         writers = [write for write in writes if write.value == read.output]
         if not writers:
             return self._misrouted(read) or findings.UnwrittenValue(read)
@@ -160,7 +167,7 @@ def _above_all_increments(read: Operation, increments: Sequence[Operation]) -> f
     if value is None or any(amount < 0 for amount in amounts) or value <= sum(amounts):
         return None
     acknowledged = sum(amount for amount, write in zip(amounts, sent, strict=True) if write.end < read.call)
-    return findings.CounterOutOfRange(read, acknowledged, sum(amounts))
+    return out_of_range(read, acknowledged, sum(amounts), increments)
 
 
 def _appended_twice(read: Operation, writes: Sequence[Operation]) -> findings.DuplicateWrite | None:
@@ -170,3 +177,16 @@ def _appended_twice(read: Operation, writes: Sequence[Operation]) -> findings.Du
         if count > 1 and count > sum(str(other.value).count(part) for other in writes):
             return findings.DuplicateWrite(read, write)
     return None
+
+
+def _failed_append(read: Operation, writes: Sequence[Operation]) -> findings.AbortedRead | None:
+    """Detect a value that can be built only with a part whose write failed."""
+    text, parts = str(read.output), {str(write.value) for write in writes if write.result != "fail"}
+    failed = [write for write in writes if write.result == "fail" and str(write.value) not in parts]
+    ends = {0}
+    for start in range(len(text)) if any(str(write.value) in text for write in failed) else ():
+        if start in ends:
+            ends.update(start + len(part) for part in parts if text.startswith(part, start))
+    rest = text[max(ends) :]
+    visible = (write for write in failed if write.value and rest.startswith(str(write.value)))
+    return next((findings.AbortedRead(read, write) for write in visible), None)

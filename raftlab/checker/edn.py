@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 from typing import Any
 
 _TOKEN = re.compile(
@@ -22,8 +23,15 @@ _ESCAPED = {"t": "\t", "r": "\r", "n": "\n"}
 _SKIP = object()  # marks the next value as discarded
 
 
+class Name(str):
+    """A keyword or symbol. It equals the string without the colon, which is how JSON histories write it."""
+
+    __slots__ = ("written",)
+    written: str
+
+
 def read_edn(text: str) -> Iterator[Any]:
-    """Yield the top-level values. Maps become dicts, other collections lists, and keywords strings without the colon.
+    """Yield the top-level values. Maps become dicts, other collections lists, and keywords and symbols Names.
 
     Raises ValueError.
     """
@@ -67,10 +75,13 @@ def _map(values: list[Any]) -> dict[str, Any]:
     return {str(key): value for key, value in zip(values[::2], values[1::2], strict=True)}
 
 
+@lru_cache
 def _atom(word: str) -> Any:
     if _INTEGER.fullmatch(word):
         return int(word.rstrip("N"))
     try:
         return _NAMES[word] if word in _NAMES else float(word.rstrip("M"))
     except ValueError:
-        return word.removeprefix(":")
+        name = Name(word.removeprefix(":"))
+        name.written = word
+        return name

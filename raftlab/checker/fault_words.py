@@ -1,6 +1,7 @@
 """A run's faults, and descriptions of those that preceded a violation."""
 
-from collections.abc import Iterator
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
 from itertools import zip_longest
 
 from msgspec.structs import replace
@@ -8,7 +9,9 @@ from msgspec.structs import replace
 from raft_zmq.events import FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
-from raftlab.checker.words import clock, listed
+from raftlab.checker.times import to_unix_s
+from raftlab.checker.words import clock, listed, utc
+from raftlab.history import Operation
 
 FAULTS_MAX = 3  # the most recent faults shown for a violation
 
@@ -22,6 +25,24 @@ SHAPES = {  # partition topologies
 def faults_of(run: Run) -> list[Fault]:
     """Return the faults that an experiment recorded, otherwise those that the logs show."""
     return run.faults or sorted([*_injected(run), *_killed(run)], key=lambda fault: fault.ts)
+
+
+def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) -> list[Fault]:
+    """Shorten each fault that stops nodes, because they can still respond while the lab installs or clears it."""
+    responses = sorted((done.end / 1e9, done.node) for done in operations if done.node and done.result == "ok")
+
+    def responded(fault: Fault, *span: str) -> list[str]:
+        first, last = (bisect_left(responses, (to_unix_s(ts), "")) for ts in span)
+        return [utc(at_s) for at_s, node in responses[first:last] if node in fault.nodes]
+
+    def shortened(fault: Fault) -> Fault:
+        begin, end = fault.acted or ("", "")
+        if begin >= end or not action_named(fault.action).stops:
+            return fault
+        ts = max(responded(fault, fault.ts, begin), default=fault.ts)
+        return replace(fault, ts=ts, end_ts=min(responded(fault, end, fault.end_ts), default=fault.end_ts))
+
+    return [*map(shortened, faults)]
 
 
 def _injected(run: Run) -> Iterator[Fault]:

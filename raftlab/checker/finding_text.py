@@ -23,6 +23,7 @@ class Kind(NamedTuple):
 
 
 MIXED_UP = "Responses to concurrent requests are mixed up."
+FALSE_FAILURE = "A timeout is reported as a definite failure."
 RETRIED = "A retried request is applied twice."
 
 # Most serious first. A crash or a misrouted response also causes the symptoms listed below it.
@@ -57,11 +58,12 @@ KINDS: dict[type[f.Finding], Kind] = {
         "A write is applied twice", (RETRIED, "A restart replays entries that were already applied.")
     ),
     f.CounterOutOfRange: Kind(
-        "A counter does not match its increments", (RETRIED, "An increment is lost.", "The read is stale.")
+        "A counter does not match its increments",
+        (RETRIED, FALSE_FAILURE, "An increment is lost.", "The read is stale."),
     ),
     f.AbortedRead: Kind(
         "A failed write is visible",
-        ("A timeout is reported as a definite failure.", "Reads see uncommitted entries."),
+        (FALSE_FAILURE, "Reads see uncommitted entries."),
     ),
     f.UnwrittenValue: Kind(
         "A read returns a value that was never written",
@@ -82,7 +84,7 @@ KINDS: dict[type[f.Finding], Kind] = {
     ),
     f.NotLinearizable: Kind(
         "The history is not linearizable",
-        ("Nodes apply writes in different orders.", "A write is lost or applied twice.", MIXED_UP),
+        ("Nodes apply writes in different orders.", "A write is lost or applied twice.", FALSE_FAILURE, MIXED_UP),
     ),
     f.NodeCrashed: Kind(
         "A node crashes",
@@ -212,7 +214,9 @@ def _operations(finding: f.Finding) -> Iterable[Operation]:
             return filter(None, (*writes, earlier_read, read))
         case f.MisroutedResponse(read, write) | f.AbortedRead(read, write) | f.DuplicateWrite(read, write):
             return write, read
-        case f.UnwrittenValue(operation) | f.CounterOutOfRange(operation) | f.WriteWithoutQuorum(first=operation):
+        case f.CounterOutOfRange(read, failed=failed):
+            return *failed, read
+        case f.UnwrittenValue(operation) | f.WriteWithoutQuorum(first=operation):
             return (operation,)
         case f.NotLinearizable() | f.SplitBrain() | f.NodeCrashed() | f.NodeUnresponsive() | f.WritesUnavailable():
             return ()

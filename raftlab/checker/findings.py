@@ -62,11 +62,15 @@ class DuplicateWrite(_Finding, frozen=True, tag="duplicate-write"):
 
 
 class CounterOutOfRange(_Finding, frozen=True, tag="counter-out-of-range"):
-    """`read` returned a value outside `low` to `high`, the possible sums of the increments that may precede it."""
+    """`read` returned a value outside `low` to `high`, the possible sums of the increments that may precede it.
+
+    `failed` are some increments that the server reported as failed, and that would move the bounds toward the value.
+    """
 
     read: Operation
     low: int
     high: int
+    failed: tuple[Operation, ...] = ()
 
 
 class NotLinearizable(_Finding, frozen=True, tag="not-linearizable"):

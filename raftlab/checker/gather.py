@@ -10,6 +10,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.events import Message, NodeStarted, StorageRepaired, name_of
 from raft_zmq.text_file import read_text
 from raftlab.checker.facts import Expectation, Fault, NodeLog, Primary, Promises, Run, Simulated
+from raftlab.checker.fault_words import between_responses
 from raftlab.checker.history_files import HISTORY as HISTORY  # the names of all files are here
 from raftlab.checker.history_files import find_histories, read_histories, reject_misplaced
 from raftlab.checker.lines import TextLine, json_object, matching, read_lines, text_problem
@@ -53,7 +54,7 @@ def _read_folder(folder: Path, run: Run) -> None:
             reject_misplaced(folder)
     for path in matching(folder, CLIENT_LOG):
         run.client = [text for _, text in read_lines(path, blank=True)]
-    run.faults = read_faults(folder)
+    run.faults = between_responses(read_faults(folder), run.histories.operations)
     run.expectations = _decode_lines(folder / EXPECTATIONS_FILE, Expectation)
     run.primary = next(iter(_decode_lines(folder / PRIMARY_FILE, Primary)), None)
     run.histories.has_primary = run.primary is not None

@@ -9,7 +9,7 @@ from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.wire.invocations import Invocation, Result
-from raftlab.checker.edn import read_edn
+from raftlab.checker.edn import Name, read_edn
 from raftlab.checker.facts import ANY_VALUE, Histories, Model
 from raftlab.checker.jepsen_file import Call, Entry, read_calls
 from raftlab.checker.words import shortened
@@ -53,7 +53,7 @@ def read_jepsen(path: Path, initial_value: str | None = None) -> Histories:
 
 
 class Translator:
-    """Maps a history's values to strings so that distinct values stay distinct: 4 is not "4"."""
+    """Maps a history's values to strings so that distinct values stay distinct: 4 is not "4", and :on is not "on"."""
 
     def __init__(self, exchanges: Sequence[Exchange]) -> None:
         requests = [exchange.request for exchange in exchanges]
@@ -84,7 +84,7 @@ class Translator:
             begun = begin(call.begin.process, name, self._invocation(request), call.begin.time)
             output = self._output(request, response) if response else UNSET
         except ValueError:
-            shown = msgspec.json.encode((response or request).value).decode()
+            shown = msgspec.json.encode((response or request).value, enc_hook=str).decode()
             raise ValueError(
                 f"entry {call.number} is `{request.f} {shortened(shown)}`, but raftlab checks only read, write, "
                 f"cas and append of single values, counters and sets. For other workloads, use {ELLE}"
@@ -133,20 +133,22 @@ class Translator:
 
 def _are_strings(values: Iterable[Any]) -> bool:
     parts = (part for value in values for part in (value if isinstance(value, list) else [value]))
-    return all(part is None or part is UNSET or isinstance(part, str) for part in parts)
+    return all(part is None or part is UNSET or type(part) is str for part in parts)
 
 
 def _scalar(value: Any, is_text: bool = False) -> str:
     """Convert a single value. Strings are quoted unless the history contains only strings. Raises ValueError."""
     if not isinstance(value, str | int | float):
         raise ValueError
+    if isinstance(value, Name):
+        return value.written
     return str(value) if is_text else _element(value)
 
 
 def _element(value: Any) -> str:
     """Encode the value as JSON. History converters sometimes write 3 as 3.0, and not consistently."""
     is_whole = isinstance(value, float) and value.is_integer()
-    return msgspec.json.encode(int(value) if is_whole else value).decode()
+    return msgspec.json.encode(int(value) if is_whole else value, enc_hook=lambda name: {"edn": name.written}).decode()
 
 
 def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:

@@ -29,8 +29,8 @@ OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read retur
 
 
 def as_promised(rule: Rule, run: Run) -> Rule:
-    """The rule as checked in this run. References to the Raft paper are dropped for a database with a primary."""
+    """The rule as checked in this run. Another server may not use Raft, so its rules do not cite the paper."""
     if rule is LINEARIZABILITY:
         rule = WITH_STALE_READS if run.allows_stale_reads else OF_PRIMARY if run.primary else rule
         rule = OF_MODEL.get(run.histories.model, rule)
-    return replace(rule, section="") if run.primary else rule
+    return replace(rule, section="") if run.primary or run.outputs or run.has_only_history else rule

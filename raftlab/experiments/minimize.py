@@ -150,7 +150,7 @@ def steps_before(violation: Violation, files: Run, steps: Sequence[Step]) -> Seq
     """The steps that had started when the violation occurred."""
     if not violation.ts or not files.faults:
         return steps
-    after_s = to_unix_s(violation.ts) - to_unix_s(files.faults[0].ts) + LATE_S
+    after_s = to_unix_s(violation.ts) - to_unix_s(files.zero_ts or files.faults[0].ts) + LATE_S
     # Held steps delay later ones, so this may include steps that had not started yet.
     begun = {moment.number for moment in schedule(steps) if moment.begins and moment.at_s <= after_s}
     return [step for number, step in enumerate(steps) if number in begun]

@@ -1,6 +1,7 @@
 """Findings follow from recorded evidence alone, have a stable ID, and are the same in text and JSON."""
 
 import json
+import re
 from typing import get_args
 
 import msgspec
@@ -16,6 +17,7 @@ from raftlab.checker.lines import write_lines
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import utc
 from raftlab.history import Operation
+from raftlab.report.command import report
 
 NODES = ("n1", "n2", "n3")
 BEGIN_S = 1_900_000_000
@@ -98,6 +100,19 @@ HISTORIES = {
         {"aborted-read"},
     ),
     "an append twice": ([*APPENDS, *everywhere(4, "a;a;b;")], {"duplicate-write"}),
+    "a failed append": (
+        [*APPENDS, operation("append", "n1", "k", 3, 0.01, "fail", value="c;"), *everywhere(4, "a;b;c;")],
+        {"aborted-read"},
+    ),
+    "a failed append that other appends spell": (
+        [
+            *APPENDS,
+            append("n1", 3, "c;"),
+            operation("append", "n1", "k", 3, 0.01, "fail", value=";b"),
+            *everywhere(4, "a;b;"),
+        ],
+        LOST,
+    ),
     "an append is lost": ([*APPENDS, *everywhere(4, "a;")], LOST),
     "an append is late": ([*APPENDS, get("n3", "k", 3, "a;"), *everywhere(4, "a;b;")], {"stale-read"}),
     "an increment twice": ([incr("n1", 1), incr("n1", 2, "unknown"), *everywhere(4, "3")], {"counter-out-of-range"}),
@@ -189,3 +204,48 @@ def test_recorded_finding_of_an_experiment_is_the_same_in_text_and_json(tmp_path
     assert json.loads(text)["violations"][0]["finding"]["id"] == finding.id
     assert violation.what == headline(finding) == sentence
     assert all(part in output for part in (finding.id, sentence, *violation.usual_causes))
+
+
+@pytest.mark.parametrize("model", ["register", "counter"])
+def test_counter_that_is_too_high_shows_the_increment_that_was_reported_as_failed(model):
+    refused = [operation("incr", "n2", "k", at, 0.001, "fail", value=1) for at in (2, 3, 4, 7, 8, 9)]
+    timed_out = operation("incr", "n1", "k", 5, 1, "fail", value=1, answer="status 503: timeout")
+    too_late = operation("incr", "n1", "k", 11, 2, "fail", value=1)
+    operations = [incr("n1", 1), *refused[:3], timed_out, *refused[3:], get("n1", "k", 10, "2"), too_late]
+    (violation,) = check_run(Run(histories=Histories(operations, model=model))).violations
+    assert violation.finding.failed[0] == timed_out
+    assert "which failed at n1, response `status 503: timeout`" in " ".join(violation.why)
+    assert "A timeout is reported as a definite failure." in violation.usual_causes
+
+
+@pytest.mark.parametrize(
+    ("lost_at", "later", "is_stale"),
+    [(3, [], False), (3, [get("n1", "k", 6, "b")], True), (6, [], True)],
+    ids=["may be lost too", "is read later", "before any loss"],
+)
+def test_write_that_vanishes_in_a_data_loss_is_not_called_a_stale_read(lost_at, later, is_stale):
+    other = put("n1", "x", lost_at)
+    overwritten = [A, B, get("n2", "k", 5, "a"), *later, put("n1", "k", 7, value="c"), *everywhere(9, "c")]
+    assert ids([*overwritten, other, *lost(other, 9)]) == LOST | ({"stale-read"} if is_stale else set())
+
+
+@pytest.fixture
+def power_failure_page(tmp_path):
+    """The lab starts to cut the power at 1 s, and n1 still acknowledges a write at 1.04 s."""
+    write = put("n1", "k", 1.0302)
+    acted = utc(BEGIN_S + 1.5), utc(BEGIN_S + 1.9)
+    write_lines(tmp_path / "history.jsonl", [write, get("n2", "x", 1.9502, None), *lost(write, 5)])
+    write_lines(tmp_path / "faults.jsonl", [msgspec.structs.replace(fault("power_failure", NODES, 1, 2), acted=acted)])
+    write_lines(tmp_path / "experiment.json", [{"zero_ts": utc(BEGIN_S)}])
+    for node in NODES:
+        (tmp_path / f"{node}.out").write_text(f"{utc(BEGIN_S)} started\n")
+    CliRunner().invoke(report, [str(tmp_path)], catch_exceptions=False)
+    return (tmp_path / "report.html").read_text(encoding="utf-8")
+
+
+def test_report_shows_no_response_from_a_node_without_power(power_failure_page):
+    assert {*re.findall(r"without power from (.{7}) to (.{7})", power_failure_page)} == {("1.040 s", "1.960 s")}
+
+
+def test_report_of_another_server_does_not_cite_the_raft_paper(power_failure_page):
+    assert re.findall(".{20}§.{20}", power_failure_page) == []

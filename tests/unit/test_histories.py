@@ -1,6 +1,7 @@
 """`raftlab verify` judges a history alone, also of Jepsen or Maelstrom, and says which ones it cannot judge."""
 
 import json
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -50,6 +51,14 @@ APPEND_5 = ("0 invoke txn [[:append 1 5]]", "0 ok txn [[:append 1 5]]")
         ((*WRITE_3, "1 invoke read nil", '1 ok read "3"'), "fail"),
         (('0 invoke write ["1" 3]', '0 ok write ["1" 3]', "1 invoke read [1 nil]", "1 ok read [1 3]"), "fail"),
         (WRITE_3, "inconclusive"),
+        *(
+            (
+                (f"0 invoke write {written}", f"0 ok write {written}", "1 invoke read nil", f"1 ok read {read}"),
+                "pass" if read == written else "fail",
+            )
+            for written, read in product(('"on"', ":on", '":on"', "on"), repeat=2)
+        ),
+        (('0 invoke write ["k" 3]', '0 ok write ["k" 3]', "1 invoke read [:k nil]", "1 ok read [:k 3]"), "fail"),
         # strings, as in Porcupine and MIT's labs
         (("0 invoke get nil", '0 ok get ""', *RED_DISH, "0 invoke get nil", '0 ok get "reddish"'), "pass"),
         ((*RED_DISH, "0 invoke get nil", '0 ok get "dishred"'), "fail"),
@@ -244,6 +253,15 @@ def test_verdict_is_printed_if_it_cannot_be_written(tmp_path):
     (tmp_path / "verdict.json").mkdir()  # permissions would not stop root
     result = CliRunner().invoke(verify, [str(tmp_path)])
     assert (result.exit_code, "VERDICT: passed" in result.stdout, "cannot write" in result.stderr) == (0, True, True)
+
+
+@pytest.mark.parametrize(
+    ("added", "read", "status"),
+    [(":on", ":on", "pass"), ('"on"', ":on", "fail"), ('":on"', ":on", "fail"), ("{:a [:on]}", '{:a ["on"]}', "fail")],
+)
+def test_keyword_in_a_set_is_not_a_string(tmp_path, added, read, status):
+    text = entries(f"0 invoke add {added}", f"0 ok add {added}", "1 invoke read nil", f"1 ok read #{{{read}}}")
+    assert checked(tmp_path / "history.edn", text)["set_membership"] == status
 
 
 def test_edn():
