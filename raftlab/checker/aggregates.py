@@ -36,9 +36,9 @@ def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Fin
 
 def final_read(operations: Sequence[Operation]) -> Operation | None:
     """The last read of a key, unless clients were still writing. An earlier read may merely be stale."""
-    last = next((one for one in reversed(operations) if one.op == "get" and one.result == "ok"), None)
-    writes = (one for one in operations if one.is_write and one.result == "ok")
-    return last if last and all(one.end < last.call for one in writes) else None
+    last = next((read for read in reversed(operations) if read.op == "get" and read.result == "ok"), None)
+    writes = (write for write in operations if write.is_write and write.result == "ok")
+    return last if last and all(write.end < last.call for write in writes) else None
 
 
 def out_of_range(read: Operation, low: int, high: int, increments: Sequence[Operation]) -> findings.CounterOutOfRange:
@@ -56,7 +56,9 @@ class Sum:
     def __init__(self, increments: Sequence[Operation], initial: str | None) -> None:
         self._initial, self._increments = int(initial or 0), increments
         self._sent = [increment for increment in increments if increment.result != "fail"]
-        self._acknowledged = sorted((one for one in increments if one.result == "ok"), key=lambda one: one.end)
+        self._acknowledged = sorted(
+            (write for write in increments if write.result == "ok"), key=lambda write: write.end
+        )
         self._sent_up, self._sent_down = _running_sums(self._sent)
         self._acknowledged_up, self._acknowledged_down = _running_sums(self._acknowledged)
 
@@ -97,7 +99,7 @@ class Set:
         self._additions: dict[str, list[Operation]] = {}
         for addition in additions:
             self._additions.setdefault(str(addition.value), []).append(addition)
-        self._acknowledged = sorted((one for one in additions if one.result == "ok"), key=lambda one: one.end)
+        self._acknowledged = sorted((write for write in additions if write.result == "ok"), key=lambda write: write.end)
 
     def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[Finding]:
         """Yield findings for unexpected elements in the read, and then for missing ones."""

@@ -51,7 +51,7 @@ def _injected(run: Run) -> Iterator[Fault]:
         for number, line in enumerate(log.events):
             if isinstance(fault := line.event, FaultInjected):
                 later = log.events[number:]
-                ends = (one.ts for one in later if isinstance(one.event, FaultCleared | NodeStarted))
+                ends = (after.ts for after in later if isinstance(after.event, FaultCleared | NodeStarted))
                 yield Fault(line.ts, fault.kind, nodes=(log.node,), end_ts=next(ends, ""), peers=fault.peers)
 
 
@@ -79,9 +79,9 @@ def _killed(run: Run) -> Iterator[Fault]:
 def faults_before(run: Run, ts: str) -> list[str]:
     """Describe the faults active at this time, or else the most recent earlier ones, in chronological order."""
     # A run can stop before the planned end of a fault.
-    begun = [replace(one, end_ts="") if one.end_ts > ts else one for one in faults_of(run) if one.ts <= ts]
-    acting = [one for one in begun if not one.end_ts]
-    return [describe(one) for one in (acting or begun)[-FAULTS_MAX:]]
+    begun = [replace(fault, end_ts="") if fault.end_ts > ts else fault for fault in faults_of(run) if fault.ts <= ts]
+    acting = [fault for fault in begun if not fault.end_ts]
+    return [describe(fault) for fault in (acting or begun)[-FAULTS_MAX:]]
 
 
 def describe(fault: Fault) -> str:

@@ -57,7 +57,7 @@ class Translator:
 
     def __init__(self, exchanges: Sequence[Exchange]) -> None:
         requests = [exchange.request for exchange in exchanges]
-        read = [one.response.value for one in exchanges if one.response and one.request.f in READS]
+        read = [exchange.response.value for exchange in exchanges if exchange.response and exchange.request.f in READS]
         written = [part.value for part in requests if part.f not in READS]
         self._reads_lists = any(isinstance(value, list) for value in read)
         self.model: Model = "register"

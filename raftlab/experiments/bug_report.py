@@ -71,7 +71,7 @@ def write_bug_report(
                 repeater = Repeater(nodes, seed, kind(failure), Path(runs), limit_s)
                 experiment = repeater.reduce(msgspec.structs.replace(experiment, steps=steps, reach=()), say)
                 outcomes = repeater.repeat(experiment)
-            worst = min(outcomes, key=lambda one: min(map(_rank, one.failed or ()), default=len(TITLES) + 1))
+            worst = min(outcomes, key=lambda outcome: min(map(_rank, outcome.failed or ()), default=len(TITLES) + 1))
             shutil.copytree(worst.folder if worst.failed else run, folder / RUN, ignore=shutil.ignore_patterns(FOLDER))
         often = how_often(experiment, outcomes)
         say(often)
@@ -91,7 +91,7 @@ def write_bug_report(
 
 def most_telling(violations: Sequence[Violation]) -> Violation:
     """The most serious violation. Later runs must reproduce the same finding."""
-    return min(violations, key=lambda one: _rank(kind(one)))
+    return min(violations, key=lambda violation: _rank(kind(violation)))
 
 
 def _rank(failure: str) -> int:
@@ -104,11 +104,14 @@ def how_often(experiment: Experiment, outcomes: Sequence[Outcome]) -> str:
     faults = in_words(experiment.steps)
     after = f"after {listed(faults)}" if faults else "without a fault"
     seen = f"Observed with {experiment.nodes} nodes on one machine, {after}"
-    found = [one.failed for one in outcomes if one.failed is not None]
+    found = [outcome.failed for outcome in outcomes if outcome.failed is not None]
     counts = Counter(failure for failed in found for failure in failed)
     if not counts:
         return f"{seen}. It did not recur in {counted(len(found), 'run')}."
-    lines = [f"- {_title(one)}: in {counts[one]} of {counted(len(found), 'run')}" for one in sorted(counts, key=_rank)]
+    lines = [
+        f"- {_title(failure)}: in {counts[failure]} of {counted(len(found), 'run')}"
+        for failure in sorted(counts, key=_rank)
+    ]
     return "\n".join([f"{seen}:", *lines])
 
 
@@ -134,13 +137,17 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
         f"Server: {copied.version or 'unknown version'}",
         f"Lab: raftlab {version.build('raftlab')}, Python {platform.python_version()}, {system}",
         f"Machine: {os.cpu_count()} CPUs, load average {os.getloadavg()[1]:.1f}",
-        *(f"Test harness during this run: {one.detail}" for one in files.expectations if one.expectation == LAB),
+        *(
+            f"Test harness during this run: {result.detail}"
+            for result in files.expectations
+            if result.expectation == LAB
+        ),
         *(_without_paths(command, folder) for command in copied.commands),
     ]
     parts = paragraphs(
         f"# {_title(failure)}",
         often,
-        evidence(files, [one for one in violations if kind(one) == failure]),
+        evidence(files, [violation for violation in violations if kind(violation) == failure]),
         f"To reproduce the failure, unpack the attached {FOLDER}.zip and run `sh {FOLDER}/{REPEAT}`. The script "
         "installs the same version of raftlab into that directory and starts the nodes on your machine. "
         f"`{RUN}/report.html` shows the run described above.",

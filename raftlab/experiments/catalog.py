@@ -46,10 +46,12 @@ def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed
     Raises SettingsError if no step can be repeated. Membership changes and disk losses are permanent, so they cannot.
     """
     rng = random.Random(seed)
-    steps_of_all = (step for one in experiments if "backlog" not in one.situations for step in one.steps)
+    steps_of_all = (
+        step for experiment in experiments if "backlog" not in experiment.situations for step in experiment.steps
+    )
     pool = [step for step in steps_of_all if not step.kind.wipes and not step.kind.added_members]
     if not pool:
-        names = ", ".join(one.name for one in experiments)
+        names = ", ".join(experiment.name for experiment in experiments)
         raise SettingsError(
             f"{names} has no step that can be repeated. Choose another experiment, or remove --duration."
         )

@@ -178,7 +178,7 @@ def _run(
             click.echo(f"Seed {seed}. To repeat the same faults: {command}")
             runner.run_all({command: one})
         else:
-            commands = {repeat(argument): one for argument, one in chosen.items()}
+            commands = {repeat(argument): experiment for argument, experiment in chosen.items()}
             runner.run_all(commands, jobs or possible_jobs(platform.cores))
     if name == "all" and not duration:
         show_table(results.rows, place)

@@ -171,7 +171,7 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
         return "inconclusive", "no step affected a leader"
     for hit in hits:
         possible_s = hit.at_s + seconds(hit.step.duration) + hit.held_s if hit.stops_majority else hit.at_s
-        election = next((one for one in observed.evidence.elections if one.at_s > possible_s), None)
+        election = next((election for election in observed.evidence.elections if election.at_s > possible_s), None)
         if election is None:
             return "failed", f"no leader was elected after {hit.step.action}"
         delay_s = max(0.0, election.at_s - (hit.end_s if hit.stops_majority else hit.at_s))
@@ -182,7 +182,7 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
 
 
 def _same_leader(observed: Observed, expected: bool) -> Finding:
-    changes = [one for one in observed.evidence.elections if one.at_s >= observed.began_s]
+    changes = [election for election in observed.evidence.elections if election.at_s >= observed.began_s]
     detail = (
         f"{changes[0].node_id} became leader of term {changes[0].term}" if changes else "no candidate won an election"
     )
@@ -194,12 +194,12 @@ def _writes_s(observed: Observed, without_late: bool = False) -> list[float]:
 
     A late acknowledgment proves nothing about a fault: the write may have been committed before it.
     """
-    writes = [one for one in observed.evidence.histories.operations if one.is_write and one.result == "ok"]
+    writes = [write for write in observed.seen.operations if write.is_write and write.result == "ok"]
     begins_ns = [fault.at_s * 1e9 for fault in observed.faults if without_late]
     return sorted(
-        one.return_ / 1e9
-        for one in writes
-        if one.return_ and not any(one.call < begin_ns < one.return_ for begin_ns in begins_ns)
+        write.return_ / 1e9
+        for write in writes
+        if write.return_ and not any(write.call < begin_ns < write.return_ for begin_ns in begins_ns)
     )
 
 

@@ -13,6 +13,7 @@ from raftlab.experiments.describe import HOLDS, Experiment, length_s
 from raftlab.experiments.expectations import FAULTS, LAB, MAJORITY, REACH, RULES, Observed, Result, Status, compare
 from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
 from raftlab.experiments.targets import Effect, Fault
+from raftlab.history import Operation
 
 SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
 DOUBTS = (LAB, FAULTS, MAJORITY)  # if one of these is inconclusive, the server may not be to blame
@@ -74,14 +75,13 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
     if not fault.step.kind.stops:
         return fault
     # A client program may also report a definite failure when it cannot connect, so only HTTP proves a rejection.
-    responses = (one for one in seen.operations if one.result == "ok" or STATUS.match(one.answer))
-    executed = [
-        one for one in responses if one.node in fault.nodes and begin_s <= one.call / 1e9 <= one.end / 1e9 <= end_s
-    ]
+    responses = (sent for sent in seen.operations if sent.result == "ok" or STATUS.match(sent.answer))
+    during = (sent for sent in responses if begin_s <= sent.call / 1e9 <= sent.end / 1e9 <= end_s)
+    executed = [sent.node for sent in during if sent.node in fault.nodes]
     if not executed:
         return fault
     what = (
-        f"{listed(sorted({one.node for one in executed}))} answered {counted(len(executed), 'request')} during the "
+        f"{listed(sorted(set(executed)))} answered {counted(len(executed), 'request')} during the "
         "fault. The client program must contact only the given node, and the node's command must start all of its "
         "processes"
     )
@@ -90,9 +90,9 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
 
 def without_effect(faults: Sequence[Fault]) -> list[str]:
     """Describe the steps that never took effect. If several steps are identical, only one needs to."""
-    acted = {(one.step.action, one.step.target) for one in faults if one.effect.state == "installed"}
-    missed = (one for one in faults if (one.step.action, one.step.target) not in acted)
-    return [*dict.fromkeys(f"{one.step.action}: {one.effect.what}" for one in missed)]
+    acted = {(fault.step.action, fault.step.target) for fault in faults if fault.effect.state == "installed"}
+    missed = (fault for fault in faults if (fault.step.action, fault.step.target) not in acted)
+    return [*dict.fromkeys(f"{fault.step.action}: {fault.effect.what}" for fault in missed)]
 
 
 def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:
@@ -100,7 +100,7 @@ def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Ite
     for name in experiment.situations:
         # Each kind of step that waits for the situation must reach it. Among identical steps, one is enough.
         kinds = dict.fromkeys((step.action, step.target) for step in experiment.steps if step.until == name)
-        groups = [[one for one in faults if (one.step.action, one.step.target) == kind] for kind in kinds]
+        groups = [[fault for fault in faults if (fault.step.action, fault.step.target) == kind] for kind in kinds]
         proofs = [proof(name, seen, group) for group in groups or [[*faults]]]
         found = proofs[0] if all(proofs) else ""
         yield name, bool(found), found or _why_not(name, experiment, seen, faults)
@@ -134,19 +134,22 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
     if not forwards and len(several := primaries(seen, ended_s)) > 1:
         fix = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
         yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"
-    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok" and one.call / 1e9 >= ended_s)
-    written = {one.key for one in seen.acknowledged()}
-    if unread := written - {one.key for one in reads}:
+    reads = _reads(seen, ended_s * 1e9)
+    written = {write.key for write in seen.acknowledged()}
+    if unread := written - {read.key for read in reads}:
         yield "final_reads", f"{len(unread):,} of {counted(len(written), 'written key')} could not be read at the end."
 
 
 def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
     """The result if nodes still disagree long after the last write. Permitted stale reads would hide such a loss."""
-    since_ns = max([ended_s * 1e9, *(one.end for one in seen.acknowledged())]) + CONVERGED_S * 1e9
+    since_ns = max([ended_s * 1e9, *(write.end for write in seen.acknowledged())]) + CONVERGED_S * 1e9
     values: dict[str, dict[str, object]] = defaultdict(dict)
-    for one in seen.operations:
-        if one.op == "get" and one.result == "ok" and one.call > since_ns:
-            values[one.key][one.node] = one.output
+    for read in _reads(seen, since_ns):
+        values[read.key][read.node] = read.output
     if key := next((key for key, found in values.items() if len({*found.values()}) > 1), None):
         what = f"{listed(sorted(values[key]))} still disagree on key {key}, {CONVERGED_S:g} s after the last write"
         yield "convergence", f"{what}. A node has lost data or is lagging badly."
+
+
+def _reads(seen: Seen, since_ns: float) -> Iterator[Operation]:
+    return (read for read in seen.operations if read.op == "get" and read.result == "ok" and read.call >= since_ns)

@@ -42,12 +42,12 @@ def check_majority(
     found = _separations(operations, faults, nodes)
     if not found:
         return None
-    proven = [one for one in found if one.has_rival or (formed_s is not None and one.fault.at_s >= formed_s)]
-    alone = [write for one in proven for write in one.writes]
+    proven = [cut for cut in found if cut.has_rival or (formed_s is not None and cut.fault.at_s >= formed_s)]
+    alone = [write for cut in proven for write in cut.writes]
     if len(alone) >= ALONE_MIN:
-        finding = WriteWithoutQuorum(_acknowledged_by(alone), len(alone), min(alone, key=lambda one: one.end))
+        finding = WriteWithoutQuorum(_acknowledged_by(alone), len(alone), min(alone, key=lambda write: write.end))
         return Outcome("failed", headline(finding), (finding,))
-    alone = [write for one in found for write in one.writes]
+    alone = [write for separation in found for write in separation.writes]
     if not alone:
         return Outcome("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
@@ -67,28 +67,29 @@ def unconfirmed(operations: Sequence[Operation], faults: Sequence[Fault], nodes:
     outcome = check_majority(operations, faults, nodes, None)
     if not outcome or outcome.status != "inconclusive":
         return None
-    return max(_separations(operations, faults, nodes), key=lambda one: len(one.writes)).fault
+    return max(_separations(operations, faults, nodes), key=lambda separation: len(separation.writes)).fault
 
 
 def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
-    return tuple(sorted({one.node for one in writes}))
+    return tuple(sorted({write.node for write in writes}))
 
 
 def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
     """Empty if writes reached the other side anyway, for example because the client program contacts another node."""
     found = []
-    for fault in (one for one in faults if one.effect.state == "installed"):
+    for fault in (fault for fault in faults if fault.effect.state == "installed"):
         unreachable = {node: _unreachable(node, fault) for node in nodes}
         cut_off = [node for node in nodes if 2 * len(unreachable[node]) >= len(nodes)]
         during = [*_during(fault, operations)] if cut_off else []
-        writes = {node: [one for one in during if one.node == node and not one.changed_nothing] for node in nodes}
+        changes = [write for write in during if not write.changed_nothing]
+        writes = {node: [write for write in changes if write.node == node] for node in nodes}
         for node in cut_off:
-            values = {one.value for one in writes[node] if one.op != "incr"}
-            if any(one.op == "get" and one.node in unreachable[node] and one.output in values for one in during):
+            values = {write.value for write in writes[node] if write.op != "incr"}
+            if any(read.op == "get" and read.node in unreachable[node] and read.output in values for read in during):
                 return []
         if cut_off:
             has_rival = any(writes[node] and writes.get(other) for node in cut_off for other in unreachable[node])
-            found.append(Separation(fault, [one for node in cut_off for one in writes[node]], has_rival))
+            found.append(Separation(fault, [write for node in cut_off for write in writes[node]], has_rival))
     return found
 
 
@@ -96,10 +97,11 @@ def _unreachable(node: str, fault: Fault) -> set[str]:
     """The peers that cannot respond to this node during the fault."""
     if fault.step.kind.stops and node not in fault.nodes:
         return set(fault.nodes)
-    return {one for link in fault.links if node in link for one in link} - {node}
+    return {peer for link in fault.links if node in link for peer in link} - {node}
 
 
 def _during(fault: Fault, operations: Sequence[Operation]) -> Iterator[Operation]:
     """The operations that started and finished while the fault was definitely active."""
     begin_s, end_s = fault.acted_s
-    return (one for one in operations if one.result == "ok" and begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s)
+    succeeded = (operation for operation in operations if operation.result == "ok")
+    return (operation for operation in succeeded if begin_s <= operation.call / 1e9 and operation.end / 1e9 <= end_s)

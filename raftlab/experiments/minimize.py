@@ -74,7 +74,7 @@ def _first_failed(experiment: Experiment, platform: Platform, steps: Sequence[St
     """The first failed expectation, and the violated rule."""
     reduced = msgspec.structs.replace(experiment, steps=tuple(steps), reach=())
     results = run(reduced, platform, platform.seed, platform.folder, lambda _: None)
-    failed = next((one for one in results if one.status == "failed"), None)
+    failed = next((result for result in results if result.status == "failed"), None)
     return f"{failed.kind} {failed.violation.rule if failed.violation else ''}" if failed else ""
 
 
@@ -141,7 +141,7 @@ class Repeater:
             return Outcome(folder, None)
         finally:
             self._longest_s = max(self._longest_s, time.monotonic() - began_s)
-        kinds = {kind(one) for one in found.violations}
+        kinds = {kind(violation) for violation in found.violations}
         failed = kinds if self._wrong in kinds else set()
         return Outcome(folder, failed if failed or found.result != "inconclusive" else None)
 

@@ -119,7 +119,7 @@ class Platform(Cluster):
         return self.seen().operations
 
     def _injector(self, fault: Fault) -> Injector:
-        return next(one for one in self.injectors if fault.step.action in one.actions)
+        return next(injector for injector in self.injectors if fault.step.action in injector.actions)
 
     @abstractmethod
     def wait_until(self, at_s: float) -> None:
@@ -181,7 +181,7 @@ class LivePlatform(Platform):
         self._history_bytes += len(text.encode())
         since_s = min((fault.at_s for fault in self.active or self.faults[-1:]), default=0.0) - RECENT_S
         operations = (*self._recent, *map(decode, text.split("\n")[:-1]))
-        self._recent = [one for one in operations if one.call / 1e9 >= since_s]
+        self._recent = [operation for operation in operations if operation.call / 1e9 >= since_s]
         return self._recent
 
     def all_operations(self) -> Sequence[Operation]:

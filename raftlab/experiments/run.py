@@ -95,13 +95,13 @@ def _step_to_confirm(platform: Platform) -> Step | None:
     if platform.formed_s is not None:
         return None
     seen = Seen(platform.all_operations(), None)
-    fault = unconfirmed(seen.operations, [as_observed(one, seen) for one in platform.faults], platform.node_ids())
+    fault = unconfirmed(seen.operations, [as_observed(fault, seen) for fault in platform.faults], platform.node_ids())
     return replace(fault.step, at=UNSET) if fault else None
 
 
 def _has_reached_the_rest(experiment: Experiment, platform: Platform) -> bool:
     """Whether all situations that can still occur after the last step have occurred."""
-    names = [one for one in experiment.situations if one == "write_after_fault" or not SITUATIONS[one].needs_fault]
+    names = [name for name in experiment.situations if name == "write_after_fault" or not SITUATIONS[name].needs_fault]
     return all(proof(name, platform.seen(), platform.faults) for name in names)
 
 

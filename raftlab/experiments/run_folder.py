@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from raft_zmq.errors import SettingsError
 from raftlab.checker.facts import Fault as RecordedFault
 from raftlab.checker.facts import Histories
-from raftlab.checker.gather import EXPECTATIONS_FILE, FAULTS_FILE, REPEAT_FILE, gather
+from raftlab.checker.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE, gather
 from raftlab.checker.lines import write_lines
 from raftlab.checker.words import utc
 from raftlab.experiments.describe import Experiment
@@ -21,7 +21,6 @@ from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.targets import Fault
 
 RUNS = Path("artifacts") / "experiments"
-EXPERIMENT_FILE = "experiment.json"
 RECORD_FILE = "observed.json"
 
 

@@ -56,20 +56,20 @@ class Runner:
         """
         waiting = deque(experiments.items())
         while waiting and (jobs == 1 or not any(row.folder for row in self.rows)):
-            repeat, one = waiting.popleft()
+            repeat, experiment = waiting.popleft()
             began_s = time.monotonic()
-            self.rows.append(self._left_out(one) or self._try(one, repeat))
+            self.rows.append(self._left_out(experiment) or self._try(experiment, repeat))
             if self.rows[-1].status != NOT_RUN:
-                self._overhead_s = min(OVERHEAD_S_MAX, time.monotonic() - began_s - length_s(one.steps))
+                self._overhead_s = min(OVERHEAD_S_MAX, time.monotonic() - began_s - length_s(experiment.steps))
         if waiting:
             self._platform.running.close()  # shuts down its cluster
             click.echo(f"Running {jobs} experiments at a time.\n")
             self._run_side_by_side(waiting, jobs)
 
     def _run_side_by_side(self, experiments: Iterable[tuple[str, Experiment]], jobs: int) -> None:
-        def run_one(repeat: str, one: Experiment) -> tuple[Row, str]:
-            left_out = self._left_out(one)
-            return (left_out, "") if left_out else run_apart(one.name, repeat)
+        def run_one(repeat: str, experiment: Experiment) -> tuple[Row, str]:
+            left_out = self._left_out(experiment)
+            return (left_out, "") if left_out else run_apart(experiment.name, repeat)
 
         pool = ThreadPoolExecutor(jobs)
         try:
@@ -80,47 +80,55 @@ class Runner:
         finally:
             pool.shutdown(cancel_futures=True)
 
-    def _left_out(self, one: Experiment) -> Row | None:
+    def _left_out(self, experiment: Experiment) -> Row | None:
         """The result row if the experiment must be skipped."""
         if self._is_broken:
-            return Row(one.name, NOT_RUN, "The server fails even when no faults are injected.")
-        if self.rows and time.monotonic() + length_s(one.steps) + RESERVE * self._overhead_s > self._until_s:
-            return Row(one.name, NOT_RUN, "Out of time. Increase --time-limit.")
-        why = next(filter(None, map(self._platform.forbids, one.steps)), "")  # may result from an earlier experiment
-        return Row(one.name, NOT_RUN, why) if why else None
+            return Row(experiment.name, NOT_RUN, "The server fails even when no faults are injected.")
+        if self.rows and time.monotonic() + length_s(experiment.steps) + RESERVE * self._overhead_s > self._until_s:
+            return Row(experiment.name, NOT_RUN, "Out of time. Increase --time-limit.")
+        why = next(filter(None, map(self._platform.forbids, experiment.steps)), "")  # may result from an earlier run
+        return Row(experiment.name, NOT_RUN, why) if why else None
 
-    def _try(self, one: Experiment, repeat: str) -> Row:
+    def _try(self, experiment: Experiment, repeat: str) -> Row:
         """An experiment that cannot run is inconclusive. The error is re-raised if the nodes do not work at all."""
         try:
-            return self._run(one, repeat)
+            return self._run(experiment, repeat)
         except ServerFailedError as error:
             self._console.print(Text(str(error)))
-            self._console.print(Text(f"FAILED  {one.name}\n", RESULT_STYLES["failed"]))
+            self._console.print(Text(f"FAILED  {experiment.name}\n", RESULT_STYLES["failed"]))
             self._is_broken = not any(row.folder for row in self.rows)
             return Row(
-                one.name, "failed", headline(error.finding), evidence=code([str(error)]), findings=[error.finding]
+                experiment.name,
+                "failed",
+                headline(error.finding),
+                evidence=code([str(error)]),
+                findings=[error.finding],
             )
         except RaftLabError as error:
             has_worked = any(row.folder for row in self.rows)
             if not has_worked and (not isinstance(error, PodsError) or len(self.rows) + 1 >= FAILED_STARTS_MAX):
                 raise
             self._console.print(Text(f"  {error}"))
-            self._console.print(Text(f"INCONCLUSIVE  {one.name}\n", RESULT_STYLES["inconclusive"]))
-            return Row(one.name, "inconclusive", str(error))
+            self._console.print(Text(f"INCONCLUSIVE  {experiment.name}\n", RESULT_STYLES["inconclusive"]))
+            return Row(experiment.name, "inconclusive", str(error))
 
-    def _run(self, one: Experiment, repeat: str) -> Row:
+    def _run(self, experiment: Experiment, repeat: str) -> Row:
         """Run one experiment, and explain what went wrong."""
         console, platform = self._console, self._platform
-        folder = run_folder.create(one.name, repeat)
-        console.print(Text(wrapped(f"{one.name}: ", one.lesson, 2) if platform.is_raft else one.name, "bold"))
-        results = run(one, platform, self._seed, folder, self._say)
+        folder = run_folder.create(experiment.name, repeat)
+        console.print(
+            Text(wrapped(f"{experiment.name}: ", experiment.lesson, 2) if platform.is_raft else experiment.name, "bold")
+        )
+        results = run(experiment, platform, self._seed, folder, self._say)
         show_results(results, console)
         shown = {result.kind for result in results}
-        if platform.is_raft and (missing := [name for name in (RULES, *expected_values(one)) if name not in shown]):
+        if platform.is_raft and (
+            missing := [name for name in (RULES, *expected_values(experiment)) if name not in shown]
+        ):
             console.print(Text(wrapped(f"  not checked  {', '.join(missing)}: ", "the nodes log no events", 17), "dim"))
         reached, missed = _situations(results, "passed"), _situations(results, "inconclusive")
         began_s = None if platform.began_s is None else platform.began_s + platform.utc_offset_s
-        run_folder.write_experiment(folder, one, began_s, reached)
+        run_folder.write_experiment(folder, experiment, began_s, reached)
         platform.save(results)
         files, found = examine(folder, platform)
         status = verdict(results)
@@ -132,14 +140,14 @@ class Runner:
             why = explain(files, found, console) or why
             for remark in platform.remarks():
                 console.print(Text(remark))
-        console.print(Text(f"{status.upper()}  {one.name}", RESULT_STYLES[status]))
+        console.print(Text(f"{status.upper()}  {experiment.name}", RESULT_STYLES[status]))
         console.print(f"Report: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
             console.print(f"To write a bug report: raftlab experiment bug-report {folder}")
         console.print()
         text = evidence(files, found.violations) if is_of_server else ""
         findings = [violation.finding for violation in found.violations if violation.finding]
-        return Row(one.name, status, why, str(folder), text, findings, reached, missed)
+        return Row(experiment.name, status, why, str(folder), text, findings, reached, missed)
 
     def _say(self, line: str) -> None:
         self._console.print(Text(fill(line, indent=11), "dim"))

@@ -152,7 +152,7 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
 
 def around(run: Run, shown: Sequence[Violation]) -> list[Event]:
     """The faults and each node's output around the first violation, or else around the last fault."""
-    moments = [one.ts for one in shown] + [one.ts for one in reversed(run.faults)]
+    moments = [violation.ts for violation in shown] + [fault.ts for fault in reversed(run.faults)]
     moment = next(filter(None, moments), "")
     if not run.outputs or not moment:
         return []
