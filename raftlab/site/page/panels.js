@@ -127,15 +127,14 @@ export function showViolation(element, violation) {
 
 const MARKS = { passed: "✓", failed: "✗", inconclusive: "?" };
 
-/** Show how an experiment ended. @param {{results: {expectation: string, status: string}[]} | null} verdict */
+/** Show how an experiment ended. @param {{results: {kind: string, value: string, status: string}[]} | null} verdict */
 export function showVerdict(element, verdict) {
   element.hidden = !verdict;
   if (!verdict || !changes(element, verdict)) return;
   const { results } = verdict;
   const status = ["failed", "inconclusive"].find((name) => results.some((each) => each.status === name)) ?? "passed";
-  const lines = results.map(({ expectation, status: found }) => {
-    const [name, value] = expectation.split(": ");
-    return Object.assign(document.createElement("li"), { className: found, textContent: `${MARKS[found]} ${say(`expect_${name}`, { value })}` });
+  const lines = results.map(({ kind, value, status: found }) => {
+    return Object.assign(document.createElement("li"), { className: found, textContent: `${MARKS[found]} ${say(`expect_${kind}`, { value })}` });
   });
   const list = document.createElement("ul");
   list.append(...lines);
