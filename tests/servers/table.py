@@ -36,7 +36,7 @@ class Pair(NamedTuple):
     unsafe: str
     changes: Mapping[str, str] = {}  # in both configurations
     partition: str = "leader-isolated"
-    partitioned: str = "passed"
+    partitioned: str | tuple[str, ...] = "passed"
 
 
 # Replacements that put the templates on each server's standard ports
@@ -59,7 +59,8 @@ PAIRS = {
         TEMPLATES / "redis", "power-failure", "appendfsync always", "appendfsync no", REDIS, partitioned="failed"
     ),
     "galera": Pair(REAL / "galera", "concurrent-writes", "sync-wait=1", "sync-wait=0"),
-    "nats": Pair(TEMPLATES / "nats", "power-failure", NATS_SYNC, "", NATS),
+    # An isolated leader serves stale reads only if its successor is elected before it steps down.
+    "nats": Pair(TEMPLATES / "nats", "power-failure", NATS_SYNC, "", NATS, partitioned=("passed", "failed")),
     "hashicorp": Pair(REAL / "hashicorp", "snapshot-catch-up", " none ", " restore "),
     "zookeeper": Pair(TEMPLATES / "zookeeper", "power-failure", "tickTime=", "forceSync=no\ntickTime="),
     "mongodb": Pair(REAL / "mongodb", "stale-leader-read", "majority linearizable", "majority local"),
@@ -103,7 +104,7 @@ def main(servers, runs, keep):
             (pair.experiment, False, "failed"),
             (pair.partition, True, pair.partitioned),
         ):
-            folder = Path(tempfile.mkdtemp(prefix=f"raftlab-{name}-{expected}-"))
+            folder = Path(tempfile.mkdtemp(prefix=f"raftlab-{name}-{experiment}-"))
             write_files(pair, folder, is_safe)
             results = Counter(run_once(experiment, folder) for _ in range(runs))
             cells.append(", ".join(f"{count} {result}" for result, count in results.items()))
