@@ -57,26 +57,29 @@ def cases(kind: Any, *terms: int) -> Iterator[Case]:
 def check_all(lab: Lab, selected: Iterable[Case], check: Check, *, needs_log: bool = False) -> None:
     """Report the first safety violation, or else the first failure. Skip the states that n1 cannot reach yet."""
     outcomes: list[tuple[Case, RuleBrokenError | NotApplicableError | None]] = []
-    for case in selected:
-        error = _outcome(lab, case, check)
+    unreached: set[str] = set()  # roles; each attempt waits for an election
+    for case in (each for each in selected if each.role not in unreached):
+        error = _outcome(lab, case, check, unreached)
         if (isinstance(error, RuleBrokenError) and error.unsafe) or (isinstance(error, UnreadableError) and needs_log):
             raise error
         outcomes.append((case, error))
     for case, error in outcomes:
         if isinstance(error, RuleBrokenError):
-            _outcome(lab, case, check)  # the explanation shows the events of the latest server
+            _outcome(lab, case, check, unreached)  # the explanation shows the events of the latest server
             raise error
     if len(skipped := [error for _, error in outcomes if error]) == len(outcomes):
         raise skipped[0]
 
 
-def _outcome(lab: Lab, case: Case, check: Check) -> RuleBrokenError | NotApplicableError | None:
+def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBrokenError | NotApplicableError | None:
     lab.close()
     try:
         server = lab.server(*case.log, term=TERM - 1 if case.vote else TERM)
         if _reaches(server, case):
             log = tuple(entry.term for entry in server.raft.log[1:])  # a leader may have added a no-op
             _check(server, case._replace(log=log, vote=case.vote or server.raft.voted_for), check)
+        elif case.vote == ME:
+            unreached.add(case.role)
     except (RuleBrokenError, NotApplicableError) as error:
         return error
     return None

@@ -18,10 +18,13 @@ from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.program import Program
+from raftlab.rules import COMMITTED_ENTRIES_STAY, TRUNCATES_ONLY_A_CONFLICT
 
 ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
+# Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it.
+REWRITES = {TRUNCATES_ONLY_A_CONFLICT.id, COMMITTED_ENTRIES_STAY.id}
 
 
 class Scenario(msgspec.Struct, frozen=True):
@@ -125,7 +128,7 @@ class Lab:
         cluster: Cluster | None = None  # while it starts its servers
         self.program.record.time = lambda: f"{cluster.world.now_s if cluster else 0.0:6.2f} s  "
         cluster = Cluster(servers, scenario.seed, start, **options)
-        cluster.world.checker.ignored = scenario.ignored
+        cluster.world.checker.ignored = scenario.ignored | REWRITES
         cluster.asks_only_leaders = COMMAND_LESSON in scenario.helped
         self.made.append(cluster)
         return cluster
