@@ -198,6 +198,13 @@ MISTAKES = (
         "            self.become_follower()\n        match",
         "            if not isinstance(message, RequestVote):\n                self.become_follower()\n        match",
     ),
+    Mistake(
+        1,
+        "clears its vote for a new term only if it steps down",
+        "§5.1",
+        "self.voted_for = None",
+        'self.voted_for = self.voted_for if self.role == "follower" else None',
+    ),
     # -- replication
     Mistake(
         2,
@@ -343,6 +350,14 @@ MISTAKES = (
         ),
     ),
     Mistake(2, "sends heartbeats too often", "§5.3", "HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.0075"),
+    Mistake(2, "reports success after a failed consistency check", "§5.3", "False, hint", "True, hint"),
+    Mistake(
+        2,
+        "overwrites only if no later entry has a higher term",
+        "§5.3",
+        "(entry.index, entry.term):",
+        "(entry.index, entry.term) and entry.term > (self.term_at(entry.index + 1) or 0):",
+    ),
     # -- crash recovery
     Mistake(
         3,

@@ -1,0 +1,35 @@
+"""A mutant of the example loses points by the lesson that teaches the mutated code."""
+
+import os
+import random
+from pathlib import Path
+
+import pytest
+import yaml
+
+from raftlab.learning.lessons.child import in_child
+from raftlab.learning.lessons.grade import LESSONS
+
+REASONS = yaml.safe_load(Path(__file__).with_name("surviving_mutants.yaml").read_text(encoding="utf-8"))
+SURVIVORS = {name for each in REASONS for name in each["mutants"]}
+SAMPLE = int(os.environ.get("RAFT_MUTANTS", "20"))
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(60 * SAMPLE)
+def test_mutants_lose_points(tmp_path):
+    from tests.simulation.mutants import lesson_of, mutants  # importing libcst would slow down every test run
+
+    assert SURVIVORS - mutants().keys() == set()
+    names = sorted(mutants().keys() - SURVIVORS)
+    random.Random(1).shuffle(names)
+    missed = []
+    for number, name in enumerate(names[:SAMPLE]):
+        file = tmp_path / f"mutant_{number}.py"
+        file.write_text(mutants()[name], encoding="utf-8")
+        lessons = LESSONS[: lesson_of(name, mutants()[name])]
+        scenarios = [(lesson, each) for lesson in reversed(lessons) for each in lesson.scenarios()]
+        with in_child(file) as examine:  # some mutants never return
+            if not any(examine(*each).failure for each in scenarios):
+                missed.append(name)
+    assert missed == []
