@@ -70,6 +70,9 @@ def begin(cluster: Cluster, folder: Path) -> "Trial":
         except RaftLabError as error:
             if isinstance(error, ServerFailedError) and isinstance(error.finding, LostWrite):
                 raise  # no network explains it, and it may not happen again
+            if isinstance(error, ServerFailedError):  # it may be a rare bug, and the nodes' output is discarded
+                found = render(error.finding, lambda at_ns: utc(at_ns / 1e9))
+                click.echo("\n  ".join([f"! In network namespaces: {found.what}", *found.why]))
             cluster.use_proxy(NOT_IN_NAMESPACES)
             click.echo(cluster.network)
     return _begin(cluster, folder, limit_s)

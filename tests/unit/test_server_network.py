@@ -1,11 +1,15 @@
 """Which servers get network namespaces, and which keep the proxy."""
 
+from unittest.mock import Mock
+
 import pytest
 
 from raft_zmq.errors import SettingsError
+from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.describe import Step
 from raftlab.experiments.described_server import ServerProcesses
-from raftlab.foreign import layout
+from raftlab.foreign import layout, trial
+from raftlab.foreign.cluster import LocalCluster
 from raftlab.foreign.file import read_server
 from raftlab.foreign.network_choice import NetworkChoice
 from raftlab.remote import namespaces
@@ -59,6 +63,15 @@ def test_restricted_system_names_its_setting(describe, tmp_path, monkeypatch):
     assert setting in choose(describe("cat {peers}")).why_proxy
     with pytest.raises(SettingsError, match=setting):
         choose(describe(FIXED))
+
+
+def test_crash_is_shown_before_falling_back_to_the_proxy(describe, tmp_path, monkeypatch, capsys):
+    file = describe("cat {peers}")
+    cluster = Mock(LocalCluster, behavior=read_server(file), network=choose(file))
+    crash = trial.ServerFailedError(NodeCrashed("n2", 2, ("panic: concurrent map writes",)))
+    monkeypatch.setattr(trial, "_begin", Mock(side_effect=[crash, "second attempt"]))
+    assert trial.begin(cluster, tmp_path) == "second attempt"
+    assert "panic: concurrent map writes" in capsys.readouterr().out
 
 
 def test_nodes_can_share_their_ports(describe, tmp_path):
