@@ -206,7 +206,8 @@ def _read_after_write(seen: Seen, _: Fault | None) -> str:
 
 def _read_elsewhere(seen: Seen, _: Fault | None) -> str:
     """A replica may lag for only a millisecond, so one read proves little. A rejection is a correct response."""
-    has_nodes = len({op.node for op in seen.operations if not str(op.client).startswith(PROBE)}) > 1
+    places = {op.node for op in seen.operations if not str(op.client).startswith(PROBE)}
+    has_nodes = sum(not place.startswith(SERVICE) for place in places) > 1
     reads = (op for op in seen.operations if op.op == "get" and op.result != "unknown")
     written: dict[str, Operation] = {}
     count = 0

@@ -87,6 +87,7 @@ FOLLOWER = fault(target="follower", unseats=False)
         ("read_elsewhere", None, [put("n1", 1), get("n2", 1.02)], [put("n1", 1), get("n1", 1.02), get("n2", 2)]),
         ("read_elsewhere", None, [put("n1", 1), get("n2", 1.02, result="fail")], [put("n1", 1), get("n2", 1.005)]),
         ("read_elsewhere", None, [put("", 1), get("", 1.02, client="d")], [put("", 1), get("", 1.02)]),
+        ("read_elsewhere", None, [put("n1", 1), get("service/db", 1.02, client="d")], [put("n1", 1), get("n1", 1.02)]),
         ("read_after_write", None, [put("n1", 1), get("n1", 2)], [get("n1", 1), put("n1", 2)]),
     ],
 )
