@@ -32,6 +32,10 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raft_zmq.state_machine.kv.UNREADABLE": "raft_zmq.wire.commands.UNREADABLE",
     "raft_zmq.storage.errors.Repair": "raft_zmq.events.StorageRepaired",
     "raft_zmq.transport.sockets.yield_cpu": "os.sched_yield",
+    **{
+        f"raftlab.actions.{name}": f"raft_zmq.old_names.{name}"
+        for name in ("ENDS_PROCESS", "STOPS", "UNSEATING", "PERMANENT")
+    },
     "raftlab.checker.client_words.not_linearizable": "raftlab.checker.finding_text.not_linearizable",
     "raftlab.checker.jepsen.is_jepsen": "raftlab.checker.jepsen_file.is_jepsen",
     "raftlab.checker.weigh.Doubts": "raftlab.checker.weigh.AmbiguousResponses",
@@ -167,6 +171,12 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
     "raftlab.site.first_run": "raftlab.site.bridge",
     "raftlab.site.playground": "raftlab.playground.cluster",
 }
+
+# Lists of action names, which the fields of `raftlab.actions.Action` have replaced
+ENDS_PROCESS = ("kill", "restart", "lose_disk", "power_failure")
+STOPS = (*ENDS_PROCESS, "pause")
+UNSEATING = (*STOPS, "partition", "transfer_leadership", "remove_member")
+PERMANENT = ("lose_disk", "add_member", "remove_member")
 
 RETIRED_SETTINGS = frozenset(  # node settings that no longer have any effect
     (

@@ -16,9 +16,6 @@ REMOVED = {
         "raftlab.experiments.expectations:Result.kind",
         "raftlab.experiments.expectations:Result.status",  # still the second argument
     ),
-    "fields of `Action` replace the lists of action names": tuple(
-        f"raftlab.actions:{name}" for name in ("ENDS_PROCESS", "STOPS", "UNSEATING", "PERMANENT")
-    ),
     "a transaction checks `is_lost`, which also works in a child process": ("raft_zmq.client.store:HeldLock.held",),
     "`run_until` interrupts requests as well as pauses": ("raft_zmq.client.steps:run.sleep",),
     "a follower no longer paces the clients; the leader keeps its log on disk instead": (
