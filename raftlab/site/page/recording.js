@@ -30,7 +30,7 @@ export class Recording {
     this.violation = null;
     /** An injected bug's first violation. @type {{at: number, violation: object} | null} */
     this.cause = null;
-    /** How an experiment ended. @type {{at: number, results: {expectation: string, status: string}[]} | null} */
+    /** How an experiment ended. @type {{at: number, results: {kind: string, value: string, status: string}[]} | null} */
     this.verdict = null;
   }
 
