@@ -18,6 +18,7 @@ SAMPLE = int(os.environ.get("RAFT_MUTANTS", "20"))
 @pytest.mark.slow
 @pytest.mark.timeout(60 * SAMPLE)
 def test_mutants_lose_points(tmp_path):
+    pytest.importorskip("mutmut", reason="mutmut needs libcst, which has no wheel for macOS on x86-64")
     from tests.simulation.mutants import lesson_of, mutants  # importing libcst would slow down every test run
 
     assert SURVIVORS - mutants().keys() == set()
