@@ -130,7 +130,8 @@ class Requests:
 
     def _hold(self, pending: Pending) -> None:
         request = pending.request
-        if not (self._upgrade.is_final or self._upgrade.is_possible()):  # an older leader would also end a watch
+        # A watch stores nothing, so it needs no new format and does not depend on the other members.
+        if not (isinstance(request, wire.Watch) or self._upgrade.is_final or self._upgrade.is_possible()):
             self._responses.not_upgraded(pending, type(request).__name__)
         elif isinstance(request, wire.FinalizeUpgrade) and self._upgrade.is_final:
             self._responses.done(pending, None)

@@ -79,6 +79,21 @@ def test_format_stays_while_a_member_is_down(upgraded, fault, after_s):
     assert formats(cluster) == {2}, "a rejected request has no later effect"
 
 
+@pytest.mark.parametrize("role", ["follower", "leader"])
+def test_watch_survives_a_failed_member_before_the_upgrade_is_final(upgraded, role):
+    cluster = upgraded(2)
+    with cluster.client() as client:
+        changes = client.watch(b"a", after=client.get_prefix(b"").revision)
+        client.put(b"a", b"1")
+        assert next(changes).value == b"1"
+        followers = cluster.followers()
+        cluster.kill(next(name for name in cluster.nodes if (name in followers) == (role == "follower")))
+        cluster.run_for(5.0)
+        client.put(b"a", b"2")
+        assert next(changes).value == b"2"
+    assert formats(cluster) == {2}
+
+
 def test_recovery_keeps_the_format(upgraded):
     cluster = upgraded(2)
     cluster.wipe("n2", "n3")
