@@ -3,7 +3,7 @@
 import itertools
 import math
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
 import msgspec
 
@@ -31,20 +31,23 @@ NEED_EVENTS = (RULES, "new_leader_within", "same_leader", "voters")  # need node
 LOST_SHOWN = 2  # maximum number of lost writes listed in the result
 
 
-class Result(msgspec.Struct, frozen=True):
-    """One thing that was checked, and what the evidence shows. `kind` is a constant above, or a key of CHECKS."""
+class Result(msgspec.Struct):
+    """One thing that was checked, and what the evidence shows."""
 
-    kind: str
+    expectation: str  # the label to print, such as "lost_writes: 0"
     status: Status
     detail: str
     violation: Violation | None = None  # set if the platform stopped at a violation
     findings: tuple[checker.Finding, ...] = ()  # for failures that the history alone does not show
+    kind: str = ""  # a constant above, or a key of CHECKS; a label without a value is its own kind
     value: str = ""  # what was expected, or the situation to reach
 
-    @property
-    def expectation(self) -> str:
-        """The label to print, such as "lost_writes: 0"."""
-        return f"{self.kind}: {self.value}" if self.value else self.kind
+    def __post_init__(self) -> None:
+        self.kind = self.kind or self.expectation
+
+    @classmethod
+    def of(cls, kind: str, value: str, status: Status, detail: str) -> Self:
+        return cls(f"{kind}: {value}", status, detail, kind=kind, value=value)
 
     def recorded(self) -> Expectation:
         return Expectation(self.expectation, self.status, self.detail, self.findings, self.kind, self.value)
@@ -128,7 +131,7 @@ def _expectation(name: str, expected: Any, observed: Observed, time_factor: floa
     status, detail = CHECKS[name](observed, limit)
     if name in TIME_LIMITS and time_factor > 1:
         detail += f" (limit with real nodes: {limit:.3g} s)"
-    return Result(name, status, detail, value=value)
+    return Result.of(name, value, status, detail)
 
 
 def _majority(observed: Observed) -> Result | None:

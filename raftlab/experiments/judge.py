@@ -66,7 +66,7 @@ def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
         if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
             phases += divergence(observed.seen, observed.ended_s)
         found += [(name, False, why) for name, why in phases]
-    return [Result(REACH, "passed" if met else "inconclusive", why, value=name) for name, met, why in found]
+    return [Result.of(REACH, name, "passed" if met else "inconclusive", why) for name, met, why in found]
 
 
 def as_observed(fault: Fault, seen: Seen) -> Fault:

@@ -264,7 +264,7 @@ SITUATIONS = {
     "read_elsewhere": Situation(
         _read_elsewhere,
         "Right after a write, its key is read at another node, or by another client if clients do not choose nodes.",
-        "Increase `rate` in server.yaml.",
+        "If followers reject reads, list their response under `not_done` in server.yaml. Otherwise, increase `rate`.",
         needs_fault=False,
     ),
 }

@@ -11,11 +11,6 @@ _PACING = (
 )
 
 REMOVED = {
-    "the first argument of a result is its kind; `expectation` is now a property": (
-        "raftlab.experiments.expectations:Result.expectation",
-        "raftlab.experiments.expectations:Result.kind",
-        "raftlab.experiments.expectations:Result.status",  # still the second argument
-    ),
     "a transaction checks `is_lost`, which also works in a child process": ("raft_zmq.client.store:HeldLock.held",),
     "`run_until` interrupts requests as well as pauses": ("raft_zmq.client.steps:run.sleep",),
     "a follower no longer paces the clients; the leader keeps its log on disk instead": (

@@ -34,7 +34,7 @@ from raftlab.experiments.minimize import kind
 )
 def test_verdict(passed, inconclusive, failed, expected):
     kinds = {"passed": passed, "inconclusive": inconclusive, "failed": failed}
-    results = [Result(name, status, "", value="1") for status, names in kinds.items() for name in names.split()]
+    results = [Result.of(name, "1", status, "") for status, names in kinds.items() for name in names.split()]
     assert {verdict(order) for order in permutations(results)} == {expected}
 
 
@@ -45,7 +45,7 @@ def test_stall_does_not_excuse_a_crash():
 
 @pytest.mark.parametrize(
     "line",
-    [Result("voters", "failed", "", value="3").recorded(), Expectation("voters: 3", "failed", "")],
+    [Result.of("voters", "3", "failed", "").recorded(), Expectation("voters: 3", "failed", "")],
     ids=["current", "released"],
 )
 def test_saved_failure_keeps_its_kind(line):

@@ -127,7 +127,6 @@ def test_cut_link_holds_messages_back(proxy, link, cut):
 
 @pytest.mark.parametrize("cut", [("n1", "n2"), ("n2", "n1")])
 def test_no_connection_opens_across_a_partition(proxy, link, cut):
-    """Nor afterward, if the sender has given up."""
     proxy.change([cut], {}, {})
     with socket.create_server(("127.0.0.1", link.to_port)) as node:
         node.accept()[0].close()  # the proxy's check that the node listens
