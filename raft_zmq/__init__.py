@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from raft_zmq import old_modules
 
-old_modules.install()
+old_modules.install(__path__)
 
 # Imported on first use: the simulator also runs in the browser, which has no ZeroMQ.
 _MODULES = {

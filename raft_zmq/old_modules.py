@@ -1,16 +1,20 @@
 """Support importing modules, and names that have moved out of them, by their old names, with one warning each."""
 
+import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from functools import partial
 from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder
+from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_loader
 from types import ModuleType
+from typing import Any
 
 from raft_zmq.old_names import MOVED, MOVED_MODULES, find, warn
 
 WITH_OLD_NAMES = frozenset(name.rpartition(".")[0] for name in MOVED)
+_roots: set[str] = set()  # of this project's packages
 
 
 def new_name(old: str) -> str:
@@ -32,19 +36,10 @@ def _module_with_old_names(spec: ModuleSpec) -> ModuleType:
 
 
 class OldModules:
-    """An import hook that aliases an old name to the same module object, so that both share the same classes.
+    """A loader that aliases an old name to the same module object, so that both share the same classes.
 
     Python needs only these methods, and their abstract base classes are slow to import.
     """
-
-    def find_spec(
-        self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
-    ) -> ModuleSpec | None:
-        """Called before Python searches a package's directories."""
-        if fullname in WITH_OLD_NAMES and (spec := PathFinder.find_spec(fullname, path, target)):
-            vars(spec.loader)["create_module"] = _module_with_old_names
-            return spec
-        return spec_from_loader(fullname, self) if new_name(fullname) else None  # type: ignore[arg-type]  # no base class
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         new = new_name(spec.name)
@@ -59,5 +54,35 @@ class OldModules:
         module.__spec__ = module.__spec__.loader_state
 
 
-def install() -> None:
-    sys.meta_path.insert(0, OldModules())
+def _find_spec(
+    find_file: Callable[..., ModuleSpec | None], fullname: str, target: ModuleType | None = None
+) -> ModuleSpec | None:
+    if new_name(fullname):
+        return spec_from_loader(fullname, OldModules())  # type: ignore[arg-type]  # no base class
+    spec = find_file(fullname, target)
+    if spec and fullname in WITH_OLD_NAMES:
+        vars(spec.loader)["create_module"] = _module_with_old_names
+    return spec
+
+
+def _path_hook(directory: str) -> Any:
+    """Return Python's usual finder for one of this project's directories, extended by the old names."""
+    if any(f"{directory}{os.sep}".startswith(root) for root in _roots):
+        for hook in sys.path_hooks[sys.path_hooks.index(_path_hook) + 1 :]:
+            with suppress(ImportError):
+                finder = hook(directory)
+                vars(finder)["find_spec"] = partial(_find_spec, finder.find_spec)
+                return finder
+    raise ImportError(path=directory)
+
+
+def install(directories: Iterable[str] = ()) -> None:
+    """Support old names below a package's `__path__`.
+
+    Python calls a path hook once per directory, so this code never sees the modules of other packages.
+    """
+    if _path_hook not in sys.path_hooks:
+        sys.path_hooks.insert(0, _path_hook)
+    for directory in directories:
+        _roots.add(directory + os.sep)
+        sys.path_importer_cache.pop(directory, None)

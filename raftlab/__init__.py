@@ -1,3 +1,5 @@
 """Tools for examining clusters: the simulator, the checker, the report, and the `raftlab` command."""
 
-import raft_zmq  # noqa: F401  # makes the old names of modules importable
+from raft_zmq import old_modules
+
+old_modules.install(__path__)

@@ -1,6 +1,7 @@
 """Programs written for earlier releases work, and are warned once about each old name."""
 
 import re
+import subprocess
 import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
@@ -241,3 +242,17 @@ def test_unknown_names_are_errors():
         warnings.simplefilter("error")
         with pytest.raises(AttributeError, match="no attribute 'nonsense'"):
             import_module("raft_zmq.local").nonsense  # noqa: B018
+
+
+def test_old_names_need_no_finder_for_other_packages():
+    program = """
+import sys
+finders = [*sys.meta_path]
+import client, raft_zmq, raftlab
+assert sys.meta_path == finders
+sys.path_importer_cache.clear()
+import raftlab.questions.situations as old, raftlab.playground.situations as new
+assert old is new
+from raft_zmq.core.sending import active
+"""
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
