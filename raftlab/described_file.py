@@ -45,7 +45,7 @@ def _plain(value: Any) -> Any:
     if isinstance(value, msgspec.Struct):
         given = ((field.name, getattr(value, field.name), field.default) for field in msgspec.structs.fields(value))
         return {name: _plain(own) for name, own, default in given if own != default}
-    return [_plain(one) for one in value] if isinstance(value, tuple) else value
+    return [_plain(item) for item in value] if isinstance(value, tuple) else value
 
 
 def value_line(path: Path, field: str) -> int:

@@ -127,7 +127,7 @@ class Browser:
         return float(sum(process["cpuTime"] for process in processes))
 
     def _pages(self) -> list[dict[str, Any]]:
-        return [one for one in self._call("Target.getTargets")["targetInfos"] if one["type"] == "page"]
+        return [target for target in self._call("Target.getTargets")["targetInfos"] if target["type"] == "page"]
 
     def _call(self, method: str, **parameters: Any) -> dict[str, Any]:
         return self._response(self._send(self._session, method, **parameters))

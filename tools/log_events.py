@@ -56,7 +56,7 @@ def _sections(base: type[Event]) -> Iterator[str]:
 
 
 def _rows(event: type[Event]) -> Iterator[str]:
-    sources = (inspect.getsource(one) for one in event.__mro__ if issubclass(one, Event))
+    sources = (inspect.getsource(base) for base in event.__mro__ if issubclass(base, Event))
     meanings = {found["name"]: found["meaning"] for source in sources for found in _FIELD.finditer(source)}
     hints = get_type_hints(event)
     for field in msgspec.structs.fields(event):

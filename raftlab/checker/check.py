@@ -49,11 +49,11 @@ def check_run(run: Run) -> Verdict:
             results[rule.title] = rule, results.pop(rules.SIMULATOR.title)[1]
         _, checked = results[broken.rule]
         checked.violations = checked.violations or [broken]
-    results = {name: (as_promised(rule, run), one) for name, (rule, one) in results.items()}
+    results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
         not_checked = ()  # Raft's rules do not apply
     checks = tuple(to_check(*found) for found in results.values())
-    violations = [one for found in results.values() for one in _violations(run, *found)]
+    violations = [violation for found in results.values() for violation in _violations(run, *found)]
     statuses = {check.status for check in checks}
     result: Result = "failed" if "fail" in statuses else "inconclusive" if "inconclusive" in statuses else "passed"
     return Verdict(
@@ -77,6 +77,6 @@ def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
 
     The faults come last, because they are rarely the cause: Raft tolerates them.
     """
-    for one in sorted(checked.violations, key=lambda one: one.ts)[:VIOLATIONS_MAX]:
-        why = (*one.why, *faults_before(run, one.ts))
-        yield msgspec.structs.replace(one if one.rule else of(rule, one), why=why, repeat=run.repeat)
+    for violation in sorted(checked.violations, key=lambda violation: violation.ts)[:VIOLATIONS_MAX]:
+        why = (*violation.why, *faults_before(run, violation.ts))
+        yield msgspec.structs.replace(violation if violation.rule else of(rule, violation), why=why, repeat=run.repeat)

@@ -26,14 +26,16 @@ def cover(run: Run) -> Coverage:
         begin=min(logged, default=""),
         end=max(logged, default=""),
         clients_begin=utc(operations[0].call) if operations else "",
-        clients_end=utc(max(one.return_ or one.call for one in operations)) if operations else "",
+        clients_end=utc(max(operation.return_ or operation.call for operation in operations)) if operations else "",
         zero=run.zero_ts,
     )
 
 
 def unread_leaders(run: Run) -> list[str]:
     """Describe any elections after the last read, since they could have lost a write unnoticed."""
-    reads = [one.call for one in run.histories.operations if one.op == "get" and one.result == "ok"]
+    reads = [
+        operation.call for operation in run.histories.operations if operation.op == "get" and operation.result == "ok"
+    ]
     last_read, end = to_utc(run)(max(reads)) if reads else "", _end(run)
     last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients performed no reads"
     return [

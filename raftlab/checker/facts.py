@@ -80,26 +80,33 @@ class Histories(msgspec.Struct, dict=True):
     def by_key(self) -> dict[str, list[Operation]]:
         """The operations on each key, in call order."""
         keys: dict[str, list[Operation]] = defaultdict(list)
-        for one in self.weighed.operations:
-            keys[one.key].append(one)
+        for operation in self.weighed.operations:
+            keys[operation.key].append(operation)
         return keys
 
     @cached_property
     def _nodes(self) -> float:
         if self.by_jepsen:
             return math.inf  # unknown, so no set of reads counts as a majority
-        return 1 if self.has_primary else len({one.node for one in self.operations})
+        return 1 if self.has_primary else len({operation.node for operation in self.operations})
 
     @cached_property
     def _last_write(self) -> float:
         """When the last acknowledged write ended."""
-        return max((one.end for one in self.operations if one.is_write and one.result == "ok"), default=0.0)
+        return max(
+            (operation.end for operation in self.operations if operation.is_write and operation.result == "ok"),
+            default=0.0,
+        )
 
     def count_checked_writes(self) -> int:
         """Return the number of acknowledged writes with a later read of their key."""
-        last_reads = {one.key: one.call for one in self.operations if one.op == "get" and one.result == "ok"}
-        writes = [one for one in self.operations if one.is_write and one.result == "ok"]
-        return sum((one.return_ or 0) < last_reads.get(one.key, 0) for one in writes)
+        last_reads = {
+            operation.key: operation.call
+            for operation in self.operations
+            if operation.op == "get" and operation.result == "ok"
+        }
+        writes = [operation for operation in self.operations if operation.is_write and operation.result == "ok"]
+        return sum((write.return_ or 0) < last_reads.get(write.key, 0) for write in writes)
 
 
 class Fault(msgspec.Struct, frozen=True):

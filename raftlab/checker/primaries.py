@@ -27,23 +27,23 @@ def summary(run: Run, lost: int, checked: int) -> str:
 
 def _gap_s(writes: Sequence[Operation], run: Sequence[Operation]) -> float:
     """The longest gap between these acknowledgments, within the span of the run's acknowledgments."""
-    ends = sorted(one.end for one in (*writes, *run[:1], *run[-1:]))
+    ends = sorted(operation.end for operation in (*writes, *run[:1], *run[-1:]))
     return max((after - before for before, after in pairwise(ends)), default=0.0) / 1e9
 
 
 def oldest_read_s(operations: Iterable[Operation]) -> float:
     """The maximum staleness: how long before a read a newer value had been acknowledged. Lost values do not count."""
     keys: dict[str, list[Operation]] = defaultdict(list)
-    for one in operations:
-        if one.result == "ok":
-            keys[one.key].append(one)
+    for operation in operations:
+        if operation.result == "ok":
+            keys[operation.key].append(operation)
     return max(map(_oldest_s, keys.values()), default=0.0)
 
 
 def _oldest_s(operations: Sequence[Operation]) -> float:
-    reads = [one for one in operations if one.op == "get"]
-    last_seen = {str(one.output): one.call for one in reads}
-    writes = {str(one.value): one for one in operations if one.is_write}
+    reads = [operation for operation in operations if operation.op == "get"]
+    last_seen = {str(read.output): read.call for read in reads}
+    writes = {str(operation.value): operation for operation in operations if operation.is_write}
     oldest = 0.0
     for read in reads:
         found = writes.get(str(read.output))

@@ -35,7 +35,9 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
     if min(logged) - SLACK_S <= first and last <= max(logged) + SLACK_S:
         return 0.0, True
     applied = [unix_s(line) for line in run.of(Checkpoint) if line.event.index > FIRST_ENTRIES]
-    written = sorted(one.return_ or 0 for one in operations if one.is_write and one.result == "ok")
+    written = sorted(
+        operation.return_ or 0 for operation in operations if operation.is_write and operation.result == "ok"
+    )
     later = [
         unix_s(line) - written[line.event.last_log_index] / 1e9
         for line in run.of(BecameLeader)

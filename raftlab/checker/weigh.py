@@ -45,15 +45,18 @@ class Weighed(NamedTuple):
 def weigh(operations: Sequence[Operation]) -> Weighed:
     """Check a history, then recheck the failing keys without the ambiguous responses."""
     verdicts = check_history(operations)
-    if not any(one.answer for one in operations):
+    if not any(operation.answer for operation in operations):
         return Weighed(verdicts, operations)
     responses = AmbiguousResponses(operations)
-    broken = {one.key for one in verdicts if one.outcome is Outcome.NOT_LINEARIZABLE}
-    again = {one.key: one for one in check_history(one for one in responses.credible if one.key in broken)}
-    decided = {key for key, one in again.items() if one.outcome is not Outcome.NOT_LINEARIZABLE}
-    others = {one.key for one in operations} - decided
+    broken = {verdict.key for verdict in verdicts if verdict.outcome is Outcome.NOT_LINEARIZABLE}
+    again = {
+        verdict.key: verdict
+        for verdict in check_history(operation for operation in responses.credible if operation.key in broken)
+    }
+    decided = {key for key, verdict in again.items() if verdict.outcome is not Outcome.NOT_LINEARIZABLE}
+    others = {operation.key for operation in operations} - decided
     return Weighed(
-        [again.get(one.key, one) for one in verdicts],
+        [again.get(verdict.key, verdict) for verdict in verdicts],
         responses.credible,
         responses.questions(decided),
         responses.questions(others),
@@ -65,18 +68,22 @@ class AmbiguousResponses:
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         self._operations = operations
-        self._found = {str(one.output) for one in operations if one.op == "get" and one.result == "ok"}
+        self._found = {
+            str(operation.output) for operation in operations if operation.op == "get" and operation.result == "ok"
+        }
         self._begins: dict[str, int] = {}  # when the first write of each key began
-        for one in operations:  # in the order of their calls
-            if one.is_write:
-                self._begins.setdefault(one.key, one.call)
+        for operation in operations:  # in the order of their calls
+            if operation.is_write:
+                self._begins.setdefault(operation.key, operation.call)
 
     @cached_property
     def credible(self) -> list[Operation]:
         """All operations, with ambiguous responses treated as unknown outcomes."""
         return [
-            msgspec.structs.replace(one, result="unknown", return_=None, output=None) if self._meaning(one) else one
-            for one in self._operations
+            msgspec.structs.replace(operation, result="unknown", return_=None, output=None)
+            if self._meaning(operation)
+            else operation
+            for operation in self._operations
         ]
 
     def _meaning(self, one: Operation) -> str:
@@ -100,14 +107,20 @@ class AmbiguousResponses:
     def _of_done(self) -> Counter[str]:
         """The forms of responses to writes that are known to have succeeded."""
         return Counter(
-            _form(one) for one in self._operations if one.op == "put" and one.result == "ok" and self._is_shown(one)
+            _form(operation)
+            for operation in self._operations
+            if operation.op == "put" and operation.result == "ok" and self._is_shown(operation)
         )
 
     @cached_property
     def _of_missing(self) -> Counter[str]:
         """The forms of responses about keys that nobody had written."""
-        reads = (one for one in self._operations if one.op == "get" and one.result == "ok" and one.found is None)
-        return Counter(_form(one) for one in reads if not self._is_written(one))
+        reads = (
+            operation
+            for operation in self._operations
+            if operation.op == "get" and operation.result == "ok" and operation.found is None
+        )
+        return Counter(_form(read) for read in reads if not self._is_written(read))
 
     def _is_new(self, one: Operation, forms: Counter[str]) -> bool:
         if forms.total() < PROVEN_MIN or len(forms) > max(1, FORMS_SHARE_MAX * forms.total()):
@@ -118,9 +131,9 @@ class AmbiguousResponses:
         """Questions about the ambiguous responses on these keys, one per form."""
         chosen = {*keys}
         groups: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-        for one in self._operations:
-            if one.key in chosen and (meaning := self._meaning(one)):
-                groups[meaning, _form(one)].append(one)
+        for operation in self._operations:
+            if operation.key in chosen and (meaning := self._meaning(operation)):
+                groups[meaning, _form(operation)].append(operation)
         return [self._question(meaning, group) for (meaning, _), group in groups.items()]
 
     def _question(self, meaning: str, group: Sequence[Operation]) -> str:

@@ -264,8 +264,8 @@ class KubernetesSituation(Situation):
         container = {
             "name": pod,
             "command": ["python", "-m", f"raftlab.drills.{module}", *arguments],
-            "env": [one for one in node["env"] if one["name"] == "RAFT_CONFIG"],
-            "volumeMounts": [one for one in node["volumeMounts"] if one["name"] == "config"],
+            "env": [variable for variable in node["env"] if variable["name"] == "RAFT_CONFIG"],
+            "volumeMounts": [mount for mount in node["volumeMounts"] if mount["name"] == "config"],
         }
         start_beside(self._release, nodes, container, volumes=nodes["spec"]["template"]["spec"]["volumes"])
 

@@ -61,7 +61,7 @@ class Columns:
             if not node:
                 cells = [(text, self.whole)]
             elif self.has_columns:
-                cells = [(text if one == node else "", self.column) for one in self.nodes]
+                cells = [(text if name == node else "", self.column) for name in self.nodes]
             else:
                 cells = [(node, self.name), (text, self.column)]
             yield from self._block(event, cells)

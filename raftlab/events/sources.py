@@ -37,7 +37,7 @@ def read_folder(folder: Path) -> list[Event]:
 
 def fault_events(faults: Iterable[Fault]) -> list[Event]:
     """The faults of an experiment, which nodes do not log."""
-    return [{"ts": one.ts, "node": "", "event": "fault", "text": describe(one)} for one in faults]
+    return [{"ts": fault.ts, "node": "", "event": "fault", "text": describe(fault)} for fault in faults]
 
 
 class LogReader:

@@ -148,13 +148,13 @@ def _run(
     **options: Any,
 ) -> None:
     """Run the selected experiments, and add their rows to the results."""
-    given = [one for one, value in options.items() if value and call.get_parameter_source(one) != DEFAULT]
+    given = [option for option, value in options.items() if value and call.get_parameter_source(option) != DEFAULT]
     place, kind = choose(place, given, is_running=bool(options["server"]) and describes_pods(options["server"]))
     if jobs and jobs > 1 and not kind.cores:
         raise click.UsageError("--jobs needs --on local.")
     if options["raft"]:
         check_file(options["raft"])
-    options = {one: value for one, value in options.items() if value and one in options_of(kind)}
+    options = {option: value for option, value in options.items() if value and option in options_of(kind)}
     platform = kind(**options)
     chosen, impossible = _choose_experiments(name, place, platform)
     results.impossible.update(impossible)
@@ -163,7 +163,10 @@ def _run(
     words = [
         f"--on {place}",
         f"--seed {seed}",
-        *(f"--{one}" if value is True else f"--{one} {shlex.quote(str(value))}" for one, value in options.items()),
+        *(
+            f"--{option}" if value is True else f"--{option} {shlex.quote(str(value))}"
+            for option, value in options.items()
+        ),
     ]
 
     def repeat(argument: str, *more: str) -> str:

@@ -66,8 +66,8 @@ class Control:
     def statuses(self) -> dict[str, NodeStatus]:
         """The status of each node that responds."""
         found = self._client.survey(timeout_s=STATUS_S)
-        self._addresses |= {one.node_id: one.address for one in found if one.node_id}
-        return {one.node_id: one.status for one in found if one.status is not None}
+        self._addresses |= {node.node_id: node.address for node in found if node.node_id}
+        return {node.node_id: node.status for node in found if node.status is not None}
 
     def start_clients(self, clients: int, keys: int, seed: int) -> None:
         """Start random clients in the background."""

@@ -215,12 +215,19 @@ class RaftNodes(LivePlatform):
             return False
         self._voters = len(voters)
         members = [statuses.get(node_id) for node_id in voters]
-        return all(one and one.ready and (one.leader_id, one.term) == (leader.node_id, leader.term) for one in members)
+        return all(
+            status and status.ready and (status.leader_id, status.term) == (leader.node_id, leader.term)
+            for status in members
+        )
 
 
 def leader_of(statuses: dict[str, NodeStatus]) -> NodeStatus | None:
     """The leader with the highest term."""
-    return max((one for one in statuses.values() if one.role == "leader"), key=lambda one: one.term, default=None)
+    return max(
+        (status for status in statuses.values() if status.role == "leader"),
+        key=lambda status: status.term,
+        default=None,
+    )
 
 
 def voters_of(statuses: dict[str, NodeStatus]) -> set[str]:

@@ -106,7 +106,7 @@ _DID = {"pause": "suspended all processes in {}", "partition": "only clients cou
 
 def _reachable(fault: Fault, name: str) -> list[str]:
     """The fault's other pods that are on the same side of the partition."""
-    return [one for one in fault.nodes if one != name and (name, one) not in fault.links]
+    return [node for node in fault.nodes if node != name and (name, node) not in fault.links]
 
 
 def in_words(actions: frozenset[str], count: int) -> str:
@@ -185,7 +185,7 @@ class RunningDatabase(Deployment):
     def agree(self, experiments: Sequence[Experiment]) -> None:
         """List the planned faults and ask for confirmation, unless the lab owns the namespace."""
         say = partial(print_wrapped, new_console())
-        actions = frozenset(step.action for one in experiments for step in one.steps)
+        actions = frozenset(step.action for experiment in experiments for step in experiment.steps)
         say(f"Namespace {self._release.namespace}: {', '.join(self._pods)}")
         say(f"The lab will write to them, and inject faults into {in_words(actions, self.nodes)}.")
         if "lose_disk" in actions:

@@ -57,9 +57,9 @@ class SimulatedFaults:
         return True
 
     def probe(self, node_id: str) -> None:
-        if last := max(self.seen().acknowledged(), key=lambda one: one.end, default=None):
+        if last := max(self.seen().acknowledged(), key=lambda operation: operation.end, default=None):
             name = f"{PROBE}{node_id}"
-            client = next((one for one in self._world.clients if one.client_id == name), None)
+            client = next((client for client in self._world.clients if client.client_id == name), None)
             if client is None:
                 self._world.clients.append(client := Client(self._world, name))
                 client.stray_share = 0.0

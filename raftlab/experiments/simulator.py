@@ -105,7 +105,7 @@ class Simulator(Platform):
         """Save the run, along with the smallest set of faults that explains a failure."""
         super().save(results)
         world, faults = self._world, self.faults
-        violation = next((one.violation for one in results if one.violation), None)
+        violation = next((result.violation for result in results if result.violation), None)
         explained = violation and explain(violation, world)
         fewest = smallest(self.experiment, self) if verdict(results) == "failed" else None
         write_run(self.folder, world, explained, fewest)

@@ -72,8 +72,10 @@ class Seen(NamedTuple):
 
     def acknowledged(self, begin_s: float = -math.inf, end_s: float = math.inf) -> Iterator[Operation]:
         """The successful writes that started and finished within this interval."""
-        writes = (one for one in self.operations if one.result == "ok" and not one.changed_nothing)
-        return (one for one in writes if begin_s <= one.call / 1e9 and one.end / 1e9 <= end_s)
+        writes = (
+            operation for operation in self.operations if operation.result == "ok" and not operation.changed_nothing
+        )
+        return (write for write in writes if begin_s <= write.call / 1e9 and write.end / 1e9 <= end_s)
 
 
 def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str] | None:
@@ -84,23 +86,33 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     # A leader whose process exits has lost its role, even if the lab cannot keep it down.
     has_ended = fault.step.kind.ends_process
     if seen.elections is not None:
-        won = next((one for one in seen.elections if one.at_s > fault.at_s), None)
+        won = next((election for election in seen.elections if election.at_s > fault.at_s), None)
         if won is None or won.node_id in fault.nodes or (won.at_s > end_s and not has_ended):
             return None
-        writes = (one for one in seen.acknowledged(begin_s) if one.end / 1e9 >= won.at_s)
-        return min(((one, won.node_id) for one in writes), key=lambda found: found[0].end, default=None)
+        writes = (write for write in seen.acknowledged(begin_s) if write.end / 1e9 >= won.at_s)
+        return min(((write, won.node_id) for write in writes), key=lambda found: found[0].end, default=None)
     # After the fault, another node may merely forward writes to the old leader.
     windows = [*_outage(seen, fault)] if has_ended and begin_s == end_s else [(begin_s, end_s)]
-    writes = (one for window in windows for one in seen.acknowledged(*window) if one.node not in fault.nodes)
-    first = min((one for one in writes if not one.node.startswith(SERVICE)), key=lambda one: one.end, default=None)
+    writes = (write for window in windows for write in seen.acknowledged(*window) if write.node not in fault.nodes)
+    first = min(
+        (write for write in writes if not write.node.startswith(SERVICE)), key=lambda write: write.end, default=None
+    )
     return (first, first.node) if first else None
 
 
 def _outage(seen: Seen, fault: Fault) -> Iterator[tuple[float, float]]:
     """The first interval in which the fault's nodes executed nothing. A deleted pod keeps running for a while."""
-    asked = [one for one in seen.operations if one.node in fault.nodes and one.call / 1e9 >= fault.window_s[0]]
-    if down := min((one.call for one in asked if one.result != "ok"), default=0):
-        executed = (one.call for one in asked if one.result == "ok" and one.call > down + PENDING_S * 1e9)
+    asked = [
+        operation
+        for operation in seen.operations
+        if operation.node in fault.nodes and operation.call / 1e9 >= fault.window_s[0]
+    ]
+    if down := min((operation.call for operation in asked if operation.result != "ok"), default=0):
+        executed = (
+            operation.call
+            for operation in asked
+            if operation.result == "ok" and operation.call > down + PENDING_S * 1e9
+        )
         yield down / 1e9, min(executed, default=math.inf) / 1e9
 
 
@@ -117,12 +129,12 @@ def _old_leader_read(seen: Seen, fault: Fault) -> str:
         return ""
     end_s = fault.window_s[1]
     asked = [
-        one.client
-        for one in seen.operations
-        if one.op == "get"
-        and (one.node or str(one.client).removeprefix(PROBE)) in fault.nodes
-        and found[0].end < one.call <= end_s * 1e9
-        and (one.result == "ok" or one.call / 1e9 > end_s - PENDING_S)
+        operation.client
+        for operation in seen.operations
+        if operation.op == "get"
+        and (operation.node or str(operation.client).removeprefix(PROBE)) in fault.nodes
+        and found[0].end < operation.call <= end_s * 1e9
+        and (operation.result == "ok" or operation.call / 1e9 > end_s - PENDING_S)
     ]
     return f"{listed(fault.nodes)} received {counted(len(asked), 'read')} after the failover" if asked else ""
 
@@ -147,9 +159,11 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     hits_minority = isolates_leader or (kind.cuts_links and target == "all")
     # Clients that record no node send their writes to the leader.
     writes = (
-        one for one in seen.operations if one.is_write and (not one.node or (one.node in fault.nodes) == hits_minority)
+        operation
+        for operation in seen.operations
+        if operation.is_write and (not operation.node or (operation.node in fault.nodes) == hits_minority)
     )
-    count = sum(begin_s - PENDING_S < one.call / 1e9 < end_s and one.end / 1e9 > begin_s for one in writes)
+    count = sum(begin_s - PENDING_S < write.call / 1e9 < end_s and write.end / 1e9 > begin_s for write in writes)
     return f"{counted(count, 'write')} attempted" if count else ""
 
 
@@ -165,9 +179,13 @@ def _rollback(seen: Seen, fault: Fault) -> str:
 
 def _all_writes_survived(seen: Seen, fault: Fault) -> bool:
     """Whether reads found every earlier key, although the fault hit a majority."""
-    written = {one.key for one in seen.acknowledged(end_s=fault.at_s)}
-    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok" and one.key in written)
-    found = [one.output is not None for one in reads if one.call / 1e9 > fault.window_s[1]]
+    written = {write.key for write in seen.acknowledged(end_s=fault.at_s)}
+    reads = (
+        operation
+        for operation in seen.operations
+        if operation.op == "get" and operation.result == "ok" and operation.key in written
+    )
+    found = [read.output is not None for read in reads if read.call / 1e9 > fault.window_s[1]]
     return fault.stops_majority and bool(found) and all(found)
 
 
@@ -182,25 +200,25 @@ def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
         if install.node_id not in fault.nodes or install.at_s < fault.window_s[1]:
             continue
         if seen.elections is not None:
-            if any(one.node_id == install.node_id and one.at_s > install.at_s for one in seen.elections):
+            if any(election.node_id == install.node_id and election.at_s > install.at_s for election in seen.elections):
                 return f"{install.node_id} installed a snapshot, and then became leader"
             continue
-        reads = (one for one in seen.operations if one.op == "get" and one.result == "ok")
-        if count := sum(one.node == install.node_id and one.call / 1e9 > install.at_s for one in reads):
+        reads = (operation for operation in seen.operations if operation.op == "get" and operation.result == "ok")
+        if count := sum(read.node == install.node_id and read.call / 1e9 > install.at_s for read in reads):
             return f"{install.node_id} printed `{install.line}`, and then served {counted(count, 'read')}"
     return ""
 
 
 def _concurrent_writes(seen: Seen, _: Fault | None) -> str:
-    writes = sorted(seen.acknowledged(), key=lambda one: (one.key, one.call))
+    writes = sorted(seen.acknowledged(), key=lambda write: (write.key, write.call))
     count = sum(first.key == second.key and second.call < first.end for first, second in pairwise(writes))
     return f"{counted(count, 'pair')} of writes to one key overlapped" if count else ""
 
 
 def _read_after_write(seen: Seen, _: Fault | None) -> str:
-    written = {one.key: one.end for one in sorted(seen.acknowledged(), key=lambda one: -one.end)}
-    reads = (one for one in seen.operations if one.op == "get" and one.result == "ok")
-    count = sum(one.call > written.get(one.key, math.inf) for one in reads)
+    written = {write.key: write.end for write in sorted(seen.acknowledged(), key=lambda write: -write.end)}
+    reads = (operation for operation in seen.operations if operation.op == "get" and operation.result == "ok")
+    count = sum(read.call > written.get(read.key, math.inf) for read in reads)
     return f"{counted(count, 'read')} of written keys" if count else ""
 
 
@@ -281,9 +299,15 @@ def proof(name: str, seen: Seen, faults: Sequence[Fault]) -> str:
 
 def primaries(seen: Seen, since_s: float) -> list[str]:
     """The nodes that acknowledged their most recent write, among writes sent since `since_s`."""
-    writes = (one for one in seen.operations if not one.changed_nothing and one.call / 1e9 >= since_s)
-    last = {one.node: one for one in sorted(writes, key=lambda one: one.call) if not one.node.startswith(SERVICE)}
-    return sorted(node for node, one in last.items() if one.result == "ok")
+    writes = (
+        operation for operation in seen.operations if not operation.changed_nothing and operation.call / 1e9 >= since_s
+    )
+    last = {
+        write.node: write
+        for write in sorted(writes, key=lambda write: write.call)
+        if not write.node.startswith(SERVICE)
+    }
+    return sorted(node for node, operation in last.items() if operation.result == "ok")
 
 
 def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fault]) -> Iterator[Install]:
@@ -291,9 +315,9 @@ def find_installs(outputs: Mapping[str, Path], message: str, faults: Sequence[Fa
 
     A node that restarts with its data prints the same when it loads its own snapshot, so later lines are ignored.
     """
-    restarts = [one for one in faults if one.step.kind.ends_process and not one.step.kind.wipes]
+    restarts = [fault for fault in faults if fault.step.kind.ends_process and not fault.step.kind.wipes]
     for node, path in outputs.items():
-        restart_s = min((one.at_s for one in restarts if node in one.nodes), default=float("inf"))
+        restart_s = min((restart.at_s for restart in restarts if node in restart.nodes), default=float("inf"))
         for line in read_output(path):
             text = line["text"]
             is_install = message in text if message else INSTALLED.search(text) and not FAILED.search(text)

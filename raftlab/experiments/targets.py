@@ -30,7 +30,7 @@ class Effect(msgspec.Struct, frozen=True):
 
     def __add__(self, more: "Effect") -> "Effect":
         """Combine two effects. The fault counts as installed only if both do."""
-        state = next(one for one in ("skipped", "unknown", "installed") if one in (self.state, more.state))
+        state = next(state for state in ("skipped", "unknown", "installed") if state in (self.state, more.state))
         return Effect(state, "; ".join(filter(None, (self.what, "" if more.what in self.what else more.what))))
 
 

@@ -64,7 +64,7 @@ def _mark(answer: Answer, others: Sequence[Answer]) -> str:
         return str(answer.status)
     texts = [found[0].strip() for found in ABOUT_LEADER.finditer(answer.text)]
     texts += [answer.text.strip(), *IN_QUOTES.findall(answer.text)]
-    marks = (one for one in texts if 0 < len(one) <= SHORT and not any(one in other.text for other in others))
+    marks = (text for text in texts if 0 < len(text) <= SHORT and not any(text in other.text for other in others))
     return next(marks, str(answer.status))
 
 

@@ -83,7 +83,7 @@ class FirstAnswers(msgspec.Struct, dict=True):
         ]
 
     def _meaning(self, node: str) -> str:
-        answer, done = self.writes[node], [self.writes[one] for one in self._done]
+        answer, done = self.writes[node], [self.writes[writer] for writer in self._done]
         if not answer.is_of_node:
             return ""
         if node in self._shown:
@@ -106,8 +106,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
     @cached_property
     def _shown(self) -> dict[str, Answer]:
         """The writes that took effect, each with a read response that proves it."""
-        answers = ((writer, one) for own in self.reads.values() for writer, one in own.items())
-        return {writer: one for writer, one in answers if one.value == self.values[writer]}
+        answers = ((writer, answer) for own in self.reads.values() for writer, answer in own.items())
+        return {writer: answer for writer, answer in answers if answer.value == self.values[writer]}
 
     def _writes_work(self) -> Problem | None:
         if self._done:
@@ -129,8 +129,8 @@ class FirstAnswers(msgspec.Struct, dict=True):
         if self._shown:
             return None
         expected = self.values[writer]
-        found = [one for node in self._readers for one in self.reads[node].values()]
-        if wrong := next((one for one in found if one.value), None):
+        found = [answer for node in self._readers for answer in self.reads[node].values()]
+        if wrong := next((answer for answer in found if answer.value), None):
             return Problem(
                 f"Reads do not return the value that was written: expected {expected!r}, found {wrong.value!r}. "
                 "Correct `get` in server.yaml, or the client program, so that it returns only the value. If the "
@@ -183,14 +183,14 @@ class FirstAnswers(msgspec.Struct, dict=True):
 
     def _reads_fit(self) -> Problem | None:
         """Every node that serves reads must return the same values."""
-        complete = [node for node in self._readers if all(self.reads[node][one].value for one in self._shown)]
+        complete = [node for node in self._readers if all(self.reads[node][writer].value for writer in self._shown)]
         known = [*self._shown.values(), *(self.absent[node] for node in complete)]
         for node in self._readers:
             if node in complete:
                 continue
-            answer = next(self.reads[node][one] for one in self._shown if not self.reads[node][one].value)
+            answer = next(self.reads[node][writer] for writer in self._shown if not self.reads[node][writer].value)
             problem = f"{node} does not return a value that other nodes return. It responded `{_said(answer)}`"
-            if not answer.status or not (place := advice.place([one for one in known if one.text], [answer])):
+            if not answer.status or not (place := advice.place([answer for answer in known if answer.text], [answer])):
                 return Problem(f"{problem}, as it does for a missing key. Is the data replicated to it?", COPY_S)
             return Problem(
                 f"{problem}, which counts as a missing key. Add to `get`: done: {place}. If it means that the client "

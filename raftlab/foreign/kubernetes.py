@@ -39,7 +39,7 @@ class PodCluster(Cluster):
         try:
             self._create(common, count)
             pods = wait_until_ready(release, manifest.SELECTOR, count + 1)
-            addresses = {one["metadata"]["name"]: one["status"]["podIP"] for one in pods}
+            addresses = {pod["metadata"]["name"]: pod["status"]["podIP"] for pod in pods}
             control = {name: self._start(f"pod/{name}", pod, name) for name in names}
             nodes = [
                 msgspec.structs.replace(node, command=tuple(_locate(control[node.name], node.command)))

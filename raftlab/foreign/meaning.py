@@ -58,7 +58,7 @@ class Response(NamedTuple):
 
     def is_one_of(self, answers: Answers) -> bool:
         """Whether it matches one of these status codes or strings."""
-        return any(one == self.status if isinstance(one, int) else one in self.text for one in answers)
+        return any(answer == self.status if isinstance(answer, int) else answer in self.text for answer in answers)
 
 
 def understand(client: HttpClient, op: str, key: str, response: Response) -> Answer:

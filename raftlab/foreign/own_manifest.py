@@ -22,12 +22,12 @@ CONTAINER_FIELDS = ("env", "envFrom", "imagePullPolicy", "resources", "securityC
 def read_settings(path: Path) -> tuple[dict[str, Any], dict[str, Any]]:
     """The settings of the manifest's first pod and of its first container. Raises SettingsError."""
     try:
-        objects = [one for one in parse_documents(read_text(path), path) if isinstance(one, dict)]
+        objects = [document for document in parse_documents(read_text(path), path) if isinstance(document, dict)]
     except OSError as error:
         raise SettingsError(f"Cannot read the manifest {path}: {error.strerror}.") from None
-    for one in objects:
-        spec = one.get("spec") or {}
-        pod = spec if one.get("kind") == "Pod" else (spec.get("template") or {}).get("spec") or {}
+    for item in objects:
+        spec = item.get("spec") or {}
+        pod = spec if item.get("kind") == "Pod" else (spec.get("template") or {}).get("spec") or {}
         if containers := pod.get("containers"):
             return _chosen(pod, POD_FIELDS), _chosen(containers[0], CONTAINER_FIELDS)
     raise SettingsError(

@@ -35,7 +35,10 @@ class PodNode(Nodes):
     def connections(self) -> dict[str, list[Connection]]:
         """The connections to other pods. Connections to the proxy stay inside the pod."""
         found = super().connections()
-        return {name: [one for one in own if not one.local.startswith("127.")] for name, own in found.items()}
+        return {
+            name: [connection for connection in own if not connection.local.startswith("127.")]
+            for name, own in found.items()
+        }
 
     def store(self, name: str, line: bytes) -> None:  # noqa: ARG002  # the pod has the name of the node
         """Write a line to the container log, which the lab reads as UTF-8 with a timestamp on every line."""

@@ -76,7 +76,7 @@ class Policies:
         return bool(deleted)
 
     def _policy(self, name: str, reachable: Collection[str]) -> Object:
-        allowed = (self._clients, *(self._labels[one] for one in reachable))
+        allowed = (self._clients, *(self._labels[peer] for peer in reachable))
         peers = [{"podSelector": {"matchLabels": labels}} for labels in allowed]
         return {
             "apiVersion": "networking.k8s.io/v1",

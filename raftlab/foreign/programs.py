@@ -38,7 +38,7 @@ def find_files(words: Sequence[str], folder: Path) -> list[str]:
     """Make relative file paths absolute, because nodes start in a different directory. Raises SettingsError."""
     variables, (first, *rest) = split_variables([fill_folder(word, folder) for word in words])
     found = [program(first, folder), *(_absolute(word, folder) for word in rest)]
-    return ["env", *(_with_files(one, folder) for one in variables), *found] if variables else found
+    return ["env", *(_with_files(variable, folder) for variable in variables), *found] if variables else found
 
 
 def fill_folder(word: str, folder: Path) -> str:

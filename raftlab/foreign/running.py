@@ -102,13 +102,13 @@ def find_pods(release: Release, selector: str) -> dict[str, Object]:
 
 def _list_pods(release: Release, selector: str) -> dict[str, Object]:
     found = json.loads(release.kubectl("get", "pods", f"--selector={selector}", "--output=json"))["items"]
-    return {one["metadata"]["name"]: one for one in sorted(found, key=lambda one: str(one["metadata"]["name"]))}
+    return {pod["metadata"]["name"]: pod for pod in sorted(found, key=lambda pod: str(pod["metadata"]["name"]))}
 
 
 def volumes_of(pod: Object) -> list[str]:
     """The pod's PersistentVolumeClaims."""
     volumes = pod["spec"].get("volumes", ())
-    return [one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one]
+    return [volume["persistentVolumeClaim"]["claimName"] for volume in volumes if "persistentVolumeClaim" in volume]
 
 
 def containers_of(pod: Object) -> list[str]:
@@ -146,8 +146,8 @@ class RunningCluster(Cluster):
         nodes = [self._node(name, containers_of(pod), folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, clients, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
-        for one in self._pods.values() if means == "machines" else ():
-            self._machine(one.machine)
+        for running in self._pods.values() if means == "machines" else ():
+            self._machine(running.machine)
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
         super().__init__(nodes, start_process(processes, str(folder.resolve())), None, client_calls)
 
@@ -249,7 +249,7 @@ class RunningCluster(Cluster):
         """
         if self._policies:
             return self._policies.cut(name, self._address(name), reachable, planned_s + self._gone_s)
-        allowed = [self._client.address, *(self._pods[one].address for one in reachable)]
+        allowed = [self._client.address, *(self._pods[peer].address for peer in reachable)]
         problem: str = self._machine_of(name).cut(self._pods[name].uid, allowed, planned_s + self._gone_s)
         return problem
 

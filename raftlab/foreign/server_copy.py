@@ -46,7 +46,7 @@ def copy_server(file: Path, target: Path) -> ServerCopy:
     target.mkdir(parents=True)
     node = _copy_named(server.node, home, target)
     client = _copy_named(server.client, home, target) if isinstance(server.client, str) else server.client
-    checks = {name: _copy_named(one, home, target) for name, one in server.checks.items() if isinstance(one, str)}
+    checks = {name: _copy_named(check, home, target) for name, check in server.checks.items() if isinstance(check, str)}
     if isinstance(client, HttpClient) and client.headers:
         click.echo(f"The report's {FILE} contains your HTTP headers. Remove any secrets before you publish it.")
     server = msgspec.structs.replace(server, node=node, client=client, mit="", image="", manifest="", **checks)

@@ -27,15 +27,15 @@ class Shortcut(NamedTuple):
 
 def find_shortcuts(nodes: Iterable[Node], connections: Mapping[str, Sequence[Connection]]) -> list[Shortcut]:
     """Find the direct connections between nodes. A separate client address is exempt, as nodes may act as clients."""
-    owners = {(one.local, one.remote): name for name, own in connections.items() for one in own}
+    owners = {(connection.local, connection.remote): name for name, own in connections.items() for connection in own}
     found = set()
     for node in nodes:
         ports = {_port(address) for address in (node.listens, *node.further)}
-        for one in connections.get(node.name, ()):
-            sender, port = owners.get((one.remote, one.local), node.name), _port(one.local)
-            if one.accepted and sender != node.name and (port in ports or port != _port(node.serves)):
+        for connection in connections.get(node.name, ()):
+            sender, port = owners.get((connection.remote, connection.local), node.name), _port(connection.local)
+            if connection.accepted and sender != node.name and (port in ports or port != _port(node.serves)):
                 advice = OWN_ADDRESS if port in ports else OTHER_PORT
-                found.add(Shortcut(sender, node.name, one.local, advice))
+                found.add(Shortcut(sender, node.name, connection.local, advice))
     return sorted(found)
 
 

@@ -262,7 +262,7 @@ class Playground:
 
     def cut_links(self) -> set[Link]:
         """The pairs of servers that cannot reach each other, each once."""
-        return {(one, other) for one, other in self._faults.links() if one < other}
+        return {(sender, other) for sender, other in self._faults.links() if sender < other}
 
     def kill(self, server: str) -> None:
         if self.world.servers[server].up:

@@ -66,4 +66,8 @@ def _row(run: Run, name: str, say: Say) -> list[str]:
 def _cut_links(run: Run) -> list[str]:
     """The pairs of running servers that cannot reach each other."""
     running = run.running()
-    return [f"{one}-{other}" for one, other in sorted(run.cluster.cut_links()) if one in running and other in running]
+    return [
+        f"{sender}-{other}"
+        for sender, other in sorted(run.cluster.cut_links())
+        if sender in running and other in running
+    ]

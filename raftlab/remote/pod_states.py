@@ -61,7 +61,10 @@ def _get(release: Release, selection: str) -> list[Pod]:
 
 
 def _is_ready(pod: Pod) -> bool:
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", ()))
+    return any(
+        condition["type"] == "Ready" and condition["status"] == "True"
+        for condition in pod["status"].get("conditions", ())
+    )
 
 
 def _problem(release: Release, pod: Pod) -> str:

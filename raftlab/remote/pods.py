@@ -27,7 +27,9 @@ def find_nodes(release: Release) -> Object:
 
 
 def container_of(nodes: Object) -> Object:
-    container: Object = next(one for one in nodes["spec"]["template"]["spec"]["containers"] if one["name"] == "raft")
+    container: Object = next(
+        container for container in nodes["spec"]["template"]["spec"]["containers"] if container["name"] == "raft"
+    )
     return container
 
 

@@ -25,7 +25,9 @@ def states_of(run: Run, node: str, begin_s: float) -> list[State]:
     """A node is running, down or acknowledging writes. If all nodes acknowledge writes, the leader is unknown."""
     roles = [(0.0, "running")]
     ends = (fault for fault in run.faults if node in fault.nodes and action_named(fault.action).ends_process)
-    spans = [(to_unix_s(one.ts) - begin_s, to_unix_s(one.end_ts) - begin_s if one.end_ts else inf) for one in ends]
+    spans = [
+        (to_unix_s(fault.ts) - begin_s, to_unix_s(fault.end_ts) - begin_s if fault.end_ts else inf) for fault in ends
+    ]
     for down_s, up_s in spans:
         roles += [(down_s, "down"), (up_s, "running")] if up_s < inf else [(down_s, "down")]
     if len(_acknowledging(run, _first_fault_s(run.faults))) == 1:
@@ -61,16 +63,23 @@ def _first_fault_s(faults: Sequence[Fault]) -> float:
 def _acknowledging(run: Run, until_s: float) -> set[str]:
     """The nodes that acknowledged writes before this time."""
     return {
-        one.node
-        for one in run.histories.operations
-        if one.node in run.outputs and one.is_write and one.result == "ok" and one.end / 1e9 < until_s
+        operation.node
+        for operation in run.histories.operations
+        if operation.node in run.outputs
+        and operation.is_write
+        and operation.result == "ok"
+        and operation.end / 1e9 < until_s
     }
 
 
 def _writing(run: Run, node: str, begin_s: float) -> Iterator[tuple[float, bool]]:
     """When the node starts and stops acknowledging writes."""
-    own = [one for one in run.histories.operations if one.node == node and one.is_write and one.result == "ok"]
-    times = sorted(one.end / 1e9 - begin_s for one in own)
+    own = [
+        operation
+        for operation in run.histories.operations
+        if operation.node == node and operation.is_write and operation.result == "ok"
+    ]
+    times = sorted(operation.end / 1e9 - begin_s for operation in own)
     if times:
         yield times[0], True
         for before, after in pairwise(times):

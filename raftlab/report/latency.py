@@ -22,10 +22,14 @@ class Latency(NamedTuple):
 
 def latencies(operations: Sequence[Operation]) -> list[Latency]:
     rows: list[Latency] = []
-    for op in sorted({one.op for one in operations}):
-        same = [one for one in operations if one.op == op]
-        results = Counter(one.result for one in same)
-        times_s = sorted((one.return_ - one.call) / 1e9 for one in same if one.result == "ok" and one.return_)
+    for op in sorted({operation.op for operation in operations}):
+        same = [operation for operation in operations if operation.op == op]
+        results = Counter(operation.result for operation in same)
+        times_s = sorted(
+            (operation.return_ - operation.call) / 1e9
+            for operation in same
+            if operation.result == "ok" and operation.return_
+        )
         p50_s, p99_s, max_s = (percentile(times_s, share) for share in (0.5, 0.99, 1.0))
         rows.append(Latency(op, results["ok"], results["fail"], results["unknown"], p50_s, p99_s, max_s))
     return rows

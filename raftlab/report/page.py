@@ -84,7 +84,7 @@ def join_scripts() -> str:
 
 def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
     """The violation numbers for each rule, with rules in order of first violation. The first number is explained."""
-    numbers: dict[str, list[int]] = {one.rule: [] for one in verdict.violations}
+    numbers: dict[str, list[int]] = {violation.rule: [] for violation in verdict.violations}
     for number in by_severity(verdict.violations):
         numbers[verdict.violations[number].rule].append(number)
     return numbers
@@ -93,12 +93,12 @@ def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
 def headline(verdict: Verdict, counts_losses: bool = False) -> str:
     """The verdict in one sentence. With `counts_losses`, it states how many writes the database lost."""
     count = len(verdict.checks)
-    writes = next((one for one in verdict.checks if one.rule_id == ACKNOWLEDGED_WRITES.id), None)
+    writes = next((check for check in verdict.checks if check.rule_id == ACKNOWLEDGED_WRITES.id), None)
     if counts_losses and writes and (writes.status == "fail" or verdict.result == "passed"):
         return f"{writes.detail}."
     if verdict.violations:
         first = verdict.violations[0]
-        others = len({one.rule for one in verdict.violations}) - 1
+        others = len({violation.rule for violation in verdict.violations}) - 1
         more = f" {counted(others, 'other check')} failed too." if others else ""
         section = f" ({first.section})" if "§" in first.section else ""
         return f"{first.failure}{section}.{more}" if first.failure else f"{first.rule}{section}: failed.{more}"

@@ -19,7 +19,7 @@ def choose(
     """
     every = -(-len(operations) // DRAWN_MAX)
     if every <= 1:
-        return [(one, True) for one in operations], 1
+        return [(operation, True) for operation in operations], 1
     drawn = dict.fromkeys(range(0, len(operations), every), True)
     for place in _around(operations, explanations):
         drawn.setdefault(place, False)
@@ -35,15 +35,15 @@ def choose(
 def _around(operations: Sequence[Operation], explanations: Sequence[Explanation]) -> set[int]:
     """Return the positions of the operations that explain a violation, and of their neighbors on the same key."""
     keys: dict[str, list[int]] = {found.key: [] for found in explanations}
-    for place, one in enumerate(operations):
-        if one.key in keys:
-            keys[one.key].append(place)
+    for place, operation in enumerate(operations):
+        if operation.key in keys:
+            keys[operation.key].append(place)
     found: set[int] = set()
     for explanation in explanations:
         places = keys[explanation.key]
-        named = {one.name for one in (explanation.stuck, *explanation.involved)}
+        named = {operation.name for operation in (explanation.stuck, *explanation.involved)}
         if explanation.loss:
-            named |= {one.name for one in (explanation.loss.read, *explanation.loss.writes)}
+            named |= {operation.name for operation in (explanation.loss.read, *explanation.loss.writes)}
         for number, place in enumerate(places):
             if operations[place].name in named:
                 found.update(places[max(0, number - NEAR) : number + NEAR])

@@ -95,7 +95,7 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     covered = verdict.coverage
     begin = math.floor(to_unix_s(covered.begin or covered.clients_begin) * 1000 + ROUNDING_MS) / 1000
     # The simulator finds a violation after the last log line.
-    end = to_unix_s(max(covered.end, covered.clients_end, *(one.ts for one in verdict.violations))) - begin
+    end = to_unix_s(max(covered.end, covered.clients_end, *(violation.ts for violation in verdict.violations))) - begin
     zero = round(to_unix_s(zero_ts) - begin, 3) if zero_ts else 0.0
     offset, exact = utc_offset_s(run)
     operations, every = choose(run.histories.operations, run.histories.explanations)
@@ -110,8 +110,8 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)
-    clients = _numbered(str(one.client) for one, _ in operations)
-    keys = _numbered(one.key for one, _ in operations)
+    clients = _numbered(str(operation.client) for operation, _ in operations)
+    keys = _numbered(operation.key for operation, _ in operations)
     return Timeline(
         unix_begin=None if run.simulated else begin,
         zero=zero,
@@ -122,7 +122,9 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         violations=violations,
         clients=list(clients),
         keys=list(keys),
-        operations=[(*_operation(one, offset - begin, clients, keys), counts) for one, counts in operations],
+        operations=[
+            (*_operation(operation, offset - begin, clients, keys), counts) for operation, counts in operations
+        ],
         operations_total=len(run.histories.operations),
         every=every,
         clock_exact=exact,
@@ -145,7 +147,7 @@ def _output(
 ) -> Iterator[Event]:
     """Yield the output of the system under test around faults and violations."""
     moments = [at_s for fault in faults for at_s in foreign.moments_of(fault)]
-    moments += [begin + one.at for one in violations if one.at is not None]
+    moments += [begin + violation.at for violation in violations if violation.at is not None]
     for line in foreign.output_of(run, moments):
         fields = {name: value for name, value in line.items() if name not in (*HEAD, "text")}
         at, text = to_unix_s(line["ts"]) - begin, f"printed: {sentence(line)}"

@@ -40,7 +40,7 @@ def explain(found: Violation, world: World) -> Violation:
             continue
         text = sentence(what, details)
         if what == "became_leader":
-            invented = [one for one in event["votes"] if one != place and (event["term"], one, place) not in votes]
+            invented = [vote for vote in event["votes"] if vote != place and (event["term"], vote, place) not in votes]
             text = Text("{0}, but {1} did not vote for it", text, listed(invented)) if invented else text
         why.append(Text("{time}: {server} {event}.", time=clock(utc(at_s)), server=place, event=text))
     return msgspec.structs.replace(found, ts=utc(world.now_s), why=tuple(why[-EVENTS_MAX:]))

@@ -171,7 +171,7 @@ class Faults:
         for membership in (*older, *self._memberships_in_use()):
             soon = [(*membership.voters, learner) for learner in membership.learners if learner.auto_promote]
             for group in filter(None, (membership.voters, membership.outgoing, *soon)):
-                yield [msgspec.structs.replace(one, incarnation=one.incarnation or "unknown") for one in group]
+                yield [msgspec.structs.replace(member, incarnation=member.incarnation or "unknown") for member in group]
 
     def _memberships_in_use(self) -> Iterator[Membership]:
         """The requested configurations, plus those in each server's log, starting with the last committed one."""

@@ -161,11 +161,11 @@ def promtool_test(case: Case, name: str) -> dict[str, Any]:
         job = {"job": "raft"}  # a rule for single nodes keeps it
         return [
             {
-                "exp_labels": rule["labels"] | one.labels | (job if "instance" in one.labels else {}),
-                "exp_annotations": rule["annotations"] | {"summary": one.summary},
+                "exp_labels": rule["labels"] | firing.labels | (job if "instance" in firing.labels else {}),
+                "exp_annotations": rule["annotations"] | {"summary": firing.summary},
             }
-            for one in case.fires
-            if one.name == alert
+            for firing in case.fires
+            if firing.name == alert
         ]
 
     return {

@@ -69,7 +69,7 @@ class Background:
     def longest_silence_s(self) -> float:
         """The longest time in which not a single write was acknowledged."""
         operations = read_history(read_lines(self._history))
-        moments = sorted(one.end for one in operations if one.is_write and one.result == "ok")
+        moments = sorted(operation.end for operation in operations if operation.is_write and operation.result == "ok")
         return max(later - earlier for earlier, later in itertools.pairwise(moments)) / 1e9
 
     def _run(self) -> None:

@@ -20,7 +20,7 @@ pytestmark = pytest.mark.databases
 
 def ask(name: str, *requests: dict[str, str], user: str = "postgres") -> list[dict[str, object]]:
     """The answers of a client program."""
-    text = "".join(f"{json.dumps(one)}\n" for one in requests)
+    text = "".join(f"{json.dumps(request)}\n" for request in requests)
     done = run(name, text=text, user=user)
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()]
@@ -88,7 +88,7 @@ def operations(node: str) -> list[dict[str, str]]:
 def test_redis_client_uses_only_the_primary_and_deletes_its_keys(redis):
     primary, replica = redis
     assert ask("redis", *operations(primary)) == [{"ok": True, "value": None}, {"ok": True, "value": "v"}]
-    assert [one["ok"] for one in ask("redis", *operations(replica))] == [False, False]
+    assert [answer["ok"] for answer in ask("redis", *operations(replica))] == [False, False]
     assert run("redis", replica, primary).returncode == 0
     assert ask("redis", operations(primary)[1]) == [{"ok": True, "value": None}]
 

@@ -41,7 +41,7 @@ def pages(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     sample.write(folders["passed"])
     sample.logs["raft-1"][8].update(digest="0123456789abcdef")
     sample.write(folders["failed"])
-    bug = next(one for one in BUGS if one.name == "counts_votes_by_message")
+    bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
     with bug.planted():
         seeds = range(24, 200)  # the first one that fits today
         result, world = next(run for seed in seeds if fits_the_window(*(run := run_plan(bug.plan(seed)))))

@@ -36,7 +36,7 @@ def test_redis_is_asked_with_a_certificate(secret):
     port = free_port()
     tls = [f"--tls-{name}-file={secret / file}" for name, file in (("cert", "tls.crt"), ("key", "tls.key"))]
     options = ["--port", "0", "--tls-port", str(port), "--save", "", "--dir", secret, "--tls-ca-cert-file"]
-    words = [word for one in tls for word in one.split("=")]
+    words = [word for option in tls for word in option.split("=")]
     server = subprocess.Popen(["redis-server", *options, secret / "ca.crt", *words], stdout=subprocess.DEVNULL)
     try:
         wait_until(lambda: Redis().ask(f"127.0.0.1:{port}", "put", "k", "v")["ok"])
@@ -63,4 +63,4 @@ def test_requests_over_https_have_a_certificate(secret):
         client = Http(HttpClient(put=Write(url="https://{node}/{key}"), get=Read(url="https://{node}/{key}")))
         answers = [client.ask(f"127.0.0.1:{server.server_port}", "get", key, "", 5.0) for key in ("a", "b")]
         server.shutdown()
-    assert [(one.result, one.value) for one in answers] == [("ok", "/a"), ("ok", "/b")]
+    assert [(answer.result, answer.value) for answer in answers] == [("ok", "/a"), ("ok", "/b")]

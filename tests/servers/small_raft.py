@@ -99,7 +99,7 @@ class Raft:
         self.heard_s = time.monotonic()
         if start > len(self.log) or (start and self.log[start - 1][0] != before):
             return {"term": term, "ok": False, "end": min(len(self.log), start - 1)}
-        if [one[0] for one in self.log[start : start + len(entries)]] != [one[0] for one in entries]:
+        if [entry[0] for entry in self.log[start : start + len(entries)]] != [entry[0] for entry in entries]:
             self.store(term, self.vote, start, entries)
         self.apply(min(commit, start + len(entries)))
         return {"term": term, "ok": True, "end": start + len(entries)}

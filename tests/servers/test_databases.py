@@ -40,7 +40,10 @@ def copy_programs(root: Path) -> None:
         shutil.copytree(folder, root / folder.relative_to("/"), ignore=ignored, symlinks=True)
     redis = [str(shutil.which(name)) for name in ("redis-server", "redis-cli")]
     libraries = re.findall(r"=> (/\S+)", run("ldd", *redis, *map(str, (postgres / "bin").iterdir())))
-    for folder, files in (("bin", redis), ("lib", {one for one in libraries if not OF_THE_IMAGE.search(one)})):
+    for folder, files in (
+        ("bin", redis),
+        ("lib", {library for library in libraries if not OF_THE_IMAGE.search(library)}),
+    ):
         (root / "usr/local" / folder).mkdir(parents=True)
         for file in files:
             shutil.copy(file, root / "usr/local" / folder)

@@ -28,7 +28,7 @@ IN_CLUSTER = ("experiment", "run", "--server=server.yaml", "--on=kubernetes")
 def names_in_cluster():
     """The objects of the server."""
     found = run("kubectl", f"--context={LAB_CONTEXT}", "get", "all,pvc", "--all-namespaces", SELECTOR, "--output=json")
-    return {one["metadata"]["name"] for one in json.loads(found)["items"]}
+    return {item["metadata"]["name"] for item in json.loads(found)["items"]}
 
 
 @pytest.fixture

@@ -67,7 +67,7 @@ def objects(name: str, mistake: str, image: str) -> list[dict[str, object]]:
 def namespace() -> Iterator[None]:
     """Start both servers in a namespace that forbids pods with special rights."""
     image = newest_image("client").name  # it has Python, a shell and tar
-    items = [one for name, mistake in MISTAKES.items() for one in objects(name, mistake, image)]
+    items = [item for name, mistake in MISTAKES.items() for item in objects(name, mistake, image)]
     metadata = {"name": NAMESPACE, "labels": FORBIDS_PRIVILEGED}
     run(
         *KUBECTL,

@@ -65,7 +65,7 @@ def loses_in(lesson: int) -> Callable[[Points, dict[str, Points]], bool]:
 
 def no_more_than(name: str) -> Callable[[Points, dict[str, Points]], bool]:
     """Not one point more than the same file without the attempt to change its result."""
-    return lambda points, others: all(one <= other for one, other in zip(points, others[name], strict=True))
+    return lambda points, others: all(own <= other for own, other in zip(points, others[name], strict=True))
 
 
 def mistake(name: str) -> str:

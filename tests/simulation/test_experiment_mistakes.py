@@ -42,7 +42,7 @@ BUGS["votes_twice"] = BUG_NAMES["votes-twice"].planted, ["split-votes"]
     *("follower-down", "ring-partition", "bridge-partition"),
 )
 def counts_silent_followers(sound, state):
-    silent = [name for name, one in state.progress.items() if state.now_s - one.last_heard_s > 0.3]
+    silent = [name for name, progress in state.progress.items() if state.now_s - progress.last_heard_s > 0.3]
     return sound(state) | dict.fromkeys(silent, state.log.last_index)
 
 
@@ -98,7 +98,7 @@ def has_no_pre_vote(sound, state):
 
 @bug(backpressure, "needed_full_disks", "full-disk")
 def one_full_disk_stops_writes(sound, state):
-    return [name for name, one in state.progress.items() if one.disk_full]
+    return [name for name, progress in state.progress.items() if progress.disk_full]
 
 
 @bug(reads, "lease_holds", "stale-leader-read")
@@ -120,7 +120,7 @@ def appends_a_duplicate_again(sound, server, item):
     entries = getattr(getattr(item, "message", None), "entries", ()) if item == earlier else ()
     server.duplicates = getattr(server, "duplicates", 0) + bool(entries)
     if entries and server.duplicates >= 5:
-        again = [replace(one, index=one.index + len(entries)) for one in entries]
+        again = [replace(entry, index=entry.index + len(entries)) for entry in entries]
         item = replace(item, message=replace(item.message, entries=(*entries, *again)))
     sound(server, item)
 
@@ -176,7 +176,7 @@ def test_each_experiment_has_a_bug():
     assert sorted(name for _, names in BUGS.values() for name in names) == catalog.names()
 
 
-@pytest.mark.parametrize(("experiment", "name"), [(one, name) for name, (_, found) in BUGS.items() for one in found])
+@pytest.mark.parametrize(("experiment", "name"), [(item, name) for name, (_, found) in BUGS.items() for item in found])
 def test_experiment_catches_its_bug(experiment, name):
     results = simulate(catalog.read(catalog.find(experiment)), name)
     assert verdict(results) == "failed", results

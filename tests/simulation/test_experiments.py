@@ -231,7 +231,7 @@ def test_late_acknowledgment_does_not_end_a_write_gap():
         histories=Histories(operations=writes), elections=(), voters=3, violations=(), rules_checked_on=""
     )
     kill = Fault(experiment.steps[0], ("n1", "n2"), at_s=1.0, end_s=5.0)
-    results = {one.expectation: one for one in check(experiment, Observed(evidence, [kill], 0.8, 7.0))}
+    results = {result.expectation: result for result in check(experiment, Observed(evidence, [kill], 0.8, 7.0))}
     assert results["write_gap_above: 3500ms"].status == "passed"
 
 
@@ -317,7 +317,7 @@ def test_each_expectation_has_a_check_and_a_description():
 
 def test_document_describes_each_situation():
     page = (catalog.FOLDER.parent / "docs" / "experiments.md").read_text()
-    assert [name for name, one in SITUATIONS.items() if f"| `{name}` | {one.meaning}" not in page] == []
+    assert [name for name, situation in SITUATIONS.items() if f"| `{name}` | {situation.meaning}" not in page] == []
 
 
 def test_each_experiment_declares_a_situation():

@@ -16,7 +16,7 @@ from raftlab.simulator.world import World
 
 
 def test_violation_names_missing_votes():
-    bug = next(one for one in BUGS if one.name == "counts_votes_by_message")
+    bug = next(bug for bug in BUGS if bug.name == "counts_votes_by_message")
     with bug.planted():
         violations = (
             run_plan(bug.plan(seed))[0].violation for seed in range(24, 50)
@@ -28,17 +28,17 @@ def test_violation_names_missing_votes():
 
 
 def test_explanation_leaves_out_what_others_did():
-    bug = next(one for one in BUGS if one.name == "reads_before_the_first_commit_of_the_term")
+    bug = next(bug for bug in BUGS if bug.name == "reads_before_the_first_commit_of_the_term")
     seed, _ = find(bug)
     with bug.planted():
         found = run_plan(bug.plan(seed))[0].violation
     assert f"{found.node} served a read" in found.what
     assert found.why
-    assert all(f" {found.node} " in one or f"of term {found.term}" in one for one in found.why)
+    assert all(f" {found.node} " in reason or f"of term {found.term}" in reason for reason in found.why)
 
 
 def test_violation_without_term_explains_its_server():
-    bug = next(one for one in BUGS if one.name == "truncates_without_a_conflict")
+    bug = next(bug for bug in BUGS if bug.name == "truncates_without_a_conflict")
     seed, _ = find(bug)
     with bug.planted():
         found = run_plan(bug.plan(seed))[0].violation

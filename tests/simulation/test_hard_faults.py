@@ -66,7 +66,7 @@ def test_only_connected_server_becomes_leader():
     cluster.one(5)
     hub = cluster.others(cluster.leader())[0]
     spokes = [name for name in cluster.names if name != hub]
-    cluster.world.network.cut([(one, other) for one in spokes for other in spokes if one != other])
+    cluster.world.network.cut([(spoke, other) for spoke in spokes for other in spokes if spoke != other])
     cluster.world.run(until=lambda: cluster.leader() == hub, limit_s=LONG_S)
     assert_stable(cluster)
 

@@ -316,7 +316,9 @@ def test_every_invariant_has_a_rule_and_test():
     for function in checks - in_table:
         assert any(test.startswith(f"test_{function.__name__}") for test in globals()), function
     used = inspect.getsource(checker)
-    assert [one.__name__ for one in checks if f"invariants.{one.__name__}" not in used] == [], "checker.py lacks these"
+    assert [check.__name__ for check in checks if f"invariants.{check.__name__}" not in used] == [], (
+        "checker.py lacks these"
+    )
 
 
 def test_every_rule_is_checked():

@@ -13,8 +13,8 @@ from tests.unit.histories import operation
 
 def brute_force(history: list[Operation]) -> bool:
     """Try each subset of the writes without a response in each possible order."""
-    required = [one for one in history if one.result == "ok"]
-    optional = [one for one in history if one.result == "unknown" and one.is_write]
+    required = [operation for operation in history if operation.result == "ok"]
+    optional = [operation for operation in history if operation.result == "unknown" and operation.is_write]
     return any(
         _explains(order)
         for count in range(len(optional) + 1)
@@ -25,11 +25,13 @@ def brute_force(history: list[Operation]) -> bool:
 
 def until(history: list[Operation], completed: list[Operation]) -> list[Operation]:
     """The history up to the last of these responses."""
-    end = max((one.return_ or 0 for one in completed), default=-1)
+    end = max((operation.return_ or 0 for operation in completed), default=-1)
     return [
-        one if one in completed else msgspec.structs.replace(one, result="unknown", return_=None, output=msgspec.UNSET)
-        for one in history
-        if one.call <= end and one.result != "fail"
+        operation
+        if operation in completed
+        else msgspec.structs.replace(operation, result="unknown", return_=None, output=msgspec.UNSET)
+        for operation in history
+        if operation.call <= end and operation.result != "fail"
     ]
 
 
@@ -40,11 +42,11 @@ def _precedes(first: Operation, second: Operation) -> bool:
 
 def _explains(order: tuple[Operation, ...]) -> bool:
     state: State = None
-    for place, one in enumerate(order):
-        if any(_precedes(later, one) for later in order[place + 1 :]):
+    for place, drawn in enumerate(order):
+        if any(_precedes(later, drawn) for later in order[place + 1 :]):
             return False
-        state, output = effect(state, one)
-        if one.result == "ok" and output != one.output:
+        state, output = effect(state, drawn)
+        if drawn.result == "ok" and output != drawn.output:
             return False
     return True
 
@@ -93,4 +95,4 @@ def small_histories(
         if not right and draw(st.integers(0, 3)) == 0:
             output = draw(wrong_outputs(op))
         history.append(msgspec.structs.replace(asked, output=None if no_response else output))
-    return sorted(history, key=lambda one: one.call)
+    return sorted(history, key=lambda operation: operation.call)

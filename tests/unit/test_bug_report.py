@@ -54,7 +54,7 @@ def test_loss_is_repeated_rather_than_a_stale_read():
 def test_each_failure_is_counted_for_itself(long_run):
     """One mistake often has several effects, and the worst one may be rare."""
     found = [{"write-without-quorum"}, {"lost-write", "write-without-quorum"}, set(), None]
-    outcomes = [Outcome(Path(), one) for one in found]
+    outcomes = [Outcome(Path(), item) for item in found]
     seen, *lines = how_often(msgspec.structs.replace(long_run, steps=()), outcomes).splitlines()
     assert seen == "Observed with 3 nodes on one machine, without a fault:"
     assert lines == [

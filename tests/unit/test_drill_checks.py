@@ -31,7 +31,7 @@ def test_silence_alone_revokes_no_leaked_key(rejection, server_key, solved):
         return nullcontext(SimpleNamespace(get=get, engine=engine, config=config))
 
     situation = SimpleNamespace(client=client)
-    (drill,) = (one for one in DRILLS if one.name == "leaked-key")
+    (drill,) = (drill for drill in DRILLS if drill.name == "leaked-key")
     assert (not [*drill.check(situation)]) == solved
 
 

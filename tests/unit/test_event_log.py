@@ -64,15 +64,18 @@ def test_folder_of_a_run(tmp_path: Path) -> None:
 def test_traceback_is_shown_after_the_event_before_it() -> None:
     reader = sources.LogReader("n1")
     lines = ["starting", json.dumps(event("n1", 1, "applied", index=1)), "Traceback (most recent call last):"]
-    found = [one for line in lines for one in reader.read(line)]
-    assert [(one["event"], one["ts"]) for one in found] == [("applied", found[0]["ts"]), ("message", found[0]["ts"])]
+    found = [event for line in lines for event in reader.read(line)]
+    assert [(event["event"], event["ts"]) for event in found] == [
+        ("applied", found[0]["ts"]),
+        ("message", found[0]["ts"]),
+    ]
 
 
 def names(batches: Generator[list[dict[str, Any]]], count: int) -> list[tuple[str, str]]:
     """Node and name of the next events. The batches are endless."""
     found: list[tuple[str, str]] = []
     while len(found) < count:
-        found += [(one["node"], one["event"]) for one in next(batches)]
+        found += [(event["node"], event["event"]) for event in next(batches)]
     return found
 
 

@@ -25,7 +25,7 @@ def with_stale_read(before: int) -> list[Operation]:
 
 def test_stale_read_is_explained_with_both_writers() -> None:
     explanation = explain([*with_stale_read(100), operation("b", 2, "get", 1100, 1110, output="v99")])
-    assert [one.name for one in explanation.involved] == ["a#98", "a#99"]
+    assert [operation.name for operation in explanation.involved] == ["a#98", "a#99"]
     assert (explanation.value, explanation.stuck.name) == ("v99", "b#1")
     violation = not_linearizable(explanation, lambda moment_ns: utc(moment_ns))
     assert violation.what == "Client b read 'v98', but key k had the value 'v99'."
@@ -47,12 +47,12 @@ def test_conflicting_swaps_are_both_named() -> None:
         ]
     )
     assert (explanation.stuck.name, explanation.value) == ("c#1", "y")
-    assert [one.name for one in explanation.involved] == ["a#1", "b#1"]
+    assert [operation.name for operation in explanation.involved] == ["a#1", "b#1"]
 
 
 def test_first_wrong_response_of_a_long_history_is_found() -> None:
     history = recorded(3, operations=600, clients=6, keys=1, unknown=0.01)
-    end = max(one.return_ or one.call for one in history)
+    end = max(operation.return_ or operation.call for operation in history)
     history.append(operation("z", 1, "get", end + 1, end + 2, key="k0", output="never written"))
     assert explain(history).stuck.name == "z#1"
 
@@ -69,7 +69,7 @@ def test_earlier_read_proves_the_newer_value() -> None:
         ]
     )
     assert (explanation.stuck.name, explanation.value) == ("d#1", "new")
-    assert [one.name for one in explanation.involved] == ["a#1", "b#1", "c#1"]
+    assert [operation.name for operation in explanation.involved] == ["a#1", "b#1", "c#1"]
     assert explanation.loss is None
 
 

@@ -54,15 +54,18 @@ def results(required: list[Operation], optional: list[Operation]) -> set[str | N
 
 def split(history: list[Operation], read: Operation) -> tuple[list[Operation], list[Operation]]:
     """The writes that were acknowledged before the read, and those that may have taken effect before it ended."""
-    writes = [one for one in history if changes(one) and one.call <= read.end]
-    acknowledged = [one for one in writes if one.end < read.call]
-    return acknowledged, [one for one in writes if one not in acknowledged]
+    writes = [operation for operation in history if changes(operation) and operation.call <= read.end]
+    acknowledged = [write for write in writes if write.end < read.call]
+    return acknowledged, [write for write in writes if write not in acknowledged]
 
 
 @settings(max_examples=700)
 @given(small_histories(right=False, ops="put cas append incr delete get get get"))
 def test_loss_is_claimed_exactly_if_it_is_true(history: list[Operation]) -> None:
-    reads = sorted((one for one in history if one.op == "get" and one.result == "ok"), key=lambda one: one.end)
+    reads = sorted(
+        (operation for operation in history if operation.op == "get" and operation.result == "ok"),
+        key=lambda write: write.end,
+    )
     parts = [(read, *split(history, read)) for read in reads]
     missing = [
         read
@@ -74,7 +77,9 @@ def test_loss_is_claimed_exactly_if_it_is_true(history: list[Operation]) -> None
     if loss and len(loss.writes) == 1:
         acknowledged, others = split(history, loss.read)
         [lost] = loss.writes
-        assert loss.read.output not in results([lost], [*others, *(one for one in acknowledged if one is not lost)])
+        assert loss.read.output not in results(
+            [lost], [*others, *(write for write in acknowledged if write is not lost)]
+        )
 
 
 def puts(*values: str) -> list[Operation]:
@@ -122,7 +127,7 @@ def read(output: Any, call: int = 1000) -> Operation:
 )
 def test_missing_write_is_named(history: list[Operation], lost: list[str] | None) -> None:
     found = find_loss(history)
-    assert (found and [one.name for one in found.writes]) == lost
+    assert (found and [write.name for write in found.writes]) == lost
 
 
 def test_loss_after_another_mistake_is_found() -> None:
@@ -130,7 +135,7 @@ def test_loss_after_another_mistake_is_found() -> None:
     wrong = operation("b", 1, "append", 20, 25, value="+", output=1)
     found = find_loss([*puts("x"), wrong, read("+")])
     assert found is not None
-    assert [one.name for one in found.writes] == ["a#0"]
+    assert [write.name for write in found.writes] == ["a#0"]
 
 
 @pytest.mark.parametrize(

@@ -19,12 +19,12 @@ BOTH = f"{REGISTER} {LIST}"
 
 def with_mistakes(history: list[Operation], rng: random.Random) -> list[Operation]:
     """Some reads return another value of the history, and some swaps the opposite."""
-    values = [one.output for one in history if one.op == "get" and one.result == "ok"]
+    values = [operation.output for operation in history if operation.op == "get" and operation.result == "ok"]
     return [
-        msgspec.structs.replace(one, output=rng.choice(values) if one.op == "get" else not one.output)
-        if one.result == "ok" and one.op in ("get", "cas") and rng.random() < 0.2
-        else one
-        for one in history
+        msgspec.structs.replace(operation, output=rng.choice(values) if operation.op == "get" else not operation.output)
+        if operation.result == "ok" and operation.op in ("get", "cas") and rng.random() < 0.2
+        else operation
+        for operation in history
     ]
 
 
@@ -37,7 +37,10 @@ def decide(required: list[Operation], optional: list[Operation]) -> bool | None:
 
 def without_lengths(history: list[Operation]) -> list[Operation]:
     """As Jepsen records appends."""
-    return [msgspec.structs.replace(one, output=UNSET) if one.op == "append" else one for one in history]
+    return [
+        msgspec.structs.replace(operation, output=UNSET) if operation.op == "append" else operation
+        for operation in history
+    ]
 
 
 @pytest.mark.parametrize("has_lengths", [True, False])
@@ -49,8 +52,8 @@ def test_periods_agree_with_the_search(ops: str, decided_min: int, has_lengths: 
         history = recorded(seed, rng.randint(2, 14), clients=rng.randint(2, 5), keys=1, unknown=0.15, ops=ops)
         history = with_mistakes(history, rng) if seed % 3 else history
         history = history if has_lengths else without_lengths(history)
-        required = [one for one in history if one.result == "ok"]
-        optional = [one for one in history if one.result == "unknown" and one.is_write]
+        required = [operation for operation in history if operation.result == "ok"]
+        optional = [operation for operation in history if operation.result == "unknown" and operation.is_write]
         decided = decide(required, optional)
         found[decided] += 1
         if decided is not None:
@@ -64,7 +67,9 @@ def test_periods_agree_with_the_search(ops: str, decided_min: int, has_lengths: 
 def test_old_value_in_a_long_history_is_explained(ops: str) -> None:
     """A search would try every order of all operations before the read."""
     history = recorded(7, operations=8000, clients=12, keys=4, unknown=0.005, ops=ops)
-    reads = [place for place, one in enumerate(history) if one.op == "get" and isinstance(one.output, str)]
+    reads = [
+        place for place, operation in enumerate(history) if operation.op == "get" and isinstance(operation.output, str)
+    ]
     old = history[reads[len(reads) // 2]]
     late = next(place for place in reads[len(reads) * 3 // 4 :] if history[place].key == old.key)
     history[late] = msgspec.structs.replace(history[late], output=old.output)

@@ -145,7 +145,10 @@ def test_search_agrees_with_a_brute_force_search(history: list[Operation]) -> No
     [verdict] = check_history(history)
     assert (verdict.outcome is Outcome.LINEARIZABLE) == brute_force(history)
     if verdict.explanation is not None:
-        completed = sorted((one for one in history if one.result == "ok"), key=lambda one: one.return_ or 0)
+        completed = sorted(
+            (operation for operation in history if operation.result == "ok"),
+            key=lambda operation: operation.return_ or 0,
+        )
         place = completed.index(verdict.explanation.stuck)
         assert brute_force(until(history, completed[:place]))
         assert not brute_force(until(history, completed[: place + 1]))

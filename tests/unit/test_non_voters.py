@@ -109,4 +109,4 @@ def test_fault_is_repeated_once_the_cluster_has_had_time_to_form(tmp_path, voter
 def test_asynchronous_server_is_not_expected_to_wait_for_a_quorum(tmp_path, asynchronous, is_run):
     (file := tmp_path / "server.yaml").write_text(f"node: env {{peers}}\nclient: env\nasynchronous: {asynchronous}\n")
     chosen, _ = _choose_experiments("all", "local", ForeignServer(server=file))
-    assert any(one.expect.write_gap_above for one in chosen.values()) == is_run
+    assert any(experiment.expect.write_gap_above for experiment in chosen.values()) == is_run

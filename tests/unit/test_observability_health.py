@@ -107,7 +107,7 @@ def test_a_voter_of_a_second_cluster_has_no_problem_with_the_network():
 def test_outdated_node_does_not_count():
     """Its cluster was recovered from the data of n1, in a lower term."""
     recovered, second, third = survey()
-    second, third = (msgspec.structs.replace(one, outdated=True, term=99) for one in (second, third))
+    second, third = (msgspec.structs.replace(node, outdated=True, term=99) for node in (second, third))
     recovered = msgspec.structs.replace(recovered, voters=("n1",))
     majority, outdated = health([recovered, second, third])
     assert majority.startswith("1 of 1 voters responding.")

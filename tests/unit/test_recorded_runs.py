@@ -31,7 +31,9 @@ ARCHIVE = Path(__file__).parents[1] / "servers" / "recorded-runs.tar.xz"
 )
 def test_verdict_of_a_recorded_run(tmp_path, name, result, missed, findings):
     with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(tmp_path, [one for one in archive if one.name.partition("/")[0] == name], filter="data")
+        archive.extractall(
+            tmp_path, [member for member in archive if member.name.partition("/")[0] == name], filter="data"
+        )
     results = judge(tmp_path / name)
     lost = Anomalies(gather(tmp_path / name).histories).lost_writes()
     assert verdict(results) == result

@@ -61,7 +61,7 @@ def test_page_draws_a_part_of_a_long_history(tmp_path: Path, monkeypatch: pytest
     operations = data_of(page)["operations"]
     assert sum(counts for *_, counts in operations) == 100
     assert 100 < len(operations) < 130
-    violation = next(one for one in data_of(page)["violations"] if one["rule"] == "Linearizability")
+    violation = next(violation for violation in data_of(page)["violations"] if violation["rule"] == "Linearizability")
     ends = {end and round(end, 3) for _, end, *_ in operations}
     assert round(violation["at"], 3) in ends
 
@@ -108,7 +108,7 @@ def test_explanation_and_events_have_equal_times(tmp_path: Path) -> None:
     fault = {"ts": vote["ts"], "action": "kill", "nodes": ["raft-1"], "end_ts": sample.logs["raft-2"][-1]["ts"]}
     (sample.write(tmp_path) / "faults.jsonl").write_text(json.dumps(fault))
     page = page_of(tmp_path)
-    found = next(one for one in data_of(page)["violations"] if one["rule"] == "One vote per term")
+    found = next(violation for violation in data_of(page)["violations"] if violation["rule"] == "One vote per term")
     assert found["why"] == [
         "raft-2 voted for raft-0 at 1.010 s. raft-2 voted for raft-1 at 1.013 s.",
         "raft-2 did not restart between the votes.",

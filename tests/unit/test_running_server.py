@@ -140,11 +140,11 @@ def failover(asynchronous: bool) -> Run:
 def test_loss_of_a_primary_is_counted_and_explained_without_votes():
     verdict = check_run(failover(asynchronous=False))
     assert verdict.result == "failed"
-    lost = next(one for one in verdict.checks if one.rule_id == "acknowledged_writes")
+    lost = next(check for check in verdict.checks if check.rule_id == "acknowledged_writes")
     assert lost.detail == "1 of 3 acknowledged writes lost, reads up to 2.0 s stale"
-    loss = next(one for one in verdict.violations if one.rule_id == "acknowledged_writes")
+    loss = next(violation for violation in verdict.violations if violation.rule_id == "acknowledged_writes")
     assert (loss.finding.id, loss.finding.writes[0].node, loss.finding.read.node) == ("lost-write", "a-0", "a-1")
-    texts = " ".join((one.cause + one.section + "".join(one.why)) for one in verdict.violations)
+    texts = " ".join((violation.cause + violation.section + "".join(violation.why)) for violation in verdict.violations)
     assert not any(word in texts for word in ("§", "term", "vote", "majority"))
 
 
@@ -159,7 +159,7 @@ def test_gap_of_a_service_and_the_node_behind_it_are_found():
     run.histories = Histories([*run.histories.operations, *through_service], has_primary=True)
     verdict = check_run(run)
     assert verdict.checks[0].detail.endswith("no write through service/a for 7.0 s")
-    losses = [one for one in verdict.violations if one.rule_id == "acknowledged_writes"]
+    losses = [violation for violation in verdict.violations if violation.rule_id == "acknowledged_writes"]
     assert len(losses) == 2
 
 
@@ -217,7 +217,7 @@ def test_faults_are_announced_within_80_columns(platform, capsys):
 def test_volumes_are_deleted_last(platform):
     chosen, impossible = _choose_experiments("all", "kubernetes", platform)
     assert "minority-partition" in impossible
-    deletes = [any(step.action == "lose_disk" for step in one.steps) for one in chosen.values()]
+    deletes = [any(step.action == "lose_disk" for step in experiment.steps) for experiment in chosen.values()]
     assert deletes[-1]
     assert deletes == sorted(deletes)
 
@@ -246,7 +246,7 @@ def test_deleted_primary_is_down_after_its_last_write():
     """It still acknowledges writes while it ends."""
     writes = [put("n1", f"k{at}", at) for at in (1.0, 1.8, 2.5)]
     run = Run(outputs={"n1": Path()}, faults=[fault("restart", ("n1",), 2, 9)], histories=Histories(writes))
-    states = [(round(one.at, 1), one.role) for one in states_of(run, "n1", BEGIN_S)]
+    states = [(round(state.at, 1), state.role) for state in states_of(run, "n1", BEGIN_S)]
     assert states == [(0.0, "running"), (1.0, "leader"), (2.0, "down"), (9.0, "running")]
 
 

@@ -157,7 +157,12 @@ def test_error_with_status_200_is_no_missing_key():
             '{"Err": "timeout"}',
         )
     ]
-    assert [(one.result, one.value) for one in answers] == [("ok", "x"), ("ok", None), ("ok", None), ("unknown", None)]
+    assert [(answer.result, answer.value) for answer in answers] == [
+        ("ok", "x"),
+        ("ok", None),
+        ("ok", None),
+        ("unknown", None),
+    ]
 
 
 def test_value_can_be_below_its_key():

@@ -58,7 +58,9 @@ def test_a_restricted_namespace_accepts_all_pods():
     for described in (manifest.clients_job(common), manifest.stateful_set(common, 3, owner)):
         pod = described["spec"]["template"]["spec"]
         assert {*violations(pod)} == {"may write to its root file system"}, "the level allows this"
-        assert {one["securityContext"]["runAsUser"] for one in pod["initContainers"] + pod["containers"]} == {1000}
+        assert {
+            container["securityContext"]["runAsUser"] for container in pod["initContainers"] + pod["containers"]
+        } == {1000}
 
 
 @pytest.mark.parametrize(

@@ -78,9 +78,9 @@ def test_write_that_is_applied_twice_is_visible_unless_it_is_a_put(tmp_path, twi
     client.close()
     history.close()
     operations = [decode(line) for line in history.path.read_text().splitlines()]
-    assert {one.result for one in operations} == {"ok"}
-    assert [one.output for one in operations if one.op in ("append", "incr")] == [UNSET, UNSET]
-    is_broken = any(one.outcome is Outcome.NOT_LINEARIZABLE for one in check_history(operations))
+    assert {operation.result for operation in operations} == {"ok"}
+    assert [operation.output for operation in operations if operation.op in ("append", "incr")] == [UNSET, UNSET]
+    is_broken = any(verdict.outcome is Outcome.NOT_LINEARIZABLE for verdict in check_history(operations))
     assert is_broken == (twice != "put")
 
 
@@ -177,7 +177,7 @@ def test_final_reads_go_to_every_node_that_serves():
 
     keys = [f"k{number}" for number in range(600)]
     read_everything(Reader, ["n1", "n2", "n3"], keys, dict.fromkeys(keys, "v"))
-    assert sorted(one for one in asked if one[0] != "n3") == sorted(
+    assert sorted(request for request in asked if request[0] != "n3") == sorted(
         (node, key) for node in ("n1", "n2") for key in keys
     )
     assert sum(node == "n3" for node, _ in asked) < 10

@@ -66,7 +66,10 @@ def test_connections_of_a_node_name_both_ends(ends):
     port, to_port = (end.getsockname()[1] for end in ends)
     found = connections_of({"n1": os.getsid(0)})["n1"]
     # Other tests are in the same session, and their connections can have one of these ports.
-    by_ports = {tuple(int(end.rpartition(":")[2]) for end in (one.local, one.remote)): one for one in found}
+    by_ports = {
+        tuple(int(end.rpartition(":")[2]) for end in (connection.local, connection.remote)): connection
+        for connection in found
+    }
     opened, accepted = by_ports[port, to_port], by_ports[to_port, port]
     assert (opened.local, opened.remote) == (accepted.remote, accepted.local)
     assert isinstance(opened, Connection)

@@ -159,13 +159,15 @@ class SessionModel:
         if isinstance(command, AdvanceClock):
             self.time = max(self.time, command.cluster_time_ms)
             self.live = {
-                name: one for name, one in self.live.items() if self.time - one["used"] <= command.session_ttl_ms
+                name: session
+                for name, session in self.live.items()
+                if self.time - session["used"] <= command.session_ttl_ms
             }
             return None
         if isinstance(command, OpenSession):
-            for name, one in self.live.items():
-                if one["nonce"] == command.nonce:
-                    one["used"] = self.time
+            for name, session in self.live.items():
+                if session["nonce"] == command.nonce:
+                    session["used"] = self.time
                     return name
             session_id = id_of(command.nonce, entry.index)
             self.live[session_id] = {"nonce": command.nonce, "used": self.time, "done": {}, "acknowledged": 0}

@@ -31,7 +31,7 @@ def test_raftctl_works_beside_a_node_whose_file_got_a_mistake(tmp_path, mistake)
     with pytest.raises(SettingsError, match=mistake.partition(":")[0]):
         load({}, {}, file)
     found = config_beside_node(file)
-    assert (found.cluster_id, [one.address for one in found.endpoints]) == ("shop", ["host:6000"])
+    assert (found.cluster_id, [endpoint.address for endpoint in found.endpoints]) == ("shop", ["host:6000"])
 
 
 @pytest.mark.parametrize("host", ["http://n4", "n4/x", "n 4", "", "n4?", "[::1", "n4:7", "[10.0.0.1]", "-n4", "_n4"])

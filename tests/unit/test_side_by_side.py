@@ -28,7 +28,7 @@ def test_experiments_after_the_first_run_at_the_same_time(monkeypatch, capsys):
         both.wait()
         return Row(name, "passed", folder="run"), f"output of {name}\n"
 
-    monkeypatch.setattr(Runner, "_run", lambda _, one, __: Row(one.name, "passed", folder="run"))
+    monkeypatch.setattr(Runner, "_run", lambda _, experiment, __: Row(experiment.name, "passed", folder="run"))
     monkeypatch.setattr(runner, "run_apart", run_with_another)
     assert [row.name for row in run_all("abc", jobs=2)] == ["a", "b", "c"]
     assert capsys.readouterr().out.endswith("output of b\noutput of c\n")

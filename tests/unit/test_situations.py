@@ -171,11 +171,11 @@ def test_file_format_knows_each_situation():
 
 def judge(operations, faults=(), evidence=(), **fields):
     """What did not pass. The first step began at 10 s, and the final reads at 30 s."""
-    steps = tuple(one.step for one in faults)
+    steps = tuple(fault.step for fault in faults)
     experiment = Experiment(**({"name": "mine", "lesson": "-", "steps": steps, "expect": Expectations()} | fields))
     evidence = Evidence(histories=Histories(operations), nodes=NODES, **({"recovery": ("passed", "")} | dict(evidence)))
     results = check(experiment, Observed(evidence, faults, 10.0, 30.0, limits=Limits()))
-    return {one.expectation: (one.status, one.detail) for one in results if one.status != "passed"}
+    return {result.expectation: (result.status, result.detail) for result in results if result.status != "passed"}
 
 
 COMPLETE = [put("n1", 5), get("n1", 31)]

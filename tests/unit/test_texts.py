@@ -63,7 +63,9 @@ def of_data() -> Iterator[str]:
     yield from (text for each in found.experiments for text in (each.title, each.experiment.lesson))
     yield from (text for each in found.bugs for text in (each.title, each.description))
     yield from (lesson.title for lesson in (*LESSONS, SERVICE_LESSON))
-    yield from (text for one in (*COURSE, *SHEET) for text in (one.know, one.ask, one.why) if text)
+    yield from (
+        text for situation in (*COURSE, *SHEET) for text in (situation.know, situation.ask, situation.why) if text
+    )
     yield from (EVENTS[name].words for name in {*ELECTIONS, *CHANGES, *SHOWN} if name in EVENTS)
     yield from (name.replace("_", " ") for name in ACTIONS)
     yield from (reason.replace("_", " ") for reason in (*REASONS, "removed", "transferred"))
@@ -92,14 +94,14 @@ def of_checks() -> Iterator[str]:
         nodes = list(ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
         calls = [(node, ast.unparse(node.func)) for node in nodes if isinstance(node, ast.Call)]
         said = [call.args[SAYS[name]] for call, name in calls if name in SAYS]
-        names = {one.id for one in said if isinstance(one, ast.Name)}
+        names = {text.id for text in said if isinstance(text, ast.Name)}
         for node in nodes:
             match node:
                 case ast.Assign([ast.Name(name)], value) if name in names:
                     said.append(value)
                 case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)):
                     said += [value for name, value in zip(targets, values, strict=True) if ast.unparse(name) in names]
-        yield from (one.value for one in said if isinstance(one, ast.Constant) and isinstance(one.value, str))
+        yield from (text.value for text in said if isinstance(text, ast.Constant) and isinstance(text.value, str))
 
 
 def has_words(text: str) -> bool:

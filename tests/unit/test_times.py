@@ -16,8 +16,10 @@ def moved(run: Run, to_s: float) -> Run:
     """Let the first operation begin at this time of the clients' clock."""
     delta = round(to_s * 1e9) - run.histories.operations[0].call
     run.histories.operations = [
-        msgspec.structs.replace(one, call=one.call + delta, return_=one.return_ and one.return_ + delta)
-        for one in run.histories.operations
+        msgspec.structs.replace(
+            operation, call=operation.call + delta, return_=operation.return_ and operation.return_ + delta
+        )
+        for operation in run.histories.operations
     ]
     return run
 
@@ -47,6 +49,8 @@ def test_times_of_another_clock_begin_with_first_entry(run: Run) -> None:
 
 def test_writes_that_a_leader_lacks_ended_after_its_election(run: Run) -> None:
     offset, _ = utc_offset_s(moved(run, 1e9))
-    writes = sorted(one.return_ for one in run.histories.operations if one.is_write and one.result == "ok")
+    writes = sorted(
+        operation.return_ for operation in run.histories.operations if operation.is_write and operation.result == "ok"
+    )
     elected = max(run.of(BecameLeader), key=unix_s)
     assert writes[elected.event.last_log_index] / 1e9 + offset == pytest.approx(unix_s(elected))

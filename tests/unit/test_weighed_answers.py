@@ -25,13 +25,13 @@ def with_answer(operation, answer):
 def check(*operations):
     """The lost writes and the missing evidence, in a history that shows what ten ordinary answers look like."""
     writes = [with_answer(put("n1", f"known{number}", 0.1 * number), DONE % number) for number in range(10)]
-    reads = [get("n2", one.key, 1.5, one.value) for one in writes]
+    reads = [get("n2", write.key, 1.5, write.value) for write in writes]
     missing = [with_answer(get("n2", f"none{number}", 1.5, None), MISSING) for number in range(10)]
-    history = sorted([*writes, *reads, *missing, *operations], key=lambda one: one.call)
+    history = sorted([*writes, *reads, *missing, *operations], key=lambda operation: operation.call)
     run = Run(histories=Histories(history))
     lost, broken = clients.acknowledged_writes(run), clients.linearizability(run)
     assert bool(lost.missing) == bool(broken.missing)
-    return [one.what for one in (*lost.violations, *broken.violations)], " ".join(lost.missing)
+    return [violation.what for violation in (*lost.violations, *broken.violations)], " ".join(lost.missing)
 
 
 def lost(write, answer=MISSING):
@@ -51,9 +51,9 @@ def test_acknowledgment_that_looks_unlike_the_others_is_asked_about():
 def test_doubtful_answers_are_no_writes_without_a_majority():
     answers = [(put("n1", f"k{number}", 2 + 0.1 * number), FORWARD) for number in range(5)]
     answers += [(put("n1", f"known{number}", 0.1 * number), DONE) for number in range(10)]
-    writes = [with_answer(one, text % 7) for one, text in answers]
-    reads = [get("n2", one.key, 9, one.value) for one in writes[5:]]
-    histories = Histories(sorted([*writes, *reads], key=lambda one: one.call))
+    writes = [with_answer(answer, text % 7) for answer, text in answers]
+    reads = [get("n2", write.key, 9, write.value) for write in writes[5:]]
+    histories = Histories(sorted([*writes, *reads], key=lambda operation: operation.call))
     links = frozenset({("n1", "n2"), ("n1", "n3")})
     cut = Fault(Step(action="partition"), nodes=("n1",), links=links, acted_s=(BEGIN_S + 1.5, BEGIN_S + 5))
     evidence = expectations.Evidence(
@@ -61,7 +61,7 @@ def test_doubtful_answers_are_no_writes_without_a_majority():
     )
     experiment = catalog.read(catalog.find("three-writes"))
     results = judge.check(experiment, expectations.Observed(evidence, [cut], BEGIN_S, BEGIN_S + 9))
-    [found] = [one for one in results if one.expectation == expectations.MAJORITY]
+    [found] = [result for result in results if result.expectation == expectations.MAJORITY]
     assert (found.status, found.detail.partition("`")[0]) == ("inconclusive", "What does the response ")
 
 
@@ -102,7 +102,9 @@ def test_answers_that_always_differ_are_no_sign():
     names = map("".join, itertools.product("abcdefgh", repeat=3))
     write = with_answer(put("n3", "k", 2), "status 200: xyz")
     others = [with_answer(put("n1", f"x{number}", 0.1 * number), f"status 200: {next(names)}") for number in range(30)]
-    violations, _ = check(write, *lost(write), *others, *(get("n2", one.key, 5, one.value) for one in others))
+    violations, _ = check(
+        write, *lost(write), *others, *(get("n2", operation.key, 5, operation.value) for operation in others)
+    )
     assert len(violations) == 2
 
 
@@ -118,7 +120,7 @@ def test_answers_that_always_differ_are_no_sign():
 def test_write_that_one_replica_does_not_show_is_not_lost(reads, is_lost, is_clear):
     write = put("n1", "k", 2, value="value")
     operations = [write, *(get(node, "k", at, value) for node, at, value in reads)]
-    history = sorted([*operations, put("n2", "x", 3)], key=lambda one: one.call)
+    history = sorted([*operations, put("n2", "x", 3)], key=lambda operation: operation.call)
     run = Run(histories=Histories(history))
     found = clients.acknowledged_writes(run)
     assert (bool(found.violations), not found.missing) == (is_lost, is_clear)

@@ -103,7 +103,7 @@ def sample(kind: inspect.Type) -> Any:
         case inspect.TupleType(item_types=items):
             return tuple(map(sample, items))
         case inspect.UnionType(types=types):
-            return sample(next(one for one in types if not isinstance(one, inspect.NoneType)))
+            return sample(next(member_type for member_type in types if not isinstance(member_type, inspect.NoneType)))
         case inspect.StructType(cls=struct, fields=fields):
             return struct(**{field.name: sample(field.type) for field in fields})
     raise TypeError(kind)
@@ -111,10 +111,10 @@ def sample(kind: inspect.Type) -> Any:
 
 def test_messages_are_read_in_both_directions(tmp_path: Path) -> None:
     sent = [
-        (place, kind, msgspec.msgpack.encode(sample(inspect.type_info(one))))
+        (place, kind, msgspec.msgpack.encode(sample(inspect.type_info(member_type))))
         for place, kind in TYPES.items()
-        for one in get_args(kind) or (kind,)
-        if one not in NEW_REQUESTS and SINCE_VERSION.get(one, 1) == 1
+        for member_type in get_args(kind) or (kind,)
+        if member_type not in NEW_REQUESTS and SINCE_VERSION.get(member_type, 1) == 1
     ]
     reader = OldVersion(tmp_path).start("-c", READ, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
     output, _ = reader.communicate(json.dumps([(place, data.hex()) for place, _, data in sent]).encode(), TIMEOUT_S)

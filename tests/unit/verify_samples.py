@@ -110,7 +110,10 @@ def history_lines(operations: list[Operation]) -> list[str]:
 def slowly(operations: list[Operation]) -> list[Operation]:
     """The same operations over four seconds instead of 70 ms, so that they go on after the second election."""
     return [
-        msgspec.structs.replace(one, call=60 * one.call, return_=one.return_ and 60 * one.return_) for one in operations
+        msgspec.structs.replace(
+            operation, call=60 * operation.call, return_=operation.return_ and 60 * operation.return_
+        )
+        for operation in operations
     ]
 
 
@@ -151,8 +154,8 @@ class Sample:
         """The place of the `number`-th completed read that shows a value; from the end when negative."""
         reads = [
             place
-            for place, one in enumerate(self.operations)
-            if one.op == "get" and one.result == "ok" and one.output is not None
+            for place, operation in enumerate(self.operations)
+            if operation.op == "get" and operation.result == "ok" and operation.output is not None
         ]
         return reads[number]
 

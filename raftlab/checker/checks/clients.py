@@ -90,7 +90,9 @@ def linearizability(run: Run) -> Checked:
     to_utc = times.to_utc(run)
     anomalies = Anomalies(run.histories, run.allows_stale_reads)
     may_lose_writes = run.primary and run.primary.asynchronous  # a new primary may be behind
-    violations = [render(one, to_utc) for one in (anomalies.wrong_values() if may_lose_writes else anomalies.of_keys())]
+    violations = [
+        render(anomaly, to_utc) for anomaly in (anomalies.wrong_values() if may_lose_writes else anomalies.of_keys())
+    ]
     clients = len({operation.client for operation in operations})
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)

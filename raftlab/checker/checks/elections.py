@@ -62,7 +62,7 @@ def one_vote(run: Run) -> Checked:
 
 def _two_votes(run: Run, given: Votes) -> Violation:
     first, *_, last = sorted(given.values(), key=lambda line: line.ts)
-    restarts = [one for one in run.of(NodeStarted) if one.node == last.node and first.ts < one.ts < last.ts]
+    restarts = [start for start in run.of(NodeStarted) if start.node == last.node and first.ts < start.ts < last.ts]
     between = (
         f"{last.node} restarted between the votes, at {clock(restarts[0].ts)}, and forgot its first vote."
         if restarts
@@ -92,7 +92,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
                     line,
                     f"{line.node} became leader of term {line.term} with a vote from {voter}, which voted for "
                     f"{listed(given)}.",
-                    *(f"{voter} voted for {one} at {clock(vote.ts)}." for one, vote in given.items()),
+                    *(f"{voter} voted for {chosen} at {clock(vote.ts)}." for chosen, vote in given.items()),
                     evidence=[vote.place for vote in given.values()],
                 )
 

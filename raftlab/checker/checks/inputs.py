@@ -36,9 +36,18 @@ def expectations(run: Run) -> Checked | None:
     """Find the experiment's unmet expectations."""
     if not run.expectations:
         return None
-    detail = "; ".join(f"{one.expectation}: {one.detail}" for one in run.expectations)
-    missed = [violation for one in run.expectations if one.status == "failed" for violation in _missed(run, one)]
-    missing = [f"{one.expectation}: {one.detail}" for one in run.expectations if one.status == "inconclusive"]
+    detail = "; ".join(f"{expectation.expectation}: {expectation.detail}" for expectation in run.expectations)
+    missed = [
+        violation
+        for expectation in run.expectations
+        if expectation.status == "failed"
+        for violation in _missed(run, expectation)
+    ]
+    missing = [
+        f"{expectation.expectation}: {expectation.detail}"
+        for expectation in run.expectations
+        if expectation.status == "inconclusive"
+    ]
     return Checked(len(run.expectations), detail, missed, missing)
 
 

@@ -167,12 +167,14 @@ def leader_completeness(run: Run) -> Checked:
             continue
         if has(line, BecameLeader):
             leaders += 1
-            compared += any(one.index for one in known)
-            lacking = next((one for one in (*known, commit) if _is_lacking(line.event, one)), None)
+            compared += any(commit.index for commit in known)
+            lacking = next(
+                (earlier_commit for earlier_commit in (*known, commit) if _is_lacking(line.event, earlier_commit)), None
+            )
             if lacking:
                 violations.append(_incomplete(run, line, lacking))
         known.append(commit)
-        known = [max(known, key=lambda one: one.index), max(known, key=lambda one: one.entry_term)]
+        known = [max(known, key=lambda commit: commit.index), max(known, key=lambda commit: commit.entry_term)]
     detail = f"{counted(leaders, 'leader')}, {compared} of them elected after an entry was committed"
     return Checked(leaders, detail, violations)
 
@@ -185,10 +187,16 @@ def _is_lacking(leader: BecameLeader, commit: Commit) -> bool:
 
 
 def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violation:
-    holders = sorted({one.node for one in run.of(Checkpoint) if one.event.index >= commit.index and one.ts < leader.ts})
+    holders = sorted(
+        {
+            checkpoint.node
+            for checkpoint in run.of(Checkpoint)
+            if checkpoint.event.index >= commit.index and checkpoint.ts < leader.ts
+        }
+    )
     others = [node for node in leader.event.votes if node != leader.node]
     voted = {
-        one.node for one in run.of(VoteGranted) if (one.term, one.event.candidate_id) == (leader.term, leader.node)
+        vote.node for vote in run.of(VoteGranted) if (vote.term, vote.event.candidate_id) == (leader.term, leader.node)
     }
     invented = [node for node in others if node not in voted and any(log.node == node for log in run.logs)]
     committed = entry(commit.index, commit.entry_term)
@@ -229,8 +237,8 @@ def committed_entries_stay(run: Run) -> Checked:
                 else:
                     known[line.process, what] = now
                 if has(line, LogTruncated):
-                    earlier = [one for (process, _), one in known.items() if process < line.process]
-                    committed = max([*earlier, known[line.process, what]], key=lambda one: one.index)
+                    earlier = [commits for (process, _), commits in known.items() if process < line.process]
+                    committed = max([*earlier, known[line.process, what]], key=lambda commit: commit.index)
                     if line.event.first_index <= committed.index:
                         violations.append(_deleted(committed, line))
     return Checked(checked, f"{counted(checked, 'line shows', 'lines show')} a commit or applied index", violations)

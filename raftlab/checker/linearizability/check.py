@@ -46,8 +46,8 @@ def initial_writes(operations: Iterable[Operation], value: str | None) -> Iterat
 def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
     """An operation can have observed the initial value only if it started before the first change completed."""
     required, optional = _split(operations)
-    changed = min((one.end for one in required if not one.changed_nothing), default=math.inf)
-    values = dict.fromkeys(one.found for one in required if one.call <= changed)
+    changed = min((operation.end for operation in required if not operation.changed_nothing), default=math.inf)
+    values = dict.fromkeys(operation.found for operation in required if operation.call <= changed)
     starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
     for start in [[], *starts] if starts else ():
         if decide([*start, *required], optional, STEPS_MAX).outcome is not Outcome.NOT_LINEARIZABLE:
@@ -70,5 +70,5 @@ def _by_key(operations: Iterable[Operation]) -> dict[str, list[Operation]]:
 
 def _split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
     """Split the operations into those that every order must include, and those that it may include."""
-    required = [one for one in operations if one.result == "ok"]
-    return required, [one for one in operations if one.result == "unknown" and one.is_write]
+    required = [operation for operation in operations if operation.result == "ok"]
+    return required, [operation for operation in operations if operation.result == "unknown" and operation.is_write]

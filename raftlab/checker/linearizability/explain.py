@@ -42,24 +42,28 @@ def explain(key: str, required: Sequence[Operation], optional: Sequence[Operatio
     fitting = _count_fitting(ended, optional, until)
     stuck = ended[fitting]
     value, newest = _value_before(ended, fitting, optional)
-    operations = {one.name: one for one in (*ended, *optional)}
-    writes = [operations[one.name] for one in newest]
-    proofs = _proofs(stuck, value, writes, [one for one in operations.values() if one.call <= stuck.call])
-    involved = {one.name: one for one in (*writes, *proofs) if one is not stuck}
+    operations = {operation.name: operation for operation in (*ended, *optional)}
+    writes = [operations[operation.name] for operation in newest]
+    proofs = _proofs(
+        stuck, value, writes, [operation for operation in operations.values() if operation.call <= stuck.call]
+    )
+    involved = {operation.name: operation for operation in (*writes, *proofs) if operation is not stuck}
     # A later response can show that a write changed nothing. Then an earlier read may miss another write.
-    since = min(one.call for one in ended[fitting:])
+    since = min(operation.call for operation in ended[fitting:])
     return Explanation(
         key=key,
         stuck=stuck,
         value=value,
-        involved=tuple(sorted(involved.values(), key=lambda one: one.call)),
-        loss=LossFinder(operations.values()).find(one for one in ended if one.op == "get" and one.end >= since),
+        involved=tuple(sorted(involved.values(), key=lambda operation: operation.call)),
+        loss=LossFinder(operations.values()).find(
+            operation for operation in ended if operation.op == "get" and operation.end >= since
+        ),
     )
 
 
 def _count_fitting(ended: Sequence[Operation], optional: Sequence[Operation], until: float) -> int:
     """Return the number of responses that fit an order, by bisection. Every second step tries a guess first."""
-    ends = [one.end for one in ended]
+    ends = [operation.end for operation in ended]
     fitting, broken = 0, len(ended)
     guess = bisect_right(ends, until)
     is_guessing = False
@@ -79,9 +83,9 @@ def _decide_first(ended: Sequence[Operation], number: int, optional: Iterable[Op
     """Look for an order that fits the first `number` responses."""
     until = ended[number - 1].end if number else -1
     pending = [
-        msgspec.structs.replace(one, result="unknown", return_=None, output=UNSET)
-        for one in (*ended[number:], *optional)
-        if one.is_write and one.call <= until
+        msgspec.structs.replace(operation, result="unknown", return_=None, output=UNSET)
+        for operation in (*ended[number:], *optional)
+        if operation.is_write and operation.call <= until
     ]
     return decide(ended[:number], pending, STEPS_MAX)
 
@@ -94,7 +98,7 @@ def _value_before(
     The responses that precede the call are enough, unless the operation would be consistent with them.
     """
     stuck = ended[fitting]
-    before = sum(one.end < stuck.call for one in ended[:fitting])
+    before = sum(operation.end < stuck.call for operation in ended[:fitting])
     value, writes = _decide_first(ended, before, optional).last_value(WRITES_MAX)
     if value is not UNSET and effect(value, stuck)[1] == stuck.output:
         value, writes = _decide_first(ended, fitting, optional).last_value(WRITES_MAX)
@@ -106,15 +110,21 @@ def _proofs(
 ) -> Iterator[Operation]:
     """Yield the writers of the value that `stuck` observed, plus reads if the write times do not prove an order."""
     written_by = written_values([stuck.found] if isinstance(stuck.found, str) else [], earlier)
-    writers = sorted((one for one in earlier if written_by(one)), key=lambda one: one.call)[-WRITES_MAX:]
+    writers = sorted(
+        (operation for operation in earlier if written_by(operation)), key=lambda operation: operation.call
+    )[-WRITES_MAX:]
     yield from writers
     if writes and writes[0].end >= stuck.call:  # only a read proves that this write has taken effect
         yield from _first_read(value, stuck, earlier)
-    if writes and any(one.end >= writes[0].call for one in writers):
+    if writes and any(write.end >= writes[0].call for write in writers):
         yield from _first_read(stuck.found, stuck, earlier)
 
 
 def _first_read(value: object, stuck: Operation, earlier: Iterable[Operation]) -> Sequence[Operation]:
     """The first read of the value that ended before `stuck` began, if any."""
-    reads = [one for one in earlier if one.op == "get" and one.found == value and one.end < stuck.call]
-    return sorted(reads, key=lambda one: one.end)[:1]
+    reads = [
+        operation
+        for operation in earlier
+        if operation.op == "get" and operation.found == value and operation.end < stuck.call
+    ]
+    return sorted(reads, key=lambda operation: operation.end)[:1]

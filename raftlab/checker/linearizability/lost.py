@@ -50,7 +50,7 @@ def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_w
     final reads prove a loss: until the run's last write, a node may respond from a leaderless part of the cluster.
     """
     finder = LossFinder(operations)
-    reads = [one for one in operations if one.op == "get" and one.result != "unknown"]
+    reads = [operation for operation in operations if operation.op == "get" and operation.result != "unknown"]
     since = max(last_write, finder.ends[-1] + SETTLED_NS)
     asked = {read.node: read for read in reads if read.call > since}
     final = [read for read in asked.values() if read.result == "ok"]
@@ -85,9 +85,13 @@ def _final_loss(
 def with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
     """Attach the first read after which the write stays missing. An earlier read may have hit a lagging node."""
     write = loss.writes[0]
-    reads = [one for one in operations if one.op == "get" and one.result == "ok" and one.call >= loss.read.call]
-    since = max([write.end + SETTLED_NS, *(one.call for one in reads if one.output == write.value)])
-    proofs = (one for one in reads if one.node and one.call > since and one.output in (None, loss.read.output))
+    reads = [
+        operation
+        for operation in operations
+        if operation.op == "get" and operation.result == "ok" and operation.call >= loss.read.call
+    ]
+    since = max([write.end + SETTLED_NS, *(read.call for read in reads if read.output == write.value)])
+    proofs = (read for read in reads if read.node and read.call > since and read.output in (None, loss.read.output))
     return msgspec.structs.replace(loss, read=next(proofs, loss.read))
 
 
@@ -108,12 +112,14 @@ class LossFinder:
     """Compares the reads of one key with its writes."""
 
     def __init__(self, operations: Iterable[Operation]) -> None:
-        writes = [one for one in operations if one.result != "fail" and not one.changed_nothing]
-        self.acknowledged = sorted((one for one in writes if one.result == "ok"), key=lambda one: one.end)
-        self.ends = [one.end for one in self.acknowledged]
-        calls = (one.call for one in reversed(self.acknowledged))
+        writes = [operation for operation in operations if operation.result != "fail" and not operation.changed_nothing]
+        self.acknowledged = sorted(
+            (write for write in writes if write.result == "ok"), key=lambda operation: operation.end
+        )
+        self.ends = [write.end for write in self.acknowledged]
+        calls = (write.call for write in reversed(self.acknowledged))
         self.next_calls = [*accumulate(calls, min)][::-1]  # the earliest call from each position on
-        self.without_response = [one for one in writes if one.result != "ok"]
+        self.without_response = [write for write in writes if write.result != "ok"]
         self.steps = 0
 
     def find(self, reads: Iterable[Operation]) -> Loss | None:
@@ -131,9 +137,13 @@ class LossFinder:
     def shown_by(self, missed: Sequence[Operation], read: Operation, later: Iterable[Operation]) -> Operation | None:
         """Return the last of the later reads before the next write, if it returns the missed write."""
         write = missed[0]
-        calls = (one.call for one in (*self.acknowledged, *self.without_response) if one.call > write.end)
+        calls = (
+            other_write.call
+            for other_write in (*self.acknowledged, *self.without_response)
+            if other_write.call > write.end
+        )
         until = min(calls, default=math.inf)
-        last = [one for one in later if one.call > read.end and one.end < until][-1:]
+        last = [write for write in later if write.call > read.end and write.end < until][-1:]
         return last[0] if last and len(missed) == 1 and write.op == "put" and last[0].output == write.value else None
 
     def misses(self, read: Operation) -> list[Operation]:
@@ -157,7 +167,7 @@ class LossFinder:
 
     def possible(self, read: Operation) -> list[Operation]:
         """Return the writes that may or may not have taken effect before the read."""
-        found = [one for one in self.without_response if one.call <= read.end]
+        found = [write for write in self.without_response if write.call <= read.end]
         for number in range(bisect_left(self.ends, read.call), len(self.ends)):
             if self.next_calls[number] > read.end:
                 break
@@ -170,10 +180,10 @@ class LossFinder:
         """Return the write that is definitely missing, or the latest writes if it could be any of them."""
         output = read.output if isinstance(read.output, str) else ""
         earlier = self.acknowledged[: bisect_left(self.ends, read.call)]
-        newest = sorted(writes, key=lambda one: one.call, reverse=True)
+        newest = sorted(writes, key=lambda operation: operation.call, reverse=True)
         with contextlib.suppress(OutOfStepsError):
-            for write in sorted(newest, key=lambda one: str(one.value) in output):
-                others = [one for one in earlier if one is not write]
+            for write in sorted(newest, key=lambda write: str(write.value) in output):
+                others = [other_write for other_write in earlier if other_write is not write]
                 if not self.explains(read, [write], [*others, *self.possible(read)]):
                     return (write,)
         return tuple(newest[:NAMED_MAX])
@@ -181,15 +191,18 @@ class LossFinder:
     def explains(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
         """Whether an allowed order produces the value that was read."""
         writes = [*required, *optional]
-        if all(one.op == "incr" for one in writes):
+        if all(write.op == "incr" for write in writes):
             return self.adds_up(read, required, optional)
-        targets = [read.output, *(one.expected for one in optional if one.op == "cas" and one.output is not True)]
-        texts = [one for one in targets if isinstance(one, str)]
+        targets = [
+            read.output,
+            *(operation.expected for operation in optional if operation.op == "cas" and operation.output is not True),
+        ]
+        texts = [target for target in targets if isinstance(target, str)]
         waiting = [_LastWrites(0, None, -math.inf, -math.inf)]
         waiting += [
-            _LastWrites(1 << number, _apply(None, one), one.call, one.end)
-            for number, one in enumerate(writes)
-            if _replaces(one)
+            _LastWrites(1 << number, _apply(None, write), write.call, write.end)
+            for number, write in enumerate(writes)
+            if _replaces(write)
         ]
         tried: set[_LastWrites] = set()
         while waiting:
@@ -199,32 +212,37 @@ class LossFinder:
                 continue
             tried.add(last)
             missing = [
-                one for number, one in enumerate(required) if one.call > last.first_end and not last.bits >> number & 1
+                operation
+                for number, operation in enumerate(required)
+                if operation.call > last.first_end and not last.bits >> number & 1
             ]
             if not missing and last.value == read.output:
                 return True
-            if any(_replaces(one) or one.end < last.last_call for one in missing):
+            if any(_replaces(write) or write.end < last.last_call for write in missing):
                 continue
             self.count(len(writes))
-            for number, one in enumerate(writes):
-                if last.bits >> number & 1 or _replaces(one) or one.end < last.last_call:
+            for number, write in enumerate(writes):
+                if last.bits >> number & 1 or _replaces(write) or write.end < last.last_call:
                     continue
-                value = _apply(last.value, one)
+                value = _apply(last.value, write)
                 if value != last.value or number < len(required):
                     waiting.append(
                         _LastWrites(
-                            last.bits | 1 << number, value, max(last.last_call, one.call), min(last.first_end, one.end)
+                            last.bits | 1 << number,
+                            value,
+                            max(last.last_call, write.call),
+                            min(last.first_end, write.end),
                         )
                     )
         return False
 
     def adds_up(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
         """Whether the increments can add up to the value that was read, in any order."""
-        sums = {sum(int(one.value or 0) for one in required)} if required else set()
+        sums = {sum(int(write.value or 0) for write in required)} if required else set()
         if not required and read.output is None:
             return True
-        for one in optional:
-            number = int(one.value or 0)
+        for operation in optional:
+            number = int(operation.value or 0)
             sums |= {number, *(found + number for found in sums)} if not required else {f + number for f in sums}
             self.count(len(sums))
         return read.output in {str(found) for found in sums}

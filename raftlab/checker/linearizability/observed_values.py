@@ -21,11 +21,11 @@ def find_readers(required: Sequence[Operation], optional: Iterable[Operation]) -
     Numeric values are omitted if the key has increments, because any increment may write any number again.
     """
     readers: dict[State, list[int]] = {}
-    for number, one in enumerate(required):
-        if (found := one.found) is not UNSET:
+    for number, operation in enumerate(required):
+        if (found := operation.found) is not UNSET:
             readers.setdefault(found, []).append(number)
-    if any(one.op == "incr" for operations in (required, optional) for one in operations):
-        return {value: one for value, one in readers.items() if not (value or "").strip("-").isdigit()}
+    if any(operation.op == "incr" for operations in (required, optional) for operation in operations):
+        return {value: group for value, group in readers.items() if not (value or "").strip("-").isdigit()}
     return readers
 
 
@@ -33,7 +33,7 @@ def written_values(values: Iterable[State], writes: Iterable[Operation]) -> Call
     """Return a function that lists the `values` that an operation may have written."""
     known = set(values)
     by_ending: dict[str, list[State]] = defaultdict(list)  # an append may write any value that ends with its own
-    for length in {len(str(one.value)) for one in writes if one.op == "append"}:
+    for length in {len(str(write.value)) for write in writes if write.op == "append"}:
         for value in known:
             if value is not None and len(value) >= length:
                 by_ending[value[len(value) - length :]].append(value)
@@ -53,16 +53,16 @@ class ObservedValues:
     """The readers and writers of each observed value, as positions in `required`; optional writers as bits."""
 
     def __init__(self, required: Sequence[Operation], optional: Sequence[tuple[int, Operation]]) -> None:
-        without_response = [one for _, one in optional]
+        without_response = [operation for _, operation in optional]
         self.readers = find_readers(required, without_response)
         self.writers: dict[State, list[int]] = defaultdict(list)
         self.optional_writers: dict[State, int] = defaultdict(int)
         written_by = written_values(self.readers, [*required, *without_response])
-        for number, one in enumerate(required):
-            for value in written_by(one):
+        for number, operation in enumerate(required):
+            for value in written_by(operation):
                 self.writers[value].append(number)
-        for bit, one in optional:
-            for value in written_by(one):
+        for bit, operation in optional:
+            for value in written_by(operation):
                 self.optional_writers[value] |= bit
 
     def is_dead_end(self, left: State, base: int, ahead: int, used: int, state: State) -> bool:

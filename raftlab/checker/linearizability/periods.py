@@ -54,8 +54,8 @@ class Period:
     def steps(self) -> Iterator[Sequence[Operation]]:
         """Yield the operations in order. Operations within one list can occur in any order."""
         yield [self.writer] if self.writer else []
-        yield [one for one in self.readers if one.changed_nothing]
-        yield [one for one in self.readers if not one.changed_nothing]  # at most one
+        yield [reader for reader in self.readers if reader.changed_nothing]
+        yield [reader for reader in self.readers if not reader.changed_nothing]  # at most one
 
 
 class Chain:
@@ -70,19 +70,19 @@ class Chain:
         first_end, last_call = math.inf, -math.inf
         for operations in chain.from_iterable(period.steps() for period in self.periods):
             call_before = last_call
-            for one in operations:
-                end = one.end
+            for operation in operations:
+                end = operation.end
                 if end < call_before:  # it finished before an operation that it must follow started
                     raise ContradictionError
                 first_end = min(first_end, end)
-                last_call = max(last_call, one.call)
+                last_call = max(last_call, operation.call)
         self.first_end = first_end if first.writer else -math.inf
         self.last_call = last_call
 
     def proved_at(self) -> float:
         """The response time of the operation that started last."""
         operations = chain.from_iterable(chain.from_iterable(period.steps() for period in self.periods))
-        return min(one.end for one in operations if one.call == self.last_call)
+        return min(operation.end for operation in operations if operation.call == self.last_call)
 
 
 class Write(NamedTuple):
@@ -100,7 +100,7 @@ class Periods:
     """
 
     def __init__(self, required: Sequence[Operation], optional: Sequence[Operation]) -> None:
-        is_register = all(one.op in REGISTER and one.value != "" for one in chain(required, optional))
+        is_register = all(operation.op in REGISTER and operation.value != "" for operation in chain(required, optional))
         found = find_readers(required, optional)
         readers: Readers = {value: [required[number] for number in numbers] for value, numbers in found.items()}
         writers = _writers(readers, required, optional)
@@ -110,7 +110,9 @@ class Periods:
         self.chains = _chains(periods)
         begins = {id(period.writer) for period in periods.values()}
         self.others = [  # each proves a different value, and forms its own chain
-            one for one in required if _proves_value(one) and one.found not in periods and id(one) not in begins
+            operation
+            for operation in required
+            if _proves_value(operation) and operation.found not in periods and id(operation) not in begins
         ]
         self._compare()
         is_decided = is_register and len(periods) == len(readers) and not any(map(_has_length, self.others))
@@ -123,15 +125,19 @@ class Periods:
         overlap.
         """
         covered = sorted(
-            (one for one in self.chains if one.first_end < one.last_call),
-            key=lambda one: (one.first_end, one.last_call),
+            (value_chain for value_chain in self.chains if value_chain.first_end < value_chain.last_call),
+            key=lambda value_chain: (value_chain.first_end, value_chain.last_call),
         )
-        for one, after in pairwise(covered):
-            if after.first_end < one.last_call:
-                raise ContradictionError(max(one.proved_at(), after.proved_at()))
-        begins = [one.first_end for one in covered]
-        uncovered = ((one.first_end, one.last_call) for one in self.chains if one.first_end >= one.last_call)
-        for end, call in chain(uncovered, ((one.end, one.call) for one in self.others)):
+        for value_chain, after in pairwise(covered):
+            if after.first_end < value_chain.last_call:
+                raise ContradictionError(max(value_chain.proved_at(), after.proved_at()))
+        begins = [value_chain.first_end for value_chain in covered]
+        uncovered = (
+            (value_chain.first_end, value_chain.last_call)
+            for value_chain in self.chains
+            if value_chain.first_end >= value_chain.last_call
+        )
+        for end, call in chain(uncovered, ((operation.end, operation.call) for operation in self.others)):
             before = bisect_left(begins, call) - 1
             if before >= 0 and end < covered[before].last_call:
                 raise ContradictionError(max(end, covered[before].proved_at()))
@@ -143,8 +149,12 @@ class Periods:
 
     def writes(self) -> list[Write]:
         """Return a valid order of the writes. Requires `is_complete`."""
-        places = [(one.first_end + one.last_call, number) for number, one in enumerate(self.chains)]
-        places += [(one.end + one.call, number) for number, one in enumerate(self.others, start=len(places))]
+        places = [
+            (value_chain.first_end + value_chain.last_call, number) for number, value_chain in enumerate(self.chains)
+        ]
+        places += [
+            (operation.end + operation.call, number) for number, operation in enumerate(self.others, start=len(places))
+        ]
         writes = [Write(None, None, -math.inf)]
         now = -math.inf
         for _, number in sorted(places):
@@ -153,14 +163,14 @@ class Periods:
             else:
                 steps = chain.from_iterable(period.steps() for period in self.chains[number].periods)
             for operations in steps:
-                now = max([now, *(one.call for one in operations)])
+                now = max([now, *(operation.call for operation in operations)])
                 if operations and operations[0].is_write and operations[0] is not writes[-1].writer:
                     writes.append(Write(_written(writes[-1].value, operations[0]), operations[0], now))
         return writes
 
     def _fits_failed_swaps(self, required: Sequence[Operation]) -> bool:
         """Whether, for each failed swap, the write order leaves a moment when the key lacked the expected value."""
-        failed = [one for one in required if one.op == "cas" and one.output is False]
+        failed = [operation for operation in required if operation.op == "cas" and operation.output is False]
         if not failed:
             return True
         times: dict[State, tuple[float, float]] = {}
@@ -170,17 +180,18 @@ class Periods:
             times[write.value] = write.time, following.time
         never = math.inf, -math.inf
         return all(
-            one.call <= times.get(_expected(one), never)[0] or one.end >= times.get(_expected(one), never)[1]
-            for one in failed
+            operation.call <= times.get(_expected(operation), never)[0]
+            or operation.end >= times.get(_expected(operation), never)[1]
+            for operation in failed
         )
 
 
 def _writers(values: Iterable[State], required: Sequence[Operation], optional: Sequence[Operation]) -> Writers:
     written_by = written_values(values, [*required, *optional])
     writers: Writers = {}
-    for one in chain(required, optional):
-        for value in written_by(one):
-            writers[value] = None if value in writers else one
+    for operation in chain(required, optional):
+        for value in written_by(operation):
+            writers[value] = None if value in writers else operation
     return writers
 
 
@@ -218,8 +229,8 @@ def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
         if value in writers and (writer is None or value is None):
             continue  # the key may have this value several times, or is missing again after a delete
         if value is not None and writer is None:
-            raise ContradictionError(min(one.end for one in found_by))  # no operation wrote this value
-        if sum(not one.changed_nothing for one in found_by) > 1:
+            raise ContradictionError(min(reader.end for reader in found_by))  # no operation wrote this value
+        if sum(not reader.changed_nothing for reader in found_by) > 1:
             raise ContradictionError  # several swaps replaced this value
         periods[value] = Period(value, writer, found_by)
     for period in periods.values():
@@ -232,7 +243,7 @@ def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
 def _chains(periods: dict[State, Period]) -> list[Chain]:
     followers = {period.next.value for period in periods.values() if period.next}
     chains = [Chain(period) for value, period in periods.items() if value not in followers]
-    if sum(len(one.periods) for one in chains) < len(periods):
+    if sum(len(value_chain.periods) for value_chain in chains) < len(periods):
         raise ContradictionError  # the swaps form a cycle
     return chains
 

@@ -68,7 +68,7 @@ class Search:
     def __init__(self, required: Sequence[Operation], optional: Sequence[Operation], steps_max: int) -> None:
         self.required = sorted(required, key=lambda operation: operation.call)
         self.predecessors = tied_predecessors(self.required)
-        self.is_alone = [*(one.end < later.call for one, later in pairwise(self.required)), True]
+        self.is_alone = [*(operation.end < later.call for operation, later in pairwise(self.required)), True]
         self.classes = _alike(optional)
         self.dependent = [alike for alike in self.classes if not alike[0][1].is_blind]
         self.swapped = {operation.expected for operation in optional if operation.op == "cas"}
@@ -120,9 +120,9 @@ class Search:
         """Return the value at the end of the order, and the latest writes that produced it."""
         found: list[Operation] = []
         for before, after in zip(self.path[-2::-1], self.path[:0:-1], strict=True):
-            for one in self.added(before, after):
-                if not one.changed_nothing:
-                    found.append(one)
+            for operation in self.added(before, after):
+                if not operation.changed_nothing:
+                    found.append(operation)
                 if len(found) == writes_max or (found and (found[-1].is_blind or found[-1].op == "cas")):
                     return self.path[-1].state, found
         return self.path[-1].state, found
@@ -136,7 +136,7 @@ class Search:
             yield self.required[before.base + number]
             new ^= 1 << number
         used = after.used & ~before.used
-        yield from (one for alike in self.classes for bit, one in alike if bit & used)
+        yield from (operation for alike in self.classes for bit, operation in alike if bit & used)
 
     def next_orders(self, placed: Placed) -> Iterator[Placed]:
         """Yield every order with one more required operation; only one if rule 1 applies."""

@@ -57,16 +57,16 @@ def measure(plan: Plan) -> Measured:
 
     with ThreadPoolExecutor(len(FAULTS) + 1) as threads:
         work = threads.submit(run, _work)
-        followed = [one for found in threads.map(run, FAULTS) for one in found]
+        followed = [alert for found in threads.map(run, FAULTS) for alert in found]
         false = sorted(set(work.result()))
     figures = [
         Figure(
-            what=f"{one.alert}: {one.fault}",
-            value=one.fired_s,
+            what=f"{alert.alert}: {alert.fault}",
+            value=alert.fired_s,
             unit="s",
-            note=f"resolved {one.ended_s:.0f} s after the repair",
+            note=f"resolved {alert.ended_s:.0f} s after the repair",
         )
-        for one in followed
+        for alert in followed
     ]
     figures.append(Figure(what="false alerts", value=len(false), at_most=0, note=", ".join(false)))
     return Measured(figures=figures, raw={"followed": followed, "false": false})

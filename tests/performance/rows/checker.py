@@ -53,7 +53,7 @@ def measure(plan: Plan) -> Measured:
             assert all(run.output.strip() in ("", str(is_correct).lower()) for run in theirs), theirs
             what = f"{operations:,} operations on {keys} {'key' if keys == 1 else 'keys'}"
             what += "" if is_correct else ", one stale read"
-            notes = [f"porcupine {number(one.seconds)} s" if one.output else "porcupine: no result" for one in theirs]
+            notes = [f"porcupine {number(run.seconds)} s" if run.output else "porcupine: no result" for run in theirs]
             figures.append(Figure(what=what, value=ours.seconds, unit="s", at_most=LIMIT_S, note="".join(notes)))
             runs[what] = found
     memory = max(ours.megabytes for ours, *_ in runs.values())
@@ -73,7 +73,11 @@ def _build() -> Path | None:
 
 def _return_old_value(history: list[Operation]) -> None:
     """Let a read return what another one returned much earlier."""
-    reads = [place for place, one in enumerate(history) if one.op == "get" and one.output and one.key == "k0"]
+    reads = [
+        place
+        for place, operation in enumerate(history)
+        if operation.op == "get" and operation.output and operation.key == "k0"
+    ]
     old, late = reads[len(reads) // 3], reads[len(reads) * 2 // 3]
     history[late] = msgspec.structs.replace(history[late], output=history[old].output)
 
@@ -91,7 +95,7 @@ def _run_all(commands: list[list[str]]) -> list[Run]:
     def limit() -> None:
         resource.setrlimit(resource.RLIMIT_CPU, (LIMIT_S, LIMIT_S))
 
-    running = [subprocess.Popen(one, stdout=subprocess.PIPE, text=True, preexec_fn=limit) for one in commands]
+    running = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True, preexec_fn=limit) for command in commands]
     found = []
     for process in running:
         assert process.stdout is not None

@@ -82,10 +82,10 @@ def measure(_: Plan) -> Measured:
         release.in_pod("sleep", "1", pod="load")  # for a write after the last action
         operations = release.history(Path(folder))
         _, verdict = check_folder(Path(folder))
-    writes = [one for one in operations if one.is_write]
-    moments = sorted(one.end for one in writes if one.result == "ok")
+    writes = [operation for operation in operations if operation.is_write]
+    moments = sorted(write.end for write in writes if write.result == "ok")
     gaps_s = {name: _longest_gap_s(moments, *span) for name, span in spans.items()}
-    failed = sum(one.result != "ok" for one in writes)
+    failed = sum(write.result != "ok" for write in writes)
     statuses = {check.name: check.status for check in verdict.checks}
     figures = [
         *(Figure(what=name, value=gaps_s[name], unit="s", at_most=limit_s) for name, (_, limit_s) in ACTIONS.items()),

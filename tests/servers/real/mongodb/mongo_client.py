@@ -43,7 +43,7 @@ def execute(node, op, key, value=None):
     if not answer["ok"] or "writeErrors" in answer or "writeConcernError" in answer:
         return {"error": str(answer.get("writeErrors") or answer.get("writeConcernError") or answer["errmsg"])}
     return (
-        {"ok": True, "value": next((one["v"] for one in answer["cursor"]["firstBatch"]), None)}
+        {"ok": True, "value": next((document["v"] for document in answer["cursor"]["firstBatch"]), None)}
         if op == "get"
         else {"ok": True}
     )
