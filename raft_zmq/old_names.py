@@ -81,6 +81,18 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.simulator.server.Surroundings": "raftlab.simulator.server.Environment",
     "raftlab.simulator.world.TooSlowError": "raftlab.simulator.simulation.TooSlowError",
     "raftlab.site.choices.PlantedBug": "raftlab.site.choices.InjectedBug",
+    # Classes that shared their name with another one
+    "raft_zmq.client.calls.State": "raft_zmq.client.calls.CallState",
+    "raftlab.checker.jepsen_file.Entry": "raftlab.checker.jepsen_file.HistoryEntry",
+    "raftlab.drills.situation.State": "raftlab.drills.situation.DrillState",
+    "raftlab.experiments.majority.Outcome": "raftlab.experiments.majority.MajorityCheck",
+    "raftlab.experiments.minimize.Outcome": "raftlab.experiments.minimize.Repetition",
+    "raftlab.foreign.addresses.Node": "raftlab.foreign.addresses.NodeProgram",
+    "raftlab.node_simulator.model.State": "raftlab.node_simulator.model.ModelState",
+    "raftlab.playground.cluster.Entry": "raftlab.playground.cluster.DisplayedEntry",
+    "raftlab.remote.process_tree.Entry": "raftlab.remote.process_tree.ProcessInfo",
+    "raftlab.report.states.State": "raftlab.report.states.NodeState",
+    "raftlab.report.timeline.Node": "raftlab.report.timeline.Lane",
 }
 
 _LEARNING_PACKAGES = {  # modules that were directly in raftlab.learning

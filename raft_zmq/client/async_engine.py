@@ -7,7 +7,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 from weakref import WeakSet
 
-from raft_zmq.client.calls import Call, State
+from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
 from raft_zmq.client.steps import CLOSED, Steps
@@ -55,7 +55,7 @@ class AsyncEngine:
                     raise NotDoneError(CLOSED)
                 if not isinstance(step, Call):
                     await asyncio.sleep(step)
-                elif step.state is not State.ENDED:
+                elif step.state is not CallState.ENDED:
                     await self._end_of(step)
         except StopIteration as stop:
             result: _T = stop.value

@@ -17,7 +17,7 @@ LATE_S = 0.5  # how far a node may overrun a long poll's `wait_s`
 _READS = (Read, Watch, AwaitLock, GetHolder, Status, LogRange)
 
 
-class State(Enum):
+class CallState(Enum):
     """The state of a call."""
 
     WAITING = auto()  # until a leader is known, or until the next flush
@@ -35,7 +35,7 @@ class Call(msgspec.Struct, eq=False):
     timeout_s: float
     address: str = ""  # a specific node; "" for the leader
     retry: bool = True  # whether the request may be sent twice
-    state: State = State.WAITING
+    state: CallState = CallState.WAITING
     size_bytes: int = 0
     due_at: float = 0.0
     sent_at: float = 0.0
@@ -67,7 +67,7 @@ class Call(msgspec.Struct, eq=False):
 
     def end(self, error: RaftLabError | None) -> None:
         """Set the result and call `on_end`, if there is one."""
-        self.state = State.ENDED
+        self.state = CallState.ENDED
         self.error = error
         if self.on_end is not None:
             self.on_end(self)

@@ -23,7 +23,7 @@ import msgspec
 import zmq
 
 from raft_zmq import old_names
-from raft_zmq.client.calls import Call, State
+from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.leader import ClusterView
 from raft_zmq.client.links import Links
@@ -159,7 +159,7 @@ class Engine:
     def abandon(self, call: Call) -> None:
         """Forget a call, so that later turns do not send its request."""
         self._calls.pop(call.request.request_id, None)
-        call.state = State.ENDED
+        call.state = CallState.ENDED
 
     def end_calls(self) -> None:
         """Fail all pending calls before the connections are closed."""
@@ -173,9 +173,9 @@ class Engine:
         if now > self._received_at + FRESH_S:
             self._receive(0.0)  # connections may have dropped since the last turn
         until_s = now + within_s
-        while call.state is not State.ENDED and (left_s := until_s - self._now_s()) > 0:
+        while call.state is not CallState.ENDED and (left_s := until_s - self._now_s()) > 0:
             self.turn(left_s)
-        return call.state is State.ENDED
+        return call.state is CallState.ENDED
 
     def close(self) -> None:
         """Close all connections without completing the pending calls."""
@@ -204,7 +204,7 @@ class Engine:
         leader_address = leader.address if leader else ""
         by_address: dict[str, list[Call]] = defaultdict(list)
         for call in self._waiting:
-            if call.state is State.WAITING:
+            if call.state is CallState.WAITING:
                 if leader is not None and not call.address:
                     call.leader = leader
                 by_address[call.address or leader_address].append(call)
@@ -233,7 +233,7 @@ class Engine:
     def _send_to_leader(self, call: Call, now: float) -> bool:
         """Fast path for a single call while the leader is connected. Returns False if it does not apply."""
         leader = self.view.leader
-        if leader is None or call.address or call.state is not State.WAITING or leader.reached_at != leader.address:
+        if leader is None or call.address or call.state is not CallState.WAITING or leader.reached_at != leader.address:
             return False
         try:
             link = self._links.get(leader.address, now)
@@ -280,7 +280,7 @@ class Engine:
             return
         due_at = now + SUSPECT_S
         for call in batch:
-            call.state = State.SENT
+            call.state = CallState.SENT
             call.sent_to = link.address
             call.sent_at = now
             call.due_at = due_at + call.hold_s
@@ -288,12 +288,12 @@ class Engine:
         self._wake_by(due_at)
 
     def _retry(self, call: Call) -> None:
-        call.state = State.WAITING
+        call.state = CallState.WAITING
         call.due_at = call.deadline_at
         self._waiting.append(call)
 
     def _pause(self, call: Call, now: float, pause_s: float) -> None:
-        call.state = State.DELAYED
+        call.state = CallState.DELAYED
         # Round up, so that one check handles all calls that are due at about the same time.
         call.due_at = math.ceil((now + pause_s) / PAUSE_S) * PAUSE_S
         self._wake_by(call.due_at)
@@ -326,7 +326,7 @@ class Engine:
     def _handle_failure(self, call: Call, response: wire.Failure, link: ClientConnection) -> None:
         if not isinstance(response, wire.Unknown):
             call.open_attempts -= 1  # this attempt had no effect
-        if call.state is not State.SENT or link.address != call.sent_to:
+        if call.state is not CallState.SENT or link.address != call.sent_to:
             return  # a response to an earlier attempt; the latest one gets its own
         now = self._now_s()
         if isinstance(response, wire.Redirect):
@@ -371,7 +371,7 @@ class Engine:
         """Fail non-retryable requests, unless their responses have already arrived."""
         now = self._now_s()
         for call in self._calls.values():
-            if call.state is State.SENT and not call.retry and call.address and call.sent_to == address:
+            if call.state is CallState.SENT and not call.retry and call.address and call.sent_to == address:
                 call.deadline_at = min(call.deadline_at, now + LOST_S)
                 call.timeout_s = call.deadline_at - call.sent_at
                 self._wake_by(call.deadline_at)
@@ -394,7 +394,7 @@ class Engine:
             self._wake_by(min(call.due_at, call.deadline_at))
 
     def _overdue(self, call: Call, now: float) -> None:
-        if call.state is State.DELAYED:
+        if call.state is CallState.DELAYED:
             self._retry(call)
             return
         silent = not call.address and self._links.heard_at.get(call.sent_to, 0.0) < now - SUSPECT_S
@@ -450,7 +450,7 @@ class Engine:
 
     def _resend(self, which: Callable[[Call], bool]) -> None:
         for call in self._calls.values():
-            if call.state is State.SENT and call.retry and which(call):
+            if call.state is CallState.SENT and call.retry and which(call):
                 self._retry(call)
 
     def _timeout_error(self, call: Call) -> RaftLabError:

@@ -11,7 +11,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.wire.invocations import Invocation, Result
 from raftlab.checker.edn import Name, read_edn
 from raftlab.checker.facts import ANY_VALUE, Histories, Model
-from raftlab.checker.jepsen_file import Call, Entry, read_calls
+from raftlab.checker.jepsen_file import Call, HistoryEntry, read_calls
 from raftlab.checker.words import shortened
 from raftlab.history import Operation, Output, begin
 
@@ -163,7 +163,7 @@ def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
             yield Exchange(call, f"{call.number}.{number}" if requests[1:] else call.number, request, response)
 
 
-def _parts(entry: Entry, has_keys: bool) -> Sequence[Part]:
+def _parts(entry: HistoryEntry, has_keys: bool) -> Sequence[Part]:
     if _is_transaction(entry):
         return [Part(*part) for part in entry.value]
     if has_keys and _is_pair(entry.value):
@@ -171,7 +171,7 @@ def _parts(entry: Entry, has_keys: bool) -> Sequence[Part]:
     return [Part(entry.f, UNSET if entry.key is None else entry.key, entry.value)]
 
 
-def _is_transaction(entry: Entry) -> bool:
+def _is_transaction(entry: HistoryEntry) -> bool:
     if not isinstance(entry.value, list) or (not entry.value and entry.f != "txn"):  # a read of an empty set
         return False
     return all(isinstance(part, list) and len(part) == len(Part._fields) and _is_name(part[0]) for part in entry.value)
@@ -181,7 +181,7 @@ def _is_name(value: Any) -> bool:
     return value in (*READS, *WRITES, "append", "cas")
 
 
-def _has_key(entry: Entry) -> bool:
+def _has_key(entry: HistoryEntry) -> bool:
     """Whether the value is prefixed with a key, as in `jepsen.independent`. A cas's arguments are also a pair."""
     if _is_transaction(entry) or not _is_pair(entry.value):
         return False

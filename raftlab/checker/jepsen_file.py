@@ -20,7 +20,7 @@ ENTRY_NS = 1_000_000  # spacing between entries that have no timestamps
 TEXT_ENTRY = re.compile(r"\s*(?P<process>\d+|:\S+)\s+:(?P<type>invoke|ok|fail|info)\s+:?(?P<f>\S+)\s+(?P<value>.+)")
 
 
-class Entry(msgspec.Struct):
+class HistoryEntry(msgspec.Struct):
     """A history entry. `process` is a number for a client, and a name for the nemesis."""
 
     type: Literal["invoke", "ok", "fail", "info"]
@@ -35,8 +35,8 @@ class Call(msgspec.Struct):
     """An operation's invocation, its position, and its completion if the history contains one."""
 
     number: int
-    begin: Entry
-    end: Entry | None = None
+    begin: HistoryEntry
+    end: HistoryEntry | None = None
 
 
 def is_jepsen(path: Path) -> bool:
@@ -49,7 +49,7 @@ def is_jepsen(path: Path) -> bool:
 
 def read_calls(path: Path) -> list[Call]:
     """The client operations. Raises ValueError, RecursionError or msgspec.DecodeError."""
-    entries = msgspec.convert(_values(path), list[Entry], strict=False)  # accepts times such as 5.0
+    entries = msgspec.convert(_values(path), list[HistoryEntry], strict=False)  # accepts times such as 5.0
     _separate_times(entries)
     calls: list[Call] = []
     latest: dict[int, Call] = {}  # a client has only one operation at a time
@@ -70,7 +70,7 @@ def read_calls(path: Path) -> list[Call]:
     return calls
 
 
-def _separate_times(entries: Sequence[Entry]) -> None:
+def _separate_times(entries: Sequence[HistoryEntry]) -> None:
     """Give each entry a distinct time. Entries with equal or missing times are taken to be in file order."""
     if any(entry.time < 0 for entry in entries):
         for number, entry in enumerate(entries):

@@ -12,7 +12,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.drills.companion import STATE
 from raftlab.drills.kubernetes import KubernetesSituation
 from raftlab.drills.local import LocalSituation
-from raftlab.drills.situation import Situation, State, load_state, own_files
+from raftlab.drills.situation import DrillState, Situation, load_state, own_files
 from raftlab.drills.table import DRILLS, Drill
 from raftlab.remote.release import lab_context
 
@@ -59,7 +59,7 @@ def start(name: str, place: str, namespace: str, directory: Path) -> None:
             _load(directory).end()
         elif own_files(directory):
             raise SettingsError(f"{directory} exists and is not a drill. Choose another directory with --dir.")
-    state = State(name, time.time())
+    state = DrillState(name, time.time())
     if place == "kubernetes":
         state.context, state.namespace = lab_context(), namespace
     situation = _situation(directory, state)
@@ -124,11 +124,11 @@ def _load(directory: Path) -> Situation:
     return _situation(directory, load_state(directory))
 
 
-def _situation(directory: Path, state: State) -> Situation:
+def _situation(directory: Path, state: DrillState) -> Situation:
     return PLACES[_place(state)](directory, state)
 
 
-def _place(state: State) -> str:
+def _place(state: DrillState) -> str:
     return "kubernetes" if state.namespace else "local"
 
 

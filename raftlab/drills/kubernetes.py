@@ -19,7 +19,7 @@ from raft_zmq.keys import key_folder
 from raft_zmq.settings import Settings
 from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
-from raftlab.drills.situation import POLL_S, Situation, State
+from raftlab.drills.situation import POLL_S, DrillState, Situation
 from raftlab.remote import programs
 from raftlab.remote.pod_states import named, wait_until_ready
 from raftlab.remote.pods import NODES, container_of, find_nodes, forwarded, start_beside
@@ -53,7 +53,7 @@ class KubernetesSituation(Situation):
 
     names = (f"{RELEASE}-0", f"{RELEASE}-1", f"{RELEASE}-2")
 
-    def __init__(self, directory: Path, state: State) -> None:
+    def __init__(self, directory: Path, state: DrillState) -> None:
         super().__init__(directory, state)
         self._release = Release(state.context, state.namespace)
         self.kubectl = self._release.kubectl

@@ -33,7 +33,7 @@ SURVEY_S = 3.0
 POLL_S = 0.2
 
 
-class State(msgspec.Struct):
+class DrillState(msgspec.Struct):
     """The state that is saved between commands."""
 
     drill: str
@@ -48,7 +48,7 @@ class Situation:
 
     names: Sequence[str]  # of the nodes
 
-    def __init__(self, directory: Path, state: State) -> None:
+    def __init__(self, directory: Path, state: DrillState) -> None:
         self.directory = directory
         self.state = state
 
@@ -189,9 +189,9 @@ def own_files(directory: Path) -> list[Path]:
     return [path for path in directory.iterdir() if OWN.fullmatch(path.name)]
 
 
-def load_state(directory: Path) -> State:
+def load_state(directory: Path) -> DrillState:
     """Read the saved state. Raises SettingsError."""
     try:
-        return msgspec.json.decode((directory / STATE).read_bytes(), type=State)
+        return msgspec.json.decode((directory / STATE).read_bytes(), type=DrillState)
     except (OSError, msgspec.DecodeError):
         raise SettingsError(f"No drill in {directory}. Start one with: raftlab drill start NAME") from None

@@ -21,7 +21,7 @@ from raftlab.described_file import to_yaml
 from raftlab.experiments.describe import Experiment
 from raftlab.experiments.expectations import LAB
 from raftlab.experiments.foreign import ForeignServer
-from raftlab.experiments.minimize import Outcome, Repeater, in_words, kind, steps_before
+from raftlab.experiments.minimize import Repeater, Repetition, in_words, kind, steps_before
 from raftlab.experiments.show import evidence, folded, paragraphs
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
 from raftlab.installed import write_wheel
@@ -99,7 +99,7 @@ def _rank(failure: str) -> int:
     return [*TITLES, failure].index(failure)
 
 
-def how_often(experiment: Experiment, outcomes: Sequence[Outcome]) -> str:
+def how_often(experiment: Experiment, outcomes: Sequence[Repetition]) -> str:
     """Describe how often each failure occurred, and after which faults. Inconclusive runs do not count."""
     faults = in_words(experiment.steps)
     after = f"after {listed(faults)}" if faults else "without a fault"

@@ -12,7 +12,7 @@ from raftlab.experiments.targets import Fault
 ALONE_MIN = 3  # a node may have forwarded one or two writes to another node, as a client would
 
 
-class Outcome(NamedTuple):
+class MajorityCheck(NamedTuple):
     """The result of the check, and its evidence if it failed."""
 
     status: Literal["passed", "failed", "inconclusive"]
@@ -34,7 +34,7 @@ class Separation(NamedTuple):
 
 def check_majority(
     operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str], formed_s: float | None = 0.0
-) -> Outcome | None:
+) -> MajorityCheck | None:
     """Find writes that were acknowledged without a quorum. Returns None if no fault has tested this.
 
     All nodes count as voters from `formed_s` on, or never if it is None. Until then, one node may be the only voter.
@@ -46,20 +46,20 @@ def check_majority(
     alone = [write for cut in proven for write in cut.writes]
     if len(alone) >= ALONE_MIN:
         finding = WriteWithoutQuorum(_acknowledged_by(alone), len(alone), min(alone, key=lambda write: write.end))
-        return Outcome("failed", headline(finding), (finding,))
+        return MajorityCheck("failed", headline(finding), (finding,))
     alone = [write for separation in found for write in separation.writes]
     if not alone:
-        return Outcome("passed", "no node acknowledged a write without a quorum")
+        return MajorityCheck("passed", "no node acknowledged a write without a quorum")
     if len(alone) < ALONE_MIN:
-        return Outcome(
+        return MajorityCheck(
             "passed", f"only {counted(len(alone), 'write')} acknowledged without a quorum: too few to prove a violation"
         )
     what = (
         f"{listed(_acknowledged_by(alone))} acknowledged {counted(len(alone), 'write')} without a majority of the nodes"
     )
     if formed_s is not None and found[-1].fault.at_s >= formed_s:
-        return Outcome("passed", f"{what} at first, but not after the cluster had formed")
-    return Outcome("inconclusive", f"{what}, which may not have been voters yet. Set `ready` in server.yaml.")
+        return MajorityCheck("passed", f"{what} at first, but not after the cluster had formed")
+    return MajorityCheck("inconclusive", f"{what}, which may not have been voters yet. Set `ready` in server.yaml.")
 
 
 def unconfirmed(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> Fault | None:

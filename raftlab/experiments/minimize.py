@@ -83,7 +83,7 @@ def kind(violation: Violation) -> str:
     return violation.finding.id if violation.finding else violation.expectation or violation.rule_id
 
 
-class Outcome(NamedTuple):
+class Repetition(NamedTuple):
     """A run's directory, and its findings if they include the original one; None if the run was inconclusive."""
 
     folder: Path
@@ -119,7 +119,7 @@ class Repeater:
 
         return with_steps(fewest_steps(experiment.steps, fails))
 
-    def repeat(self, experiment: Experiment) -> list[Outcome]:
+    def repeat(self, experiment: Experiment) -> list[Repetition]:
         """Run the experiment several times, and at least once."""
         outcomes = [self._run(experiment)]
         while len(outcomes) < RUNS and self._has_time(1):
@@ -129,7 +129,7 @@ class Repeater:
     def _has_time(self, runs: int) -> bool:
         return time.monotonic() + runs * self._longest_s < self._until_s
 
-    def _run(self, experiment: Experiment) -> Outcome:
+    def _run(self, experiment: Experiment) -> Repetition:
         began_s = time.monotonic()
         self._runs += 1
         folder = self._folder / str(self._runs)
@@ -138,12 +138,12 @@ class Repeater:
             self._platform.save(run(experiment, self._platform, self._seed, folder, lambda _: None))
             _, found = examine(folder, self._platform)
         except RaftLabError:
-            return Outcome(folder, None)
+            return Repetition(folder, None)
         finally:
             self._longest_s = max(self._longest_s, time.monotonic() - began_s)
         kinds = {kind(violation) for violation in found.violations}
         failed = kinds if self._wrong in kinds else set()
-        return Outcome(folder, failed if failed or found.result != "inconclusive" else None)
+        return Repetition(folder, failed if failed or found.result != "inconclusive" else None)
 
 
 def steps_before(violation: Violation, files: Run, steps: Sequence[Step]) -> Sequence[Step]:

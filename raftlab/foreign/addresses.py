@@ -19,7 +19,7 @@ class Link(msgspec.Struct, frozen=True):
     to_host: str = HOST
 
 
-class Node(Program, frozen=True):
+class NodeProgram(Program, frozen=True):
     """How to start a node, and where it listens."""
 
     listens: str  # for other nodes

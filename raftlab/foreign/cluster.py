@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.gather import HISTORY, OUTPUT
 from raftlab.foreign import clients, layout, proxy, switch
-from raftlab.foreign.addresses import Node
+from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.carrier import Carrier
 from raftlab.foreign.clients import Clients
@@ -32,7 +32,11 @@ class Cluster:
     network: NetworkChoice | None = None  # only local nodes have a choice
 
     def __init__(
-        self, nodes: Sequence[Node], control: ProcessControl, proxy: Connection | Broadcast | None, clients: Connection
+        self,
+        nodes: Sequence[NodeProgram],
+        control: ProcessControl,
+        proxy: Connection | Broadcast | None,
+        clients: Connection,
     ) -> None:
         self.nodes = self._programs = nodes
         self.names = [node.name for node in nodes]

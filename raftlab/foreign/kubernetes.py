@@ -15,7 +15,7 @@ from raftlab.checker.gather import HISTORY, OUTPUT
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.foreign import clients, layout, manifest, pod, proxy
-from raftlab.foreign.addresses import OUTSIDE, Link, Node
+from raftlab.foreign.addresses import OUTSIDE, Link, NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import Server
@@ -120,7 +120,7 @@ def _locate(calls: Connection, words: Sequence[str]) -> list[str]:
     return found
 
 
-def pod_links(nodes: Sequence[Node], addresses: dict[str, str], name: str) -> list[Link]:
+def pod_links(nodes: Sequence[NodeProgram], addresses: dict[str, str], name: str) -> list[Link]:
     """The proxy links for this pod. They make every node's address work the same way as in that node's own pod."""
     links = []
     for node in nodes:

@@ -19,7 +19,7 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.local.ports import HOST, free_ports
-from raftlab.foreign.addresses import Link, Node
+from raftlab.foreign.addresses import Link, NodeProgram
 from raftlab.foreign.contract import PLACEHOLDER, Server
 from raftlab.foreign.programs import find_files
 from raftlab.remote.namespaces import ADDRESS
@@ -38,7 +38,7 @@ def own_hosts(count: int) -> dict[str, str]:
 
 def plan(
     server: Server, home: Path, data: Path, count: int, hosts: Mapping[str, str] | None = None
-) -> tuple[list[Node], list[Link]]:
+) -> tuple[list[NodeProgram], list[Link]]:
     """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data.
 
     Nodes that have their own IP addresses, `hosts`, need no proxy.
@@ -62,7 +62,7 @@ def plan(
     return nodes, links
 
 
-def plan_pods(server: Server, names: Sequence[str]) -> list[Node]:
+def plan_pods(server: Server, names: Sequence[str]) -> list[NodeProgram]:
     """Plan nodes for the pods with these names. File paths are resolved later, inside each pod (`pod.py`)."""
     listens = {
         name: [POD_PORT + PORT_SPACING * further + number for further in range(server.peer_ports)]
@@ -82,7 +82,7 @@ def _describe(
     serves: Mapping[str, int],
     folder: str,
     hosts: Mapping[str, str],
-) -> Node:
+) -> NodeProgram:
     """Build a node and its command. `own` holds this node's view of the peer ports, and `same` the shared view."""
     hosts = {to: hosts.get(to, HOST) for to in same}
     ids = {to: {"i": str(i), "number": str(i + 1), "name": to, "host": hosts[to]} for i, to in enumerate(same)}
@@ -102,7 +102,7 @@ def _describe(
     }
     command = _fill_command(server.node, values, lists, server.between)
     further = tuple(f"{hosts[name]}:{port}" for port in listens[name][1:])
-    return Node(name, tuple(command), folder, values["listen"], values["client"], further)
+    return NodeProgram(name, tuple(command), folder, values["listen"], values["client"], further)
 
 
 def _numbered(address: str, port_only: str, host: str, ports: Sequence[int]) -> dict[str, str]:

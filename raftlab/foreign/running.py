@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.gather import HISTORY
 from raftlab.foreign import clients
-from raftlab.foreign.addresses import Node
+from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import RunningServer
@@ -151,11 +151,11 @@ class RunningCluster(Cluster):
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
         super().__init__(nodes, start_process(processes, str(folder.resolve())), None, client_calls)
 
-    def _node(self, name: str, containers: Sequence[str], folder: Path) -> Node:
+    def _node(self, name: str, containers: Sequence[str], folder: Path) -> NodeProgram:
         logs = [*self._release.command, "logs", name]
         address = self._address(name)
         follow = (sys.executable, "-P", "-m", pod_log.__name__, ",".join(containers), *logs)
-        return Node(name, follow, str(folder.resolve()), listens=address, serves=address)
+        return NodeProgram(name, follow, str(folder.resolve()), listens=address, serves=address)
 
     def _address(self, name: str) -> str:
         return f"{self._pods[name].address}:{self._port}"

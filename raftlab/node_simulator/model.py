@@ -37,7 +37,7 @@ class Claim(NamedTuple):
     expires_ms: int | None = None
 
 
-class State(NamedTuple):
+class ModelState(NamedTuple):
     """The state after one entry."""
 
     membership: Membership
@@ -51,7 +51,7 @@ class Model:
     """`states[index]` is the state after that entry, and `changes` are all changes of keys."""
 
     def __init__(self) -> None:
-        self.states = [State(Membership(), 0, 0, {}, {})]
+        self.states = [ModelState(Membership(), 0, 0, {}, {})]
         self.changes: list[Change] = []
         self.renewed_s: dict[bytes, float] = {}  # when a leader accepted the last claim, by owner
         self._membership = Membership()
@@ -76,7 +76,7 @@ class Model:
         elif entry.kind == EntryKind.COMMAND:
             self._command(_decode_command(entry.data), entry.index, proposed_s)
         self.states.append(
-            State(self._membership, self._values_hash, self._time_ms, {**self._sessions}, {**self._locks})
+            ModelState(self._membership, self._values_hash, self._time_ms, {**self._sessions}, {**self._locks})
         )
 
     def compare(self, name: str, replica: Replica, *, with_values: bool) -> None:
@@ -90,8 +90,8 @@ class Model:
             (each.name, each.owner): Claim(each.token, each.ttl_ms, each.expires_ms) for each in replica.locks.frozen()
         }
         values_hash = _hash_values(replica) if with_values else expected.values_hash
-        found = State(expected.membership, values_hash, replica.cluster_time_ms, sessions, locks)
-        for part, right, own in zip(State._fields, expected, found, strict=True):
+        found = ModelState(expected.membership, values_hash, replica.cluster_time_ms, sessions, locks)
+        for part, right, own in zip(ModelState._fields, expected, found, strict=True):
             if own != right:
                 raise InvariantError(f"after entry {replica.last_applied}, {name} has {part} {own} instead of {right}")
 

@@ -12,7 +12,7 @@ from random import Random
 
 import msgspec
 
-from raft_zmq.client.calls import Call, State
+from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.steps import Steps
 from raft_zmq.client.store import Store
@@ -146,7 +146,7 @@ class ConcurrentWrites(Workload):
         while waiting:
             store.engine.turn()
             for write, call in list(waiting.items()):
-                if isinstance(call, Call) and call.state is State.ENDED:
+                if isinstance(call, Call) and call.state is CallState.ENDED:
                     del waiting[write]
                     waiting.update((write, step) for step in itertools.islice(write, 1))
 

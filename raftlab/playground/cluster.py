@@ -74,7 +74,7 @@ EVENTS = (
 RESTARTS = ("crashed", "node_started")  # redundant after the action that caused them
 
 
-class Entry(msgspec.Struct, frozen=True, array_like=True):
+class DisplayedEntry(msgspec.Struct, frozen=True, array_like=True):
     """A log entry: its term, and its command as a string ("±" for a membership change, "" for a no-op)."""
 
     term: int
@@ -93,7 +93,7 @@ class ServerState(msgspec.Struct, frozen=True, omit_defaults=True):
     timer: tuple[float, float] | None = None
     commit_index: int = 0
     first_index: int = 1  # of `log`
-    log: tuple[Entry, ...] = ()
+    log: tuple[DisplayedEntry, ...] = ()
     followers: tuple[tuple[str, int, int], ...] = ()  # leaders only: name, next index, match index
 
 
@@ -440,7 +440,7 @@ class Playground:
             timer=self._timer(server) if server.up and status.role is not Role.LEADER else None,
             commit_index=status.commit_index,
             first_index=first,
-            log=tuple(Entry(entry.term, self.text(entry)) for entry in log.entries(first, log.last_index)),
+            log=tuple(DisplayedEntry(entry.term, self.text(entry)) for entry in log.entries(first, log.last_index)),
             followers=tuple((peer.node_id, peer.next_index, peer.match_index) for peer in status.followers),
         )
 

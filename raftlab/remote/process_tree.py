@@ -14,7 +14,7 @@ MARKER = "RAFTLAB_NODE_FOLDER"  # set in a node's environment, and so inherited 
 PARENT, SESSION, STARTED = 1, 3, 19  # columns of /proc/PID/stat after the name; see proc_pid_stat(5)
 
 
-class Entry(NamedTuple):
+class ProcessInfo(NamedTuple):
     """A running process. `started` distinguishes it from a later process with the same PID."""
 
     pid: int
@@ -23,7 +23,7 @@ class Entry(NamedTuple):
     started: str
 
 
-def running() -> list[Entry]:
+def running() -> list[ProcessInfo]:
     """All processes of this machine."""
     if not (PROC / "self").exists():
         return [*_from_ps()]
@@ -31,19 +31,19 @@ def running() -> list[Entry]:
     for name in filter(str.isdigit, os.listdir(PROC)):  # noqa: PTH208  # called often
         with suppress(OSError, IndexError):  # it has exited
             fields = (PROC / name / "stat").read_bytes().rpartition(b")")[2].split()
-            entries.append(Entry(int(name), int(fields[PARENT]), int(fields[SESSION]), fields[STARTED].decode()))
+            entries.append(ProcessInfo(int(name), int(fields[PARENT]), int(fields[SESSION]), fields[STARTED].decode()))
     return entries
 
 
-def _from_ps() -> Iterator[Entry]:
+def _from_ps() -> Iterator[ProcessInfo]:
     """On macOS, `ps` does not show sessions, so use the process group instead."""
     command = ["ps", "-axo", "pid=,ppid=,pgid=,lstart="]
     for line in subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.splitlines():
         pid, parent, group, started = line.split(maxsplit=3)
-        yield Entry(int(pid), int(parent), int(group), started)
+        yield ProcessInfo(int(pid), int(parent), int(group), started)
 
 
-def with_descendants(roots: Iterable[Entry], entries: Sequence[Entry]) -> list[Entry]:
+def with_descendants(roots: Iterable[ProcessInfo], entries: Sequence[ProcessInfo]) -> list[ProcessInfo]:
     """These processes and all their descendants, parents first."""
     children = defaultdict(list)
     for entry in entries:
@@ -89,7 +89,7 @@ class ProcessTree:
             stopped.update(members)
         return members
 
-    def _is_root(self, entry: Entry) -> bool:
+    def _is_root(self, entry: ProcessInfo) -> bool:
         if entry.session == self._pid or (entry.pid, entry.started) in self._known:
             return True
         return entry.parent == os.getpid() and self._is_daemon(PROC / str(entry.pid))

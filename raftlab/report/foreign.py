@@ -9,7 +9,7 @@ from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.gather import read_output
 from raftlab.checker.times import to_unix_s
-from raftlab.report.states import State
+from raftlab.report.states import NodeState
 
 LEADS_S = 1.0  # a leader acknowledges writes at least this often
 BEFORE_S, AFTER_S = 2.0, 1.0  # window shown around faults and violations
@@ -21,7 +21,7 @@ def leads(run: Run) -> str:
     return "primary" if run.primary else "leader"
 
 
-def states_of(run: Run, node: str, begin_s: float) -> list[State]:
+def states_of(run: Run, node: str, begin_s: float) -> list[NodeState]:
     """A node is running, down or acknowledging writes. If all nodes acknowledge writes, the leader is unknown."""
     roles = [(0.0, "running")]
     ends = (fault for fault in run.faults if node in fault.nodes and action_named(fault.action).ends_process)
@@ -34,7 +34,7 @@ def states_of(run: Run, node: str, begin_s: float) -> list[State]:
         for at, is_leader in _writing(run, node, begin_s):
             if is_leader or not any(down_s <= at < up_s for down_s, up_s in spans):  # a deleted pod lingers briefly
                 roles.append((at, leads(run) if is_leader else "running"))
-    return [State(at=max(0.0, at), role=role) for at, role in sorted(roles)]
+    return [NodeState(at=max(0.0, at), role=role) for at, role in sorted(roles)]
 
 
 def moments_of(fault: Fault) -> list[float]:

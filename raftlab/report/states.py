@@ -28,7 +28,7 @@ from raftlab.checker.times import to_unix_s, unix_s
 TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded start of the fault that kills it
 
 
-class State(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
+class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     """A node's state from `at`, in seconds since the start of the run.
 
     `role` is follower, pre_candidate, candidate, leader, stopped or down.
@@ -42,10 +42,10 @@ class State(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     applied: int = 0
 
 
-def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[State]:
+def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[NodeState]:
     kills = [fault for fault in faults if action_named(fault.action).ends_process and log.node in fault.nodes]
     ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
-    states = [State()]
+    states = [NodeState()]
     for line, following in zip_longest(log.events, log.events[1:]):
         states.append(_next(states[-1], log.node, line, unix_s(line) - begin_s))
         if following and following.process == line.process:
@@ -57,7 +57,7 @@ def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[Sta
     return states[1:]
 
 
-def _next(state: State, node: str, line: Line[Event], at: float) -> State:
+def _next(state: NodeState, node: str, line: Line[Event], at: float) -> NodeState:
     changes: dict[str, object] = {}
     match line.event:
         case NodeStarted(snapshot_index=applied):

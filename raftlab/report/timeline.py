@@ -24,7 +24,7 @@ from raftlab.checker.words import in_order
 from raftlab.history import Operation
 from raftlab.report import foreign
 from raftlab.report.selection import choose
-from raftlab.report.states import State, states_of
+from raftlab.report.states import NodeState, states_of
 
 
 class Event(msgspec.Struct, array_like=True):
@@ -49,11 +49,11 @@ class Period(msgspec.Struct):
     text: str
 
 
-class Node(msgspec.Struct):
+class Lane(msgspec.Struct):
     """A lane of the timeline."""
 
     name: str
-    states: list[State]
+    states: list[NodeState]
 
 
 class Moment(msgspec.Struct):
@@ -77,7 +77,7 @@ class Timeline(msgspec.Struct, kw_only=True):
     unix_begin: float | None  # None in simulated time
     zero: float
     end: float
-    nodes: list[Node]
+    nodes: list[Lane]
     events: list[Event]
     faults: list[Period]
     violations: list[Moment]
@@ -104,9 +104,9 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     violations = [_moment(violation, begin, zero, proofs) for violation in verdict.violations]
     faults = faults_of(run)
     if run.outputs:
-        lanes = [Node(name, foreign.states_of(run, name, begin)) for name in run.outputs]
+        lanes = [Lane(name, foreign.states_of(run, name, begin)) for name in run.outputs]
     else:
-        lanes = [Node(log.node, states_of(log, faults, begin)) for log in run.logs]
+        lanes = [Lane(log.node, states_of(log, faults, begin)) for log in run.logs]
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)

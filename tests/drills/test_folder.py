@@ -4,11 +4,11 @@ import shlex
 from pathlib import Path
 
 from raftlab.drills.local import LocalSituation
-from raftlab.drills.situation import State
+from raftlab.drills.situation import DrillState
 
 
 def test_printed_commands_work_with_a_space_in_the_folder():
-    steps = LocalSituation(Path("my drill"), State("failed-node", 0.0)).first_steps()
+    steps = LocalSituation(Path("my drill"), DrillState("failed-node", 0.0)).first_steps()
     assert "my drill/client.yaml" in shlex.split(steps.splitlines()[0])
     assert shlex.split(steps.splitlines()[1])[-1] == "my drill"
 
@@ -19,7 +19,7 @@ def test_notes_of_the_operator_stay(tmp_path):
         (folder / name).mkdir(parents=True)
     for name in ("n1.log", "n1.yaml", "client.yaml", "cluster.yaml", "drill.json", "customer.jsonl", "notes.md"):
         (folder / name).touch()
-    situation = LocalSituation(folder, State("failed-node", 0.0))
+    situation = LocalSituation(folder, DrillState("failed-node", 0.0))
     situation.delete_files()
     assert [path.name for path in folder.iterdir()] == ["notes.md"]
     (folder / "notes.md").unlink()

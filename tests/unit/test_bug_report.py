@@ -15,7 +15,7 @@ from raftlab.experiments import catalog
 from raftlab.experiments.bug_report import how_often, most_telling
 from raftlab.experiments.catalog import random_experiment
 from raftlab.experiments.describe import length_s, seconds
-from raftlab.experiments.minimize import PAUSE_S, Outcome, fewest_steps, without_pauses
+from raftlab.experiments.minimize import PAUSE_S, Repetition, fewest_steps, without_pauses
 from raftlab.foreign import server_copy
 
 SERVER = """
@@ -54,7 +54,7 @@ def test_loss_is_repeated_rather_than_a_stale_read():
 def test_each_failure_is_counted_for_itself(long_run):
     """One mistake often has several effects, and the worst one may be rare."""
     found = [{"write-without-quorum"}, {"lost-write", "write-without-quorum"}, set(), None]
-    outcomes = [Outcome(Path(), item) for item in found]
+    outcomes = [Repetition(Path(), item) for item in found]
     seen, *lines = how_often(msgspec.structs.replace(long_run, steps=()), outcomes).splitlines()
     assert seen == "Observed with 3 nodes on one machine, without a fault:"
     assert lines == [

@@ -13,7 +13,7 @@ import pytest
 import zmq
 
 from raft_zmq import AsyncClient
-from raft_zmq.client.calls import Call, State
+from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.client.engine import SILENCE_S, Engine
 from raft_zmq.client.leader import ClusterView
@@ -446,7 +446,7 @@ def test_request_survives_failed_handshakes(monkeypatch):
         until_s = time.monotonic() + 3 * BROKEN_S
         while time.monotonic() < until_s:
             engine.turn(0.01)
-        assert call.state is State.WAITING
+        assert call.state is CallState.WAITING
     node = LoopbackFakeNode("a", port.address)
     Leader(node)
     engine.wait_for(call)

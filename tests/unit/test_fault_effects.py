@@ -20,7 +20,7 @@ from raftlab.experiments.majority import check_majority
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
 from raftlab.experiments.targets import Effect, Fault, find_leader, links
-from raftlab.foreign.addresses import Node
+from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
 from raftlab.remote.lateness import Lateness
 from raftlab.remote.pod_states import PodsError
@@ -233,7 +233,9 @@ def test_experiments_end_if_the_nodes_never_work(monkeypatch, kind, names):
 
 
 def test_connection_around_the_proxy_is_named():
-    nodes = [Node(name, (), "", f"127.0.0.1:{6000 + i}", f"127.0.0.1:{7000 + i}") for i, name in enumerate(NODES)]
+    nodes = [
+        NodeProgram(name, (), "", f"127.0.0.1:{6000 + i}", f"127.0.0.1:{7000 + i}") for i, name in enumerate(NODES)
+    ]
     connections = {name: [] for name in NODES}
     for port, to_port in ((40001, 6001), (40002, 7001), (40003, 9999)):  # for nodes, for clients, and an unknown one
         ends = f"127.0.0.1:{port}", f"127.0.0.1:{to_port}"

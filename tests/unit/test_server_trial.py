@@ -6,7 +6,7 @@ import msgspec
 import pytest
 
 from raftlab.foreign import trial
-from raftlab.foreign.addresses import Node
+from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.answers import REFUSED
 from raftlab.foreign.contract import Behavior, HttpClient, Read, Request
 from raftlab.foreign.meaning import Answer, Response, understand
@@ -37,7 +37,10 @@ def clock(monkeypatch):
 
 def run_trial(folder, answer, check=None, **parts):
     """Try nodes that answer in this way to each operation. Returns the problem, and the trial."""
-    nodes = [Node(name=name, command=("kv",), folder="", listens="", serves=f"{name}:1") for name in ("n1", "n2", "n3")]
+    nodes = [
+        NodeProgram(name=name, command=("kv",), folder="", listens="", serves=f"{name}:1")
+        for name in ("n1", "n2", "n3")
+    ]
     cluster = SimpleNamespace(
         nodes=nodes,
         clients=SimpleNamespace(
