@@ -146,8 +146,8 @@ class RunningCluster(Cluster):
         nodes = [self._node(name, containers_of(pod), folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, clients, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
-        for running in self._pods.values() if means == "machines" else ():
-            self._machine(running.machine)
+        for running_pod in self._pods.values() if means == "machines" else ():
+            self._machine(running_pod.machine)
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
         super().__init__(nodes, start_process(processes, str(folder.resolve())), None, client_calls)
 

@@ -12,19 +12,26 @@ Commands, one a line; `#` begins prose:
     partition n1 | n2 n3   |   heal                       cut the network into groups; let everything pass again
     crash n1   |   restart n1   |   snapshot n1           kill; start; have a snapshot written
     transfer n2                                           let the leader transfer its leadership to n2
-    messages on                                           show messages too, from now on
+    learner auto_promote=no                               start the next server, and add it as a learner
+    voters n1 n4 n5                                       make these members the only voters
+    read n1                                               send n1 a linearizable read
+    messages on                                           show messages too, from now on; `all` includes heartbeats
     logs                                                  print every server's log
 """
 
 import sys
 from pathlib import Path
 
+import msgspec
+
 from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Uniform
+from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import AppendEntries
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raft_zmq.sentences import sentence
+from raft_zmq.wire.commands import Get
 from raftlab.simulator.network import Conditions
 from raftlab.simulator.options import Options
 from raftlab.simulator.server import Server
@@ -34,6 +41,7 @@ from raftlab.simulator.world import World, noop_command
 FOLDER = Path(__file__).parent / "golden"
 RULER = "---"
 LATENCY_S = 0.01
+SHOWN_EVENTS = ("snapshot_taken", "snapshot_installed", "node_started")
 
 
 class GoldenError(ValueError):
@@ -48,7 +56,7 @@ class ScenarioLog:
         self._world: World | None = None
         self._shown: dict[str, tuple[object, ...]] = {}
         self._timeouts_s: dict[str, float] = {}
-        self._messages = False
+        self._messages = "off"
         self._said: dict[str, str] = {}  # the newest message on each link
         self._traced = 0
 
@@ -121,8 +129,24 @@ class ScenarioLog:
     def _do_transfer(self, target: str) -> None:
         self.world.transfer(target)
 
+    def _do_learner(self, option: str = "auto_promote=yes") -> None:
+        self._timeouts_s[f"n{len(self.world.servers) + 1}"] = max(self._timeouts_s.values())
+        learner = Member(self.world.add_server().node_id, auto_promote=option == "auto_promote=yes")
+        membership = self.world.leader().core.status().membership
+        self.world.change(membership.voters, [*membership.learners, learner])
+
+    def _do_voters(self, *names: str) -> None:
+        self.world.change([Member(name) for name in names], [])
+
+    def _do_read(self, name: str) -> None:
+        def respond(response: object) -> None:
+            self._note_messages()
+            self.lines.append(f"{name} responds to the read: {type(response).__name__}")
+
+        self.world.servers[name].service.ask_for_client(msgspec.msgpack.encode(Get(b"a")), True, respond)
+
     def _do_messages(self, switch: str) -> None:
-        self._messages = switch == "on"
+        self._messages = switch
 
     def _do_logs(self) -> None:
         for name, server in self.world.servers.items():
@@ -156,6 +180,9 @@ class ScenarioLog:
         if said or now[1] != term:
             self.lines.append(f"{name} t{status.term} " + (", ".join(said) or "enters the term"))
 
+    def _is_leader(self, name: str) -> bool:
+        return self.world.leader() is self.world.servers[name]
+
     def _note_messages(self) -> None:
         """Bring the messages and other events of the trace since last time."""
         if self._world is None:
@@ -163,12 +190,12 @@ class ScenarioLog:
         lines = self._world.trace[self._traced :]
         self._traced += len(lines)
         for _, place, what, details in lines:
-            if what == "sends" and not _is_heartbeat(details[0]):
+            if what == "sends" and (self._messages == "all" or not _is_heartbeat(details[0])):
                 said = f"{place.replace('>', ' to ')}: {show(details[0])}"
-                if self._messages and self._said.get(place) != said:  # replies to heartbeats repeat themselves
+                if self._messages != "off" and self._said.get(place) != said:  # replies to heartbeats repeat themselves
                     self.lines.append(said)
                 self._said[place] = said
-            elif what in ("snapshot_taken", "snapshot_installed", "node_started"):
+            elif what in SHOWN_EVENTS or (what == "membership_changed" and self._is_leader(place)):
                 self.lines.append(f"{place} {sentence({'event': what, **details[0]})}")
             elif what == "crashed":
                 self.lines.append(f"{place} crashed")

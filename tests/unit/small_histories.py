@@ -42,11 +42,11 @@ def _precedes(first: Operation, second: Operation) -> bool:
 
 def _explains(order: tuple[Operation, ...]) -> bool:
     state: State = None
-    for place, drawn in enumerate(order):
-        if any(_precedes(later, drawn) for later in order[place + 1 :]):
+    for place, current in enumerate(order):
+        if any(_precedes(later, current) for later in order[place + 1 :]):
             return False
-        state, output = effect(state, drawn)
-        if drawn.result == "ok" and output != drawn.output:
+        state, output = effect(state, current)
+        if current.result == "ok" and output != current.output:
             return False
     return True
 
