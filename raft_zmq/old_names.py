@@ -83,6 +83,8 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.site.choices.PlantedBug": "raftlab.site.choices.InjectedBug",
     # Classes that shared their name with another one
     "raft_zmq.client.calls.State": "raft_zmq.client.calls.CallState",
+    "raft_zmq.client.engine.State": "raft_zmq.client.calls.CallState",
+    "raftlab.checker.jepsen.Entry": "raftlab.checker.jepsen_file.HistoryEntry",
     "raftlab.checker.jepsen_file.Entry": "raftlab.checker.jepsen_file.HistoryEntry",
     "raftlab.drills.situation.State": "raftlab.drills.situation.DrillState",
     "raftlab.experiments.majority.Outcome": "raftlab.experiments.majority.MajorityCheck",
