@@ -174,12 +174,14 @@ def _run(
 
     platform.agree([*chosen.values()])
     runner = Runner(platform, seed, time_limit or platform.all_s, results.rows)
+    if place == "simulator":
+        click.echo("Simulating only the Raft core. To test real nodes, add --on local.")
     with platform:
         if duration:
             command = repeat(name, f"--duration {duration:g}s")
-            one = random_experiment([*chosen.values()], duration, seed, platform.nodes)
+            mixed = random_experiment([*chosen.values()], duration, seed, platform.nodes)
             click.echo(f"Seed {seed}. To repeat the same faults: {command}")
-            runner.run_all({command: one})
+            runner.run_all({command: mixed})
         else:
             commands = {repeat(argument): experiment for argument, experiment in chosen.items()}
             runner.run_all(commands, jobs or possible_jobs(platform.cores))

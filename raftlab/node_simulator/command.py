@@ -48,7 +48,8 @@ def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, cor
     if len(failed) > FAILURES_SHOWN:
         click.echo("\n" + textwrap.fill(f"Failed seeds: {' '.join(str(result.seed) for result in failed)}", COLUMNS))
     simulated_s, real_s = sum(result.simulated_s for result in results), time.monotonic() - began_s
-    click.echo(f"\n{len(failed)} of {seeds} seeds failed. {simulated_s:,.0f} simulated seconds took {real_s:.1f} s.")
+    click.echo("\nReal nodes and clients ran on simulated clocks, disks and networks.")
+    click.echo(f"{len(failed)} of {seeds} seeds failed. {simulated_s:,.0f} simulated seconds took {real_s:.1f} s.")
     is_inconclusive = bool(missing) and seeds >= LARGE_BATCH
     if is_inconclusive:
         click.echo(textwrap.fill(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))

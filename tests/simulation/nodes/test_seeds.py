@@ -84,6 +84,7 @@ def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
     result = CliRunner().invoke(command.simulate, ["--seeds=1", f"--first-seed={seed}"])
     assert result.exit_code == 1
     assert "0 of 1 seeds failed" in result.output
+    assert "Real nodes and clients ran" in result.output
     assert "a snapshot transfer interrupted by an election" in " ".join(result.output.split("Inconclusive")[1].split())
 
 
