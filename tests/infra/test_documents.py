@@ -128,9 +128,7 @@ def test_page_states_the_limits_of_a_students_program():
 
 
 def test_performance_page_shows_the_stored_results():
-    text = document.DOCUMENT.read_text()
-    for name, result in figures.read(document.RESULTS).items():
-        assert f"Measured {result.date} " in text, name
+    assert document.tables(figures.read(document.RESULTS)) in document.DOCUMENT.read_text()
 
 
 def messages(path: Path) -> Iterator[str]:

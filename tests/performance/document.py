@@ -1,5 +1,7 @@
 """Write docs/performance/results.json, and the tables in docs/performance.md between two markers."""
 
+from collections import defaultdict
+
 import msgspec
 
 from tests.performance import figures
@@ -21,8 +23,11 @@ def update(new: dict[str, Result]) -> None:
     rows = (msgspec.json.encode({name: row})[1:-1] for name, row in results.items())
     RESULTS.write_bytes(b"{\n" + b",\n".join(rows) + b"\n}\n")  # a line for each row
     before, _, rest = DOCUMENT.read_text().partition(BEGIN)
-    sections = [_section(name, result) for name, result in results.items()]
-    DOCUMENT.write_text("\n\n".join([before + BEGIN, *sections, END + rest.partition(END)[2]]))
+    DOCUMENT.write_text("\n\n".join([before + BEGIN, tables(results), END + rest.partition(END)[2]]))
+
+
+def tables(results: dict[str, Result]) -> str:
+    return "\n\n".join([_conditions(results), *(_section(name, result) for name, result in results.items())])
 
 
 def _section(name: str, result: Result) -> str:
@@ -30,17 +35,21 @@ def _section(name: str, result: Result) -> str:
     lines = [f"### {title}", "", how, ""]
     if result.doubts:
         lines += [f"**Do not rely on these figures:** {'; '.join(result.doubts)}.", ""]
-    lines += ["| measurement | result | target | target met |", "|---|---|---|---|"]
+    lines += ["| measurement | result |", "|---|---|"]
     for figure in result.figures:
         note = f" ({figure.note})" if figure.note else ""
-        met = {True: "yes", False: "**no**", None: ""}[figure.reached]
-        lines.append(f"| {figure.what} | {figure.result}{note} | {figure.target} | {met} |")
-    machine = result.machine
-    versions = ", ".join(f"{package} {number}" for package, number in result.versions.items())
-    circumstances = (
-        f"Measured {result.date} in {result.seconds:.0f} s at commit {result.code} "
-        f"with `python -m tests.performance --only {name}` on {machine['cores']} cores ({machine['processor']}), "
-        f"{machine['memory_gib']} GiB, Linux {machine['kernel']}. Load average before: {result.load_1m_before}; "
-        f"other processes used {result.others_busy_before:.0%} of the machine. Versions: {versions}."
-    )
-    return "\n".join([*lines, "", circumstances])
+        lines.append(f"| {figure.what} | {figure.result}{note} |")
+    return "\n".join(lines)
+
+
+def _conditions(results: dict[str, Result]) -> str:
+    """One line for the parts that were measured together."""
+    parts: dict[str, list[str]] = defaultdict(list)
+    for name, result in results.items():
+        machine = f"{result.machine['cores']} cores, {result.machine['processor']}"
+        parts[f"{result.date[:10]} | {result.code} | {machine}"].append(name)
+    lines = ["| parts | date | commit | machine | other load, at most |", "|---|---|---|---|---|"]
+    for conditions, names in parts.items():
+        load = max(results[name].others_busy_before for name in names)
+        lines.append(f"| {', '.join(f'`{name}`' for name in names)} | {conditions} | {load:.0%} |")
+    return "\n".join(lines)

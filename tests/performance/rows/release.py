@@ -29,6 +29,7 @@ from tests.performance.plan import ROOT, Plan
 PLANNED_GAP_S, FAILURE_GAP_S = 1.0, 3.0
 PLAYBOOK_S = 900.0
 NODES = ("raft-0", "raft-1", "raft-2")
+CONTROL = "import time\nfor _ in range(180_000): print(time.time_ns(), flush=True); time.sleep(0.04)"  # as the workload
 WORKLOAD = (
     'printf %s "$CONFIG" >/tmp/client.yaml && exec python -m client workload --config /tmp/client.yaml '
     "--history /tmp/history.jsonl --clients 8 --keys 10 --seconds 7200 --pause-s 0.04 --timeout-s 30"
@@ -73,7 +74,7 @@ class Measurement(Releases):
 
 def measure(_: Plan) -> Measured:
     spans: dict[str, tuple[int, int]] = {}
-    with _release() as release, tempfile.TemporaryDirectory() as folder:
+    with _control() as ticks, _release() as release, tempfile.TemporaryDirectory() as folder:
         for name, (action, _) in ACTIONS.items():
             start_ns = time.time_ns()
             action(release, Path(folder))
@@ -85,10 +86,14 @@ def measure(_: Plan) -> Measured:
     writes = [operation for operation in operations if operation.is_write]
     moments = sorted(write.end for write in writes if write.result == "ok")
     gaps_s = {name: _longest_gap_s(moments, *span) for name, span in spans.items()}
+    notes = {name: f"an idle control process: {_longest_gap_s(ticks, *span):.2f} s" for name, span in spans.items()}
     failed = sum(write.result != "ok" for write in writes)
     statuses = {check.name: check.status for check in verdict.checks}
     figures = [
-        *(Figure(what=name, value=gaps_s[name], unit="s", at_most=limit_s) for name, (_, limit_s) in ACTIONS.items()),
+        *(
+            Figure(what=name, value=gaps_s[name], unit="s", at_most=limit_s, note=notes[name])
+            for name, (_, limit_s) in ACTIONS.items()
+        ),
         Figure(what="failed writes", value=failed, at_most=0, note=f"of {len(writes):,}"),
         Figure(what="linearizable histories", value=int(statuses["Linearizability"] == "pass"), at_least=1),
     ]
@@ -99,6 +104,20 @@ def _longest_gap_s(moments: list[int], start_ns: int, end_ns: int) -> float:
     """The longest time between two acknowledged writes that overlaps with the action."""
     pairs = itertools.pairwise(moments)
     return max(later - earlier for earlier, later in pairs if later > start_ns and earlier < end_ns) / 1e9
+
+
+@contextmanager
+def _control() -> Iterator[list[int]]:
+    """Collect the wake-up times of a process that never contacts the cluster. Its gaps are stalls of the machine."""
+    ticks: list[int] = []
+    with tempfile.TemporaryFile() as output:
+        with subprocess.Popen([sys.executable, "-c", CONTROL], stdout=output) as process:
+            try:
+                yield ticks
+            finally:
+                process.terminate()
+        output.seek(0)
+        ticks.extend(map(int, output))
 
 
 @contextmanager
