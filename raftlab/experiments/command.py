@@ -174,8 +174,6 @@ def _run(
 
     platform.agree([*chosen.values()])
     runner = Runner(platform, seed, time_limit or platform.all_s, results.rows)
-    if place == "simulator":
-        click.echo("Simulating only the Raft core. To test real nodes, add --on local.")
     with platform:
         if duration:
             command = repeat(name, f"--duration {duration:g}s")
@@ -185,6 +183,8 @@ def _run(
         else:
             commands = {repeat(argument): experiment for argument, experiment in chosen.items()}
             runner.run_all(commands, jobs or possible_jobs(platform.cores))
+    if place == "simulator":
+        click.echo("Only the Raft core ran, in the simulator. For real nodes, use --on local.")
     if name == "all" and not duration:
         show_table(results.rows, place)
         show_coverage(results.coverage())
