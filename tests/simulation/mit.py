@@ -206,6 +206,33 @@ BUGS = [
         "Install",
         "after index 5",
     ),
+    Bug(
+        "commits entries of earlier terms that it had to send",
+        *adding("rf.matchIndex[peer] = max(", "if index >= rf.nextIndex[peer] && peer == 2 { rf.commit(index) }"),
+        "CommitOwnTerm",
+        "as in Figure 8",
+    ),
+    Bug(
+        "commits too much and then panics",
+        *adding(
+            "reply.Success, reply.Next = true",
+            "_ = rf.log[verified-rf.commitIndex]; rf.commit(min(args.LeaderCommit, rf.lastIndex()))",
+        ),
+        "FollowerCommits",
+        "commit_index is 4; expected 0",
+    ),
+    Bug(
+        "does not save the leader's snapshot",
+        *adding("if rf.follow(args.Term) &&", "defer rf.persister.Save(rf.persister.ReadRaftState(), rf.snapshot)"),
+        "Install",
+        "does not persist it",
+    ),
+    Bug(
+        "ignores the term of a snapshot",
+        *adding("if rf.follow(args.Term) &&", "args.Term = rf.currentTerm"),
+        "Install",
+        "current_term is 3; expected 4",
+    ),
 ]
 
 SELECTOR = f"""package raft

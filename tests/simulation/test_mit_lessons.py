@@ -35,6 +35,13 @@ HABITS = [
         "ConsistencyCheck",
         "",
     ),
+    Bug(
+        "keeps the last command of a snapshot",
+        *adding("log = append(log, rf.log[index+1", "log[0] = rf.log[index-rf.base]"),
+        "Compact",
+        "",
+    ),
+    Bug("grants a vote with its old term", *adding("rf.votedFor, reply.VoteGranted", "reply.Term--"), "NewerTerm", ""),
     Bug("sleeps with its lock", *adding("if isDue := ", "time.Sleep(time.Millisecond)"), "ReElection", ""),
     Bug("polls", *adding("var message raftapi.ApplyMsg", "time.Sleep(60 * time.Millisecond)"), "FollowerCommits", ""),
     Bug("seeds", *adding("rf.committed = sync", "rand.Seed(time.Now().UnixNano())"), "InitialElection", ""),
@@ -110,6 +117,11 @@ def test_unsafe_handler_is_named(program, monkeypatch, name):
     failure = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == name)).failure
     assert failure.unsafe
     assert failure.code.startswith("func (rf *Raft) AppendEntries")
+
+
+def test_heartbeat_is_not_blamed_for_a_wrong_election(program, monkeypatch):
+    result = examine(program, monkeypatch, next(bug for bug in BUGS if bug.name == "counts votes of an earlier term"))
+    assert "Raft.RequestVote" in result.failure.code
 
 
 def test_extension_of_the_paper_is_not_a_failure(program, monkeypatch):

@@ -61,6 +61,7 @@ def test_status_code_is_a_success_if_it_equals_the_observed_one():
         ({"Sequence": 7}, "how to fill in the Sequence field of Append"),
         ({"IsHeartbeat": True}, "how to fill in the IsHeartbeat field of Append"),
         ({"From": 2}, "how to fill in the From field of Append"),
+        ({"entries": {"Log": [{"Term": 1, "Cmd": COMMAND}]}}, "no slice of log entries in the arguments of Append"),
         ({"commit": 2}, "how the RPCs number log entries"),
         ({"first": 2}, "how the RPCs number log entries"),
     ],

@@ -26,6 +26,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Started,
     State,
 )
+from raftlab.learning.lessons.mit.wording import DEADLOCK
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
 from raftlab.rules import ELECTION_SAFETY, STATE_MACHINE_SAFETY, TERM_NEVER_GOES_BACK
 from raftlab.simulator.network import NORMAL, Conditions
@@ -231,8 +232,7 @@ class MitCluster:
         self._started.clear()
         self.simulation.start(server.instance, command.decode())
         self._take_events()
-        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
-        expect(self._wait_until(lambda: self._started, LEADER_S), problem, "Start", name, LEADER_S)
+        expect(self._wait_until(lambda: self._started, LEADER_S), DEADLOCK, "Start", name, LEADER_S)
         if not self._started[0].is_leader:
             return 0
         server.last_accepted = self._started[0].index
@@ -251,18 +251,13 @@ class MitCluster:
             index = self.start(self.leaders()[0].name, chosen)
             if self._is_applied(index, chosen, servers):
                 return index
-        raise self._no_agreement(servers)
+        for each in self._reachable():
+            self.note(Text("{0} is in term {1} and has applied index {2}", each.name, each.term, each.last_applied))
+        problem = Text("The {0} connected servers did not all apply a command within {1} s.", servers, AGREE_S)
+        raise RuleBrokenError(problem)
 
     def _is_applied(self, index: int, command: bytes, servers: int) -> bool:
         return self._wait_until(lambda: self.agreed(index, command) >= servers, RETRY_S)
-
-    def _no_agreement(self, servers: int) -> RuleBrokenError:
-        for server in self._reachable():
-            self.note(
-                Text("{0} is in term {1} and has applied index {2}", server.name, server.term, server.last_applied)
-            )
-        problem = Text("The {0} connected servers did not all apply a command within {1} s.", servers, AGREE_S)
-        return RuleBrokenError(problem)
 
     def some(self, count: int, servers: int) -> None:
         for _ in range(count):
@@ -278,9 +273,8 @@ class MitCluster:
         def is_done() -> bool:
             return len({server.last_applied for server in self._reachable()}) == 1 or self.terms() != terms
 
-        expect(
-            self._wait_until(is_done, AGREE_S), "A follower did not receive the latest entries within {0} s.", AGREE_S
-        )
+        problem = "A follower did not receive the latest entries within {0} s."
+        expect(self._wait_until(is_done, AGREE_S), problem, AGREE_S)
 
     def wait_applied(self, name: str) -> None:
         server = self._servers[name]

@@ -159,9 +159,7 @@ class Dialect:
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
-            raise UnreadableError(
-                Text("The solution does not replicate commands yet, so its log entry format is unknown.")
-            )
+            raise UnreadableError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
         encoded = self._entry | {_term_field(self._entry): entry.term}
         for field, observed in self._entry.items():
             if observed == COMMAND:

@@ -152,14 +152,15 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
 
 def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:
     failure = Failure(problem=wording.problem(said(error)), rule=scenario.rule, hint=scenario.hint)
-    lines: Lines = made.lines if isinstance(made, MitSolo) else []
+    lines: Lines = []
     if isinstance(error, CrashError):
         failure.rule, failure.hint, lines = "", "", error.lines
     elif isinstance(error, RuleBrokenError):
         failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
         failure.unsafe = error.unsafe
         failure.invariant = PROMISE_IS_DURABLE.id if error.rule == SAVES else ""
-        lines = [] if failure.invariant else list(error.handler or lines)  # Make, too, can lose persistent state
+        if isinstance(made, MitSolo) and not failure.invariant:  # Make, too, can lose persistent state
+            lines = list(error.handler or (made.lines if error.decided == "sent" else made.handler))
     if isinstance(error, InvariantBrokenError):
         failure.invariant, lines = error.invariant.id, []
     failure.alone = isinstance(made, MitSolo)
@@ -172,15 +173,11 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
     return failure
 
 
-def _shortened(file: Path) -> str:
-    return str(file.relative_to(Path.cwd()) if file.is_relative_to(Path.cwd()) else file)
-
-
 def _add_lines(failure: Failure, lines: Lines) -> None:
     if not lines:
         return
     (file, failure.line), *callers = lines
-    failure.file, failure.code = _shortened(Path(file)), linecache.getline(file, failure.line).strip()
+    failure.file, failure.code = file.removeprefix(f"{Path.cwd()}/"), linecache.getline(file, failure.line).strip()
     failure.callers = [
         f"{Path(file).name}:{line}: {linecache.getline(file, line).strip()}" for file, line in callers[:CALLERS_MAX]
     ]

@@ -84,15 +84,15 @@ class Peers:
         if call is None:
             return None
         self._silent.discard(call.to)
-        follower = self._followers.get(call.to) or Follower(leader.terms())
+        # A peer lacks the last entry at first, because some leaders count only the replicas that they have sent.
+        key = (call.to, call.request.term if call.request else 0)
+        follower = self._followers.get(call.to) or Follower(leader.terms()[: None if key in self._reported else -1])
         log = [Entry(index, term, b"x") for index, term in enumerate(follower.terms)][1:]
         if not isinstance(call.request, AppendEntries):
             follower.terms[1:] = leader.terms()[: leader.log[0].index]
             return Answer(call, None, log)
         reply = follower.copy(call.request)
-        if reply.success:
-            key = (call.to, reply.term)
-            self._reported[key] = max(reply.match_index, self._reported.get(key, 0))
+        self._reported[key] = max(reply.match_index if reply.success else -1, self._reported.get(key, -1))
         return Answer(call, reply, log)
 
     def _gets_answer(self, call: Call) -> bool:

@@ -29,7 +29,8 @@ from raftlab.learning.lessons.mit.simulation import (
     Started,
     State,
 )
-from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, Solo, show
+from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
+from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, show
 from raftlab.learning.runtime.failure import NotApplicableError, expect
 from raftlab.texts import Text
 
@@ -49,7 +50,7 @@ class MitSolo(Solo):
         super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
         self._new_simulation, self._dialect, self._checks_disk = new_simulation, dialect, checks_disk
         self.simulation = new_simulation()
-        self.lines: Lines = []  # the solution's lines that handled the last event
+        self.lines: Lines = []  # the solution's lines that sent the last message
         self._peers = Peers(self.followers)
         self._handling: tuple[str, Request | None] | None = None  # the sender, and the request if Figure 2 has it
         self._heard_leader_s = -HEARTBEAT_S
@@ -79,7 +80,7 @@ class MitSolo(Solo):
         found = (self.raft.current_term, self.raft.log[-1].index, self.raft.log[0].index)
         if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):
             raise unreachable()
-        self.events, self.sent, self.lines, self._checks_disk = described, [], [], checks_disk
+        self.events, self.sent, self.lines, self.handler, self._checks_disk = described, [], [], [], checks_disk
 
     def _reach_term(self, term: int, voted_for: str | None) -> None:
         if voted_for == ME:
@@ -134,8 +135,7 @@ class MitSolo(Solo):
 
     def _see_reply(self, event: Replied) -> None:
         assert self._handling is not None
-        (sender, request), self._handling, self.lines = self._handling, None, event.lines
-        self.handler = event.lines
+        (sender, request), self._handling, self.handler = self._handling, None, event.lines
         if request is None:
             return
         rpc = self._dialect.vote if isinstance(request, RequestVote) else self._dialect.append
@@ -207,9 +207,9 @@ class MitSolo(Solo):
             self._deliver_reply(sender, message)
             return
         self._is_before_log = isinstance(message, AppendEntries) and message.prev_log_index < self.raft.log[0].index
-        has_commits = isinstance(message, AppendEntries) and message.leader_commit > self.raft.commit_index
+        committed = self.raft.commit_index
         self._request(sender, message)
-        if has_commits:
+        if isinstance(message, AppendEntries) and message.leader_commit > committed:
             self._keep_following(sender, message)
 
     def _request(self, sender: str, request: Request) -> None:
@@ -225,16 +225,17 @@ class MitSolo(Solo):
         self._handling = (sender, request)
         self.simulation.request(self._instance, method, args)
         self._take_events()
-        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
-        expect(self.wait(COPY_S, lambda: self._handling is None), problem, method, ME, COPY_S)
+        expect(self.wait(COPY_S, lambda: self._handling is None), DEADLOCK, method, ME, COPY_S)
 
-    def _keep_following(self, leader: str, request: Request) -> None:
+    def _keep_following(self, leader: str, request: AppendEntries) -> None:
         """Give the server time to apply entries. Repeating the request prevents an election, and changes nothing."""
-        before = list(self.sent), list(self.events), self.lines
+        before = list(self.sent), list(self.events), self.handler
         for _ in range(round(SETTLE_S / REACTION_S)):
             self.wait(REACTION_S)
+            if self.raft.commit_index > request.prev_log_index + len(request.entries):
+                break  # if that is wrong, a panic on the next request would hide the cause
             self._request(leader, request)
-        self.sent, self.events, self.lines = before
+        self.sent, self.events, self.handler = before
 
     def command(self, command: bytes | Configuration = b"x") -> bool:  # noqa: ARG002 - a command names its entry
         self.sent, self._started = [], []
@@ -243,8 +244,7 @@ class MitSolo(Solo):
         entry = Entry(self.raft.log[-1].index + 1, self.raft.current_term, b"x")
         self.simulation.start(self._instance, command_of(entry))
         self._take_events()
-        problem = "{0} does not return on {1} within {2} s. Look for a deadlock."
-        expect(self.wait(COPY_S, lambda: self._started), problem, "Start", ME, COPY_S)
+        expect(self.wait(COPY_S, lambda: self._started), DEADLOCK, "Start", ME, COPY_S)
         if self._started[0].is_leader and not self.raft.has(entry):
             self.raft.log.append(entry)
         return self._started[0].is_leader
@@ -285,12 +285,13 @@ class MitSolo(Solo):
         self._peers.open.remove(call)
         self.simulation.reply(call.event, body)
         self._take_events()
-        self.lines = self.handler = call.event.lines
+        if answer.reply != AppendReply(self.raft.current_term, True, 0):  # such a heartbeat decides nothing
+            self.lines = self.handler = call.event.lines
 
     # -- snapshots -----------------------------------------------------------------------------------------------------
 
     def node_has_snapshot(self, last: Entry) -> None:
-        """The service takes a snapshot. The log counts as compacted once its first command has left the Persister."""
+        """The service takes a snapshot. Its commands must leave the Persister, but the last may stay as log[0]."""
         self.sent, index = [], last.index
         commit = AppendEntries(self.raft.current_term, self.raft.log[-1].index, self.raft.log[-1].term, (), index)
         self._deliver(LEADER, commit)
@@ -298,10 +299,10 @@ class MitSolo(Solo):
             raise unreachable()
         self.events.append(Text("the service calls Snapshot({0})", index))
         self.simulation.snapshot(self._instance, index)
-        self.lines = []
+        self.handler = []
         self._keep_following(LEADER, commit)
         disk = self.simulation.disk(self._instance)
-        if disk.snapshot and command_of(self.raft.log[1]).encode() not in disk.state:
+        if disk.snapshot and command_of(Entry(index - 1, self.raft.terms()[index - 2])).encode() not in disk.state:
             self.raft.compact(last)
 
     def install(self, last: Entry) -> None:
@@ -314,11 +315,17 @@ class MitSolo(Solo):
         if not leader.wait(COPY_S, lambda: LEADER in leader.snapshots):
             raise unreachable()
         call = next(call.event for call in leader._peers.open if call.request is None and call.to == LEADER)
-        if self.raft.has(last):  # the snapshot arrives while the service is still applying earlier entries
-            self._request(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), last.index - 1))
+        term, has_last = leader.raft.current_term, self.raft.has(last)
+        if has_last:  # the snapshot arrives while the service is still applying earlier entries
+            self._request(LEADER, AppendEntries(last.term, last.index, last.term, (), last.index - 1))
         self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
         self._call_handler(LEADER, None, call.method, readdressed(call.args, index_of_server(LEADER), 0))
-        self._keep_following(LEADER, AppendEntries(leader.raft.current_term, last.index, last.term, (), 0))
+        if has_last:  # the scenario's last case, so that this failure does not hide a safety violation
+            self.is_now(Text("the message has term {0}", term), current_term=term, role="follower")
+        self._keep_following(LEADER, AppendEntries(term, last.index, last.term, (), 0))
+        is_saved = has_last or self.simulation.disk(self._instance).snapshot
+        problem = "n1 acknowledges the snapshot, but does not persist it."
+        expect(is_saved, problem, rule=(SAVES[0], PERSIST), unsafe=True)
         self.raft.compact(last)
 
     # -- checks --------------------------------------------------------------------------------------------------------
@@ -328,6 +335,8 @@ class MitSolo(Solo):
         fields.pop("match_index", None)
         if self._is_before_log:
             fields.pop("success", None)
+        if fields.get("vote_granted"):
+            fields.pop("term", None)  # the caller knows its own term, and only needs to learn of a higher one
         super().replies(because, **fields)
 
     def has_log(self, because: str, *terms: int) -> None:

@@ -22,6 +22,7 @@ PROBLEMS = {
     "n1 is the leader, but on_command returned False.": Text("n1 is the leader, but Start rejected the command."),
 }
 
+DEADLOCK = Text("{0} does not return on {1} within {2} s. Look for a deadlock.")
 PERSIST = Text("Call persist() after every change to currentTerm, votedFor or the log, before you release the lock.")
 RANDOM_TIMEOUT = Text("Choose a new random election timeout for each election, so that split votes are resolved.")
 RESEND = Text(
