@@ -41,7 +41,7 @@ def simulate(seeds: int, first_seed: int, jobs: int) -> None:
     click.echo("counts of faults, operations, events and messages:")
     for kind in sorted({*KINDS, *CONSEQUENCES, *counts}):
         click.echo(f"  {kind:<24} {counts[kind]:>9,}")
-    click.echo("Only the Raft core ran, without the node's storage, sockets or client.")
+    click.echo("Only the Raft core ran, without the node's storage, transport or client.")
     click.echo(f"{len(failed)} of {seeds} seeds failed in {time.monotonic() - began_s:.1f} s.")
     if seeds == 1:
         click.echo("\n".join(as_text(run_plan(draw(first_seed))[1].trace)))
