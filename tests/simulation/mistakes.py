@@ -81,6 +81,14 @@ MISTAKES = (
         '        self.voted_for = None if self.role == "candidate" else self.voted_for\n'
         '        self.role = "follower"\n\n    def restart',
     ),
+    Mistake(1, "keeps the votes from its previous election", "§5.2", "votes = {self.me}", "votes.add(self.me)"),
+    Mistake(
+        1,
+        "handles replies although it is no longer the leader",
+        "§5.1",
+        'if self.role != "leader" or reply.term',
+        "if peer not in self.next_index or reply.term",
+    ),
     Mistake(1, "carries its vote over into a new term", "§5.1", "            self.voted_for = None\n", ""),
     Mistake(
         1,
@@ -413,6 +421,14 @@ MISTAKES = (
     ),
     Mistake(
         3,
+        "persists entries only if the length of its log has changed",
+        "persistent state",
+        "last_new_index))\n        self.node.save()",
+        "last_new_index))\n        if len(self.log) != length:\n            self.node.save()",
+        (("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
+    ),
+    Mistake(
+        3,
         "waits for another leader after a restart",
         "§5.4.1",
         "        self.use_latest_configuration()\n        self.restart_election_timer()\n",
@@ -436,10 +452,10 @@ MISTAKES = (
     ),
     Mistake(
         4,
-        "counts replies although it is no longer the leader",
+        "treats its whole log as committed if it was the leader before a restart",
         "§5",
-        'if self.role != "leader" or reply.term',
-        "if reply.term",
+        "self.commit_index = self.log[0].index",
+        "self.commit_index = self.log[-1 if voted_for == me else 0].index",
     ),
     Mistake(
         4,

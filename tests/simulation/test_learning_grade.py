@@ -95,7 +95,7 @@ def test_each_scenario_finds_a_mistake_that_no_other_finds(tmp_path, monkeypatch
         if not found:
             found = list(islice((each.name for lesson, each in clusters if fails(new_raft, lesson, each)), 2))
         missing -= set(found) if len(found) == 1 else set()
-    assert missing <= {"Figure8"}  # the table of Figure 2 also finds its listed mistake
+    assert missing == set()
 
 
 def test_failure_in_a_folder_names_the_file(tmp_path):

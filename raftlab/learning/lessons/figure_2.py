@@ -42,7 +42,7 @@ def _messages(role: str, log: tuple[int, ...], term: int) -> Iterator[Message]:
     if (role, term) != ("leader", TERM):
         yield from (append(term, end) for end in ends)
         yield from (append(term, *entries) for entries in ENTRIES if log)
-    if not log:
+    if not log or (role, term) == ("leader", NEWER):  # with a log, a deposed leader could retry
         yield from (VoteReply(term, False), AppendReply(term, False))
         yield from (VoteReply(term, True), AppendReply(term, True, 1)) if term == OLDER else ()
 

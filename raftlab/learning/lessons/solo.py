@@ -124,7 +124,6 @@ class Solo:
 
     def send(self, to: str, message: Message) -> None:
         """Record the message, and check that the state it depends on has been persisted."""
-        expect(isinstance(to, str), "node.send: expected a server name, found {0}.", repr(to), decided="sent")
         message = translate.checked(message)
         self.sent.append((to, message))
         if isinstance(message, AppendEntries):

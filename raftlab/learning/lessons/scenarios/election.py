@@ -32,6 +32,8 @@ def _follows(server: Solo, case: Case) -> None:
     term = case.message.term
     because = Text("the message has term {0}" if term > TERM else "n2 is the leader in term {0}", term)
     server.is_now(because, role="follower", current_term=term)
+    leads = any(request.term == term for request in server.messages("n2", AppendEntries))
+    expect(not leads, "n1 sends AppendEntries in term {0}, which it has not won.", term, decided="sent", unsafe=True)
     if isinstance(case.message, RequestVote) and not case.log:
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
     if case.role == "candidate":
@@ -191,6 +193,13 @@ def count_votes(lab: Lab) -> None:
     server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
     server.receive("n4", VoteReply(2, True))
     server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
+    server = lab.server(servers=5)
+    for term, voter in ((1, "n2"), (2, "n3")):
+        server.time_out()
+        server.receive(voter, VoteReply(term, True))
+        server.wait(PAUSE_S)
+        problem = "n1 becomes the leader of term {0} with only 2 of 5 votes from that term (n1 and {1})."
+        expect(server.raft.role != "leader", problem, term, voter, decided="role", unsafe=True)
     check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)
 
 

@@ -55,6 +55,9 @@ def save_entries(lab: Lab) -> None:
     server.replies("the entries are new", success=True, match_index=4)
     server.receive("n3", append(2, (2, 1), 2))
     server.replies("the new entries overwrite the ones from term 1", success=True, match_index=3)
+    server = lab.server(1, 1, term=2)
+    server.receive("n3", append(2, (1, 1), 2))  # neither the term nor the length of the log changes
+    server.replies("the new entries overwrite the ones from term 1", success=True, match_index=2)
 
 
 def save_as_leader(lab: Lab) -> None:
