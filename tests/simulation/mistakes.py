@@ -337,6 +337,14 @@ MISTAKES = (
         "            self.next_index[peer] = reply.match_index + 1\n",
         "            self.next_index[peer] = max(reply.match_index + 1, self.log[-1].index - 15)\n",
     ),
+    Mistake(2, "accepts commands as a candidate", "§5.3", 'role != "leader" or (', 'role == "follower" or ('),
+    Mistake(
+        2,
+        "commits an entry that exactly half of the servers have",
+        "majority",
+        "self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index})",
+        "1 + sum(match >= index for match in self.match_index.values()) >= len(self.members) / 2",
+    ),
     Mistake(
         2,
         "requires only a majority of the reachable servers",
@@ -426,6 +434,21 @@ MISTAKES = (
         "last_new_index))\n        self.node.save()",
         "last_new_index))\n        if len(self.log) != length:\n            self.node.save()",
         (("        for entry in request.", "        length = len(self.log)\n        for entry in request."),),
+    ),
+    Mistake(
+        3,
+        "persists its vote only along with a new term",
+        "persistent state",
+        "= candidate\n            self.node.save()",
+        "= candidate\n            if self.is_newer:\n                self.node.save()",
+        (("if message.term >", "self.is_newer = message.term > self.current_term\n        if message.term >"),),
+    ),
+    Mistake(
+        3,
+        "forgets its vote for itself after a restart",
+        "persistent state",
+        "self.voted_for = voted_for",
+        "self.voted_for = None if voted_for == me else voted_for",
     ),
     Mistake(
         3,

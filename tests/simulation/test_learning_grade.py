@@ -61,6 +61,24 @@ def test_mistake_is_found(mistake, tmp_path):
     assert mistake.rule in failure.rule
 
 
+@pytest.mark.parametrize(
+    ("name", "scenario"),
+    [
+        ("keeps the votes from its previous election", "CountVotes"),
+        ("handles replies although it is no longer the leader", "StepDown"),
+        ("accepts commands as a candidate", "AppendCommand"),
+        ("commits an entry that exactly half of the servers have", "MajorityCommits"),
+        ("forgets its vote for itself after a restart", "UseStoredState"),
+        ("persists its vote only along with a new term", "SaveVote"),
+        ("persists entries only if the length of its log has changed", "SaveEntries"),
+    ],
+)
+def test_single_server_shows_that_a_mistake_is_unsafe(name, scenario, tmp_path):
+    result = find(next(each for each in MISTAKES if each.name == name), tmp_path)
+    assert result.scenario == scenario
+    assert result.failure.unsafe
+
+
 def test_no_mistake_makes_a_lesson_count_as_not_attempted(tmp_path):
     unattempted = []
     for number, mistake in enumerate(MISTAKES):
@@ -156,6 +174,7 @@ def test_failure_names_the_line(line, replacement, problem, tmp_path, monkeypatc
     [
         ("self.votes.add(voter)", "self.node.send(voter, reply)", "n1 replies to a VoteReply", "on_vote_reply"),
         ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'", "start_election"),
+        ('self.role == "candidate" and', 'self.role != "leader" and', "a late vote", "count_votes"),
     ],
 )
 def test_broken_rule_names_the_method(line, replacement, problem, method, tmp_path):

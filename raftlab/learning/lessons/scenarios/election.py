@@ -39,7 +39,7 @@ def _follows(server: Solo, case: Case) -> None:
     if case.role == "candidate":
         server.receive("n3", VoteReply(TERM, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
-        expect(not server.wait(PAUSE_S, lambda: server.raft.role == "leader"), problem, unsafe=True)
+        expect(not server.wait(PAUSE_S, lambda: server.raft.role == "leader"), problem, decided="role", unsafe=True)
 
 
 def older_term(lab: Lab) -> None:

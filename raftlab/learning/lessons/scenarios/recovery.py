@@ -1,6 +1,7 @@
 """Lesson 3: crash recovery (Figure 2, persistent state). From this lesson on, the class must call node.save()."""
 
-from raftlab.learning import RequestVote, VoteReply
+from raftlab.learning import AppendEntries, RequestVote, VoteReply
+from raftlab.learning.lessons.figure_2 import TERM, cases, check_all
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import HEARTBEAT_S, append
 from raftlab.learning.runtime.failure import expect
@@ -27,6 +28,7 @@ def use_stored_state(lab: Lab) -> None:
     server.receive("n2", append(5, (2, 2)))
     server.replies("entry 2 matches", success=True)
     server = lab.server(term=5, voted_for="n1")
+    server.is_now("this is the term and vote stored on disk", voted_for="n1")
     server.receive("n2", VoteReply(5, True))
     server.is_now("n1 has restarted since it requested this vote", role="follower")
 
@@ -43,6 +45,7 @@ def save_vote(lab: Lab) -> None:
     server.receive("n2", append(4, (2, 3)))  # n1 rejects both requests, but must save their terms
     server.receive("n3", RequestVote(5, 0, 0))
     server.time_out()
+    _check_saves(lab, RequestVote)
 
 
 def save_entries(lab: Lab) -> None:
@@ -55,9 +58,12 @@ def save_entries(lab: Lab) -> None:
     server.replies("the entries are new", success=True, match_index=4)
     server.receive("n3", append(2, (2, 1), 2))
     server.replies("the new entries overwrite the ones from term 1", success=True, match_index=3)
-    server = lab.server(1, 1, term=2)
-    server.receive("n3", append(2, (1, 1), 2))  # neither the term nor the length of the log changes
-    server.replies("the new entries overwrite the ones from term 1", success=True, match_index=2)
+    _check_saves(lab, AppendEntries)
+
+
+def _check_saves(lab: Lab, kind: type) -> None:
+    """Send the requests that bring no new term to persist. `Solo` compares every reply with the disk."""
+    check_all(lab, (case for case in cases(kind, TERM) if not case.vote), lambda _server, _case: None)
 
 
 def save_as_leader(lab: Lab) -> None:

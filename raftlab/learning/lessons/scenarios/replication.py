@@ -148,6 +148,11 @@ def append_command(lab: Lab) -> None:
     expect((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+    server = lab.server()
+    server.time_out()
+    server.command()
+    problem = "n1 appends a client's command to its log even though it is only a candidate."
+    expect(not server.raft.log[-1].index, problem, decided="log", unsafe=True)
 
 
 def majority_commits(lab: Lab) -> None:
@@ -176,6 +181,8 @@ def majority_commits(lab: Lab) -> None:
     )
     server.acknowledge("n3", last)
     server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
+    server = lab.server(servers=4).lead("n2")
+    server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
 
 
 def try_earlier_entries(lab: Lab) -> None:
