@@ -26,7 +26,10 @@
     - "count_votes: self.last_round = {} -> pass"
     - "send_to_all: 1 -> 2"
     - "on_append_reply: 0 -> 1"
-- reason: Figure 2 does not say whether a higher term resets the election timer. An election may start earlier or later.
+- reason: >-
+    Safe, but less available. A deposed leader keeps its heartbeat timer, so it may start one needless election; Figure 2
+    does not say that stepping down restarts the timer. The first mutant also restarts it on a refused vote request
+    with a higher term, which can delay an election. ElectionTimer's hint advises against that, but does not check it.
   mutants:
     - "become_follower: == \"leader\" -> != \"leader\""
     - "become_follower: \"leader\" -> \"XXleaderXX\""
