@@ -167,10 +167,8 @@ def leader_completeness(run: Run) -> Checked:
             continue
         if has(line, BecameLeader):
             leaders += 1
-            compared += any(commit.index for commit in known)
-            lacking = next(
-                (earlier_commit for earlier_commit in (*known, commit) if _is_lacking(line.event, earlier_commit)), None
-            )
+            compared += any(entry.index for entry in known)
+            lacking = next((entry for entry in (*known, commit) if _is_lacking(line.event, entry)), None)
             if lacking:
                 violations.append(_incomplete(run, line, lacking))
         known.append(commit)
@@ -237,7 +235,7 @@ def committed_entries_stay(run: Run) -> Checked:
                 else:
                     known[line.process, what] = now
                 if has(line, LogTruncated):
-                    earlier = [commits for (process, _), commits in known.items() if process < line.process]
+                    earlier = [commit for (process, _), commit in known.items() if process < line.process]
                     committed = max([*earlier, known[line.process, what]], key=lambda commit: commit.index)
                     if line.event.first_index <= committed.index:
                         violations.append(_deleted(committed, line))

@@ -137,11 +137,7 @@ class LossFinder:
     def shown_by(self, missed: Sequence[Operation], read: Operation, later: Iterable[Operation]) -> Operation | None:
         """Return the last of the later reads before the next write, if it returns the missed write."""
         write = missed[0]
-        calls = (
-            other_write.call
-            for other_write in (*self.acknowledged, *self.without_response)
-            if other_write.call > write.end
-        )
+        calls = (other.call for other in (*self.acknowledged, *self.without_response) if other.call > write.end)
         until = min(calls, default=math.inf)
         last = [write for write in later if write.call > read.end and write.end < until][-1:]
         return last[0] if last and len(missed) == 1 and write.op == "put" and last[0].output == write.value else None
@@ -183,7 +179,7 @@ class LossFinder:
         newest = sorted(writes, key=lambda operation: operation.call, reverse=True)
         with contextlib.suppress(OutOfStepsError):
             for write in sorted(newest, key=lambda write: str(write.value) in output):
-                others = [other_write for other_write in earlier if other_write is not write]
+                others = [other for other in earlier if other is not write]
                 if not self.explains(read, [write], [*others, *self.possible(read)]):
                     return (write,)
         return tuple(newest[:NAMED_MAX])
