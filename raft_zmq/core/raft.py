@@ -100,6 +100,7 @@ class Raft:
                 state.disk_full = full
             case inputs.MemoryChanged(level, window_bytes):
                 state.memory, state.window_bytes = level, window_bytes
+                self._drop_trailing_if_full()
             case inputs.ReportUnreachable(node_id):
                 leading.lost_connection(state, node_id)
             case _:
@@ -291,6 +292,12 @@ class Raft:
         keep_from = state.log.trailing_from(written.index, config.trailing_entries, config.trailing_bytes)
         state.log.compact(written.index, written.term, keep_from)
         rules.forget_before(state, written.index)
+        self._drop_trailing_if_full()
+
+    def _drop_trailing_if_full(self) -> None:
+        """The entries before the snapshot only speed up a catch-up, which is not worth rejecting writes for."""
+        if self.state.memory:
+            self.state.log.compact_up_to(self.state.log.snapshot_index)
 
     def _vote_changed(self) -> bool:
         state, written = self.state, self.state.written_hard_state

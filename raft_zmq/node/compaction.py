@@ -35,6 +35,7 @@ from raft_zmq.storage.storage import Storage
 SNAPSHOT_RATIO: Final = 4
 TIGHT_RATIO: Final = 8  # when memory is almost full
 FULL_RATIO: Final = 32  # when memory is full and most writes are rejected
+LOG_SHARE: Final = 0.5  # near the memory limit, snapshot_log_bytes counts only up to this fraction of the limit
 ENTRY_BYTES: Final = 32  # overhead per entry
 CHANGES_RATIO: Final = 64  # a snapshot keeps 1/CHANGES_RATIO of the watch history, or of the log if that is smaller
 UNRESTORABLE_RETRY_S: Final = 60.0
@@ -97,7 +98,8 @@ class Compaction(msgspec.Struct, eq=False):
             return wal.used_bytes > wal.segment_bytes
         if self.memory.tight:  # the log is in memory too
             ratio = FULL_RATIO if self.memory.full else TIGHT_RATIO
-            if self._applied_bytes > max(snapshot_bytes, self.snapshot_log_bytes) / ratio:
+            log_bytes = min(self.snapshot_log_bytes, LOG_SHARE * self.memory.limit_bytes)
+            if self._applied_bytes > max(snapshot_bytes, log_bytes) / ratio:
                 return True
         return wal.used_bytes - self._log_bytes_before > max(self.snapshot_log_bytes, snapshot_bytes / SNAPSHOT_RATIO)
 

@@ -399,6 +399,7 @@ class Node:
         current = inputs.MemoryChanged(self._memory.level, self._memory.window_bytes)
         if current != self._reported_memory:
             self._reported_memory = current
+            self._kept_log.update()
             self._raft.step(now_s, current)
 
     def _check_successor(self) -> None:

@@ -104,6 +104,13 @@ def test_entries_in_flight_fit_into_the_limit_of_a_stalled_follower(simulate, re
     cluster.check()
 
 
+@pytest.mark.parametrize("snapshot_log_bytes", [MIB, 4 * MIB, 16 * MIB, 64 * MIB, 4096 * MIB])
+def test_log_never_keeps_memory_full(simulate, snapshot_log_bytes):
+    """Memory stays full only above 70% of the limit. An empty node and the newest entries take less than 6%."""
+    cluster = simulate(1, memory_limit_bytes=LIMIT_BYTES, **SIZES | {"snapshot_log_bytes": snapshot_log_bytes})
+    assert fill(cluster) * len(VALUE) / LIMIT_BYTES > 0.64
+
+
 def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     count = fill(cluster)
