@@ -13,13 +13,13 @@ COMMANDS = {  # title: {name: module}
         **dict.fromkeys(("put", "get", "delete", "cas", "append", "incr", "scan", "watch"), "raft_zmq.cli.values"),
         "lock": "raft_zmq.cli.lock",
     },
-    "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.cluster"),
+    "Monitor the cluster": dict.fromkeys(("status", "top", "log"), "raft_zmq.cli.admin"),
     "Manage the cluster": {
-        "init": "raft_zmq.cli.cluster",
+        "init": "raft_zmq.cli.admin",
         "members": "raft_zmq.cli.members",
-        "transfer": "raft_zmq.cli.cluster",
-        "snapshot": "raft_zmq.cli.cluster",
-        "finalize": "raft_zmq.cli.cluster",
+        "transfer": "raft_zmq.cli.admin",
+        "snapshot": "raft_zmq.cli.admin",
+        "finalize": "raft_zmq.cli.admin",
         "keys": "raft_zmq.cli.keys",
     },
     "Back up and recover": {
@@ -27,7 +27,7 @@ COMMANDS = {  # title: {name: module}
         "restore": "raft_zmq.cli.backup",
         "recover": "raft_zmq.cli.recover",
     },
-    "Develop and test": {"local": "raft_zmq.cli.local", "fault": "raft_zmq.cli.cluster"},
+    "Develop and test": {"local": "raft_zmq.cli.local", "fault": "raft_zmq.cli.admin"},
 }
 
 

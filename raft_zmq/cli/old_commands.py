@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from raft_zmq.cli import cluster
+from raft_zmq.cli import admin
 from raft_zmq.cli.context import Control, json_option, pass_control
 from raft_zmq.cli.data_directory import check_data
 from raft_zmq.cli.plugins import plugin
@@ -44,7 +44,7 @@ def local_status(control: Control, directory: Path) -> None:
     control.config = directory / "client.yaml"
     ended = [node.node_id for node in folder.load(directory).nodes if not process_id(directory, node)]
     try:
-        click.get_current_context().invoke(cluster.status)
+        click.get_current_context().invoke(admin.status)
     except NotDoneError:
         if not ended:
             raise

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from raftlab.checker.linearizability import KeyVerdict, Outcome, check_history
+from raftlab.checker.linearizability import KeyVerdict, SearchOutcome, check_history
 from raftlab.checker.words import counted, listed, shortened
 from raftlab.history import Operation
 
@@ -48,12 +48,12 @@ def weigh(operations: Sequence[Operation]) -> Weighed:
     if not any(operation.answer for operation in operations):
         return Weighed(verdicts, operations)
     responses = AmbiguousResponses(operations)
-    broken = {verdict.key for verdict in verdicts if verdict.outcome is Outcome.NOT_LINEARIZABLE}
+    broken = {verdict.key for verdict in verdicts if verdict.outcome is SearchOutcome.NOT_LINEARIZABLE}
     again = {
         verdict.key: verdict
         for verdict in check_history(operation for operation in responses.credible if operation.key in broken)
     }
-    decided = {key for key, verdict in again.items() if verdict.outcome is not Outcome.NOT_LINEARIZABLE}
+    decided = {key for key, verdict in again.items() if verdict.outcome is not SearchOutcome.NOT_LINEARIZABLE}
     others = {operation.key for operation in operations} - decided
     return Weighed(
         [again.get(verdict.key, verdict) for verdict in verdicts],

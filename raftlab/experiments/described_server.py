@@ -17,7 +17,7 @@ from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platform import Injector
 from raftlab.foreign.cluster import Cluster, local_cluster
-from raftlab.foreign.contract import MORE_OPERATIONS, Behavior, Server
+from raftlab.foreign.contract import MORE_OPERATIONS, Behavior, ServerDescription
 from raftlab.foreign.file import read_server
 from raftlab.foreign.image import find_registry, provide
 from raftlab.foreign.kubernetes import PodCluster
@@ -56,7 +56,7 @@ class DescribedServer(Deployment):
     starts_nodes = True
     is_raft = True
 
-    def __init__(self, server: Server, home: Path, impossible: dict[str, str]) -> None:
+    def __init__(self, server: ServerDescription, home: Path, impossible: dict[str, str]) -> None:
         self._server, self._home, self._impossible = server, home, impossible
         self.behavior = server
         self.nodes = server.nodes or 0

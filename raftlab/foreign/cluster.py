@@ -13,7 +13,7 @@ from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.carrier import Carrier
 from raftlab.foreign.clients import Clients
-from raftlab.foreign.contract import Behavior, Server
+from raftlab.foreign.contract import Behavior, ServerDescription
 from raftlab.foreign.network_choice import NetworkChoice
 from raftlab.foreign.programs import find_files
 from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
@@ -101,7 +101,7 @@ class LocalCluster(Cluster):
 
     network: NetworkChoice
 
-    def __init__(self, server: Server, home: Path, count: int, folder: Path, network: NetworkChoice) -> None:
+    def __init__(self, server: ServerDescription, home: Path, count: int, folder: Path, network: NetworkChoice) -> None:
         self.behavior = self._server = server
         self._home, self._count, self._root, self.network = home, count, folder.resolve(), network
         self._start_helpers()
@@ -127,7 +127,7 @@ class LocalCluster(Cluster):
 
 
 def local_cluster(
-    server: Server, home: Path, count: int, folder: Path, network: NetworkChoice | None = None
+    server: ServerDescription, home: Path, count: int, folder: Path, network: NetworkChoice | None = None
 ) -> Cluster:
     """Start a local cluster. The clusters of one command share `network`."""
     return LocalCluster(server, home, count, folder, network or NetworkChoice(server, home))

@@ -128,7 +128,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
         return {name: check for name, check in (("ready", self.ready), ("leader", self.leader)) if check is not None}
 
 
-class Server(Behavior, frozen=True, kw_only=True):
+class ServerDescription(Behavior, frozen=True, kw_only=True):
     """The contents of server.yaml. `peer` is the format of each entry in a node list, and `between` the separator.
 
     `in_memory` means that the nodes keep nothing on disk, so a node that exits loses all its state. Address

@@ -20,7 +20,7 @@ from raftlab.foreign.contract import (
     Read,
     Request,
     RunningServer,
-    Server,
+    ServerDescription,
     Write,
 )
 from raftlab.foreign.programs import fill_folder, program, split_variables
@@ -30,7 +30,7 @@ SHELL = re.compile(r"^(?:\||\|\||&|&&|;|<|>|>>|2>|2>&1)$")  # words that only a 
 SCRIPT = re.compile(r"(?![-/])[\w./-]+\.(?:py|m?js|ts|rb|jar)")  # a script that an interpreter runs
 HEADER = re.compile(r"[\w!#$%&'*+.^`|~-]+: [\t -~]*", re.ASCII)  # RFC 9110, sections 5.1 and 5.5
 STRUCTS: dict[str, type] = {  # by field
-    **{"": Server, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
+    **{"": ServerDescription, "client": HttpClient, "put": Write, "get": Read, "cas": Compare, "incr": Increment},
     **dict.fromkeys(("append", "delete", "ready", "leader"), Request),
 }
 BUILT_IN_CLIENTS = ("postgres", "redis", "valkey")  # they only put and get
@@ -49,9 +49,9 @@ IN_URL = re.compile(r"\{(.*?)\}")
 KNOWN_IN_PEER = ("i", "number", "name", "host", "peer", "peer_port", "client", "client_port")
 
 
-def read_server(path: Path, runs_here: bool = True) -> Server:
+def read_server(path: Path, runs_here: bool = True) -> ServerDescription:
     """Read and validate the file. If its programs run locally, also build and check them. Raises SettingsError."""
-    server: Server = read_file(path, Server, STRUCTS, "raftlab server new FILE")
+    server: ServerDescription = read_file(path, ServerDescription, STRUCTS, "raftlab server new FILE")
     if server.mit and runs_here:
         build_mit_node(path.parent / server.mit, path.parent)
     _check(path, _mistakes(server, path.parent if runs_here else None))
@@ -91,7 +91,7 @@ def _check(path: Path, mistakes: Iterable[tuple[str, str]]) -> None:
             raise SettingsError(f"{path}:{value_line(path, field)}: {field}: {problem}")
 
 
-def _mistakes(server: Server, folder: Path | None) -> Iterator[tuple[str, str]]:
+def _mistakes(server: ServerDescription, folder: Path | None) -> Iterator[tuple[str, str]]:
     """Check each field, and the programs in this folder."""
     yield "node", _problem(server)
     yield "peer", _unknown(server.peer, KNOWN_IN_PEER)
@@ -122,7 +122,7 @@ def _behavior_mistakes(server: Behavior, folder: Path | None) -> Iterator[tuple[
         )
 
 
-def _problem(server: Server) -> str:
+def _problem(server: ServerDescription) -> str:
     """Describe what is wrong with the placeholders in the node command; "" if they are valid."""
     used = server.placeholders
     if unknown := _unknown(server.node, KNOWN):

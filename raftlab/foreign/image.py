@@ -17,7 +17,7 @@ import click
 
 from raft_zmq import version
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import ServerDescription
 from raftlab.foreign.programs import split_variables
 from raftlab.foreign.sources import MIT_NODE, build_mit_node
 from raftlab.remote import programs
@@ -61,7 +61,7 @@ def find_registry(context: str, address: str) -> Registry:
     return Registry(f"localhost:{port}", "localhost:5001")  # valid in every cluster of the lab
 
 
-def provide(server: Server, home: Path, registry: Registry) -> str:
+def provide(server: ServerDescription, home: Path, registry: Registry) -> str:
     """The server image's name inside the cluster. Builds and pushes the image unless server.yaml specifies one."""
     if server.image:
         return server.image
@@ -80,7 +80,7 @@ def provide(server: Server, home: Path, registry: Registry) -> str:
     return f"{registry.inside}/{NAME}:{tag}"
 
 
-def _write_context(server: Server, home: Path, file: IO[bytes], platform: str = "") -> None:
+def _write_context(server: ServerDescription, home: Path, file: IO[bytes], platform: str = "") -> None:
     """Write a build context with the directory's files, its compiled Go programs, and a Dockerfile."""
     with (
         tempfile.TemporaryDirectory() as folder,
@@ -97,7 +97,7 @@ def _write_context(server: Server, home: Path, file: IO[bytes], platform: str = 
     file.seek(0)
 
 
-def _compile(server: Server, home: Path, folder: Path, platform: str) -> Iterator[Path]:
+def _compile(server: ServerDescription, home: Path, folder: Path, platform: str) -> Iterator[Path]:
     """Compile the server and client programs that are written in Go."""
     commands = [server.node, *([server.client] if isinstance(server.client, str) else [])]
     programs = {split_variables(shlex.split(command))[1][0].removeprefix("./") for command in commands}

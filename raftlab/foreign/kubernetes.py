@@ -18,7 +18,7 @@ from raftlab.foreign import clients, layout, manifest, pod, proxy
 from raftlab.foreign.addresses import OUTSIDE, Link, NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import ServerDescription
 from raftlab.remote.connection import Broadcast, Connection, open_calls, start_process
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
@@ -30,7 +30,7 @@ CLIENT_GATE, GATE = 8000, 8001  # where a pod accepts traffic for its node; GATE
 class PodCluster(Cluster):
     """The server in the pods of a StatefulSet."""
 
-    def __init__(self, server: Server, count: int, common: manifest.Pod, release: Release) -> None:
+    def __init__(self, server: ServerDescription, count: int, common: manifest.Pod, release: Release) -> None:
         self._release, self.behavior = release, server
         self._history = ""  # path of the history in the client pod
         self._began = ""  # pod log lines after this time belong to the experiment

@@ -20,7 +20,7 @@ import msgspec
 
 from raft_zmq.local.ports import HOST, free_ports
 from raftlab.foreign.addresses import Link, NodeProgram
-from raftlab.foreign.contract import PLACEHOLDER, Server
+from raftlab.foreign.contract import PLACEHOLDER, ServerDescription
 from raftlab.foreign.programs import find_files
 from raftlab.remote.namespaces import ADDRESS
 
@@ -37,7 +37,7 @@ def own_hosts(count: int) -> dict[str, str]:
 
 
 def plan(
-    server: Server, home: Path, data: Path, count: int, hosts: Mapping[str, str] | None = None
+    server: ServerDescription, home: Path, data: Path, count: int, hosts: Mapping[str, str] | None = None
 ) -> tuple[list[NodeProgram], list[Link]]:
     """Choose ports for the nodes and the proxy. `home` contains server.yaml, and `data` holds all node data.
 
@@ -62,7 +62,7 @@ def plan(
     return nodes, links
 
 
-def plan_pods(server: Server, names: Sequence[str]) -> list[NodeProgram]:
+def plan_pods(server: ServerDescription, names: Sequence[str]) -> list[NodeProgram]:
     """Plan nodes for the pods with these names. File paths are resolved later, inside each pod (`pod.py`)."""
     listens = {
         name: [POD_PORT + PORT_SPACING * further + number for further in range(server.peer_ports)]
@@ -74,7 +74,7 @@ def plan_pods(server: Server, names: Sequence[str]) -> list[NodeProgram]:
 
 
 def _describe(
-    server: Server,
+    server: ServerDescription,
     name: str,
     own: Ports,
     same: Ports,

@@ -7,7 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.contract import PLACEHOLDER, Server
+from raftlab.foreign.contract import PLACEHOLDER, ServerDescription
 from raftlab.foreign.programs import fill_folder
 from raftlab.remote import namespaces
 
@@ -20,7 +20,7 @@ SCRIPT_BYTES_MAX = 1 << 20
 class NetworkChoice:
     """The method for all clusters of one command. Raises SettingsError if the server needs an unavailable one."""
 
-    def __init__(self, server: Server, home: Path) -> None:
+    def __init__(self, server: ServerDescription, home: Path) -> None:
         if server.needs_namespaces and (problem := namespaces.problem()):
             raise SettingsError(f"This server.yaml needs a network namespace for each node, but {problem}.")
         self.why_proxy = "" if server.needs_namespaces else next(filter(None, _reasons_for_proxy(server, home)), "")
@@ -33,7 +33,7 @@ class NetworkChoice:
         return "Network: a namespace for each node, with no route to this machine or beyond."
 
 
-def _reasons_for_proxy(server: Server, home: Path) -> Iterator[str]:
+def _reasons_for_proxy(server: ServerDescription, home: Path) -> Iterator[str]:
     if server.network == "proxy":
         yield "server.yaml selects it"
     if "host" not in server.placeholders:
@@ -45,7 +45,7 @@ def _reasons_for_proxy(server: Server, home: Path) -> Iterator[str]:
     yield namespaces.problem()
 
 
-def _texts(server: Server, home: Path) -> Iterator[tuple[str, str]]:
+def _texts(server: ServerDescription, home: Path) -> Iterator[tuple[str, str]]:
     """The server's commands, and the scripts and configuration files that they name."""
     yield "server.yaml", server.peer
     for command in (server.node, server.client, *server.checks.values()):

@@ -14,7 +14,7 @@ import msgspec
 from raft_zmq.errors import RaftLabError
 from raftlab.described_file import to_yaml
 from raftlab.foreign.cluster import local_cluster
-from raftlab.foreign.contract import HttpClient, Server
+from raftlab.foreign.contract import HttpClient, ServerDescription
 from raftlab.foreign.file import read_server
 from raftlab.foreign.programs import FOLDER, PART, fill_folder, program, split_variables
 from raftlab.foreign.trial import begin
@@ -121,7 +121,7 @@ def _start(file: Path) -> list[str]:
         return [shlex.join(node.command).replace(str(Path(folder).resolve()), "") for node in cluster.nodes]
 
 
-def _version(server: Server, home: Path) -> str:
+def _version(server: ServerDescription, home: Path) -> str:
     """The node program's --version output; "" if it lacks that option or is only an interpreter or wrapper."""
     _, (first, *_) = split_variables(shlex.split(server.node))
     if LAUNCHERS.fullmatch(Path(first).name):

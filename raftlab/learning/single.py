@@ -10,7 +10,7 @@ import click
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.learning.classroom.archives import is_archive
 from raftlab.learning.classroom.grading import by_file, find
-from raftlab.learning.classroom.platforms import Outcome, write_result
+from raftlab.learning.classroom.platforms import StudentReport, write_result
 from raftlab.learning.classroom.submissions import gather
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import Failure, Result
@@ -56,7 +56,7 @@ def grade_single(
         output.end(marks, results)
     if platform:
         summary = problem or (_summary(failures[0]) if failures else "")
-        written = write_result(platform, Outcome(course, marks, results, summary))
+        written = write_result(platform, StudentReport(course, marks, results, summary))
         click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
     return bool(platform) or not failures
 

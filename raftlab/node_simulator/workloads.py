@@ -19,7 +19,7 @@ from raft_zmq.client.store import Store
 from raft_zmq.errors import InvariantError, NotDoneError, OperationError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.commands import Append, Get
 from raft_zmq.wire.invocations import Invocation, to_wire
-from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.history import Operation, begin
 from raftlab.workload.clients import Keys
 from raftlab.workload.history import result_of, to_history
@@ -71,7 +71,7 @@ class RandomOperations(Workload):
         for key in self._keys.all():  # so that the history shows lost writes
             self._execute(client, "reader", next(self._numbers), Invocation("get", key))
         for verdict in check_history(self.history):
-            if verdict.outcome is not Outcome.LINEARIZABLE:
+            if verdict.outcome is not SearchOutcome.LINEARIZABLE:
                 raise InvariantError(f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}")
 
     def _execute(self, client: RaftClient, name: str, number: int, invocation: Invocation) -> None:

@@ -1,5 +1,5 @@
 """A simulated cluster for interactive fault injection, and questions about it.
 
-`cluster.py` runs the cluster, and `plan.py` records the visitor's actions. The web page (raftlab/site) draws it.
+`recording.py` runs the cluster, and `plan.py` holds the visitor's actions. The web page (raftlab/site) draws it.
 `situations.py` contains the course's questions, which `questions.py` also asks about a student's own Raft.
 """

@@ -6,8 +6,8 @@ With a correct Raft, the same actions are harmless.
 from collections.abc import Callable
 from contextlib import closing, suppress
 
-from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
+from raftlab.playground.recording import Playground
 from raftlab.playground.run import AGREEMENT_S, ELECTION_S, NoLeaderError, Run
 from raftlab.playground.situations import Figure8
 

@@ -6,8 +6,8 @@ from typing import Any, TypeVar
 
 from raft_zmq.core.interface import RaftFactory, Role
 from raft_zmq.core.raft import Raft
-from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
+from raftlab.playground.recording import Playground
 from raftlab.simulator.server import Server
 
 STEP_S = 0.005

@@ -5,8 +5,8 @@ The web page asks the questions in `COURSE`, in order. `raftlab questions` sampl
 
 from collections.abc import Iterator, Sequence
 
-from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
+from raftlab.playground.recording import Playground
 from raftlab.playground.run import AGREEMENT_S, ELECTION_S, Run
 from raftlab.texts import Text
 

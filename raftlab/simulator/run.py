@@ -8,7 +8,7 @@ import msgspec
 
 from raft_zmq.errors import InvariantError
 from raftlab.checker.finding_text import not_linearizable
-from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.checker.linearizability.check import STEPS_MAX
 from raftlab.checker.verdict import Violation
 from raftlab.rules import LINEARIZABILITY
@@ -148,5 +148,5 @@ def check_linearizable(world: World, steps_max: int = STEPS_MAX) -> None:
         if verdict.explanation is not None:
             violation = not_linearizable(verdict.explanation, lambda moment_ns: utc(moment_ns / 1e9))
             raise ViolationError(LINEARIZABILITY, violation)
-        if verdict.outcome is not Outcome.LINEARIZABLE:
+        if verdict.outcome is not SearchOutcome.LINEARIZABLE:
             raise InvariantError(f"the history of {verdict.key} is undecided after {verdict.steps} steps")

@@ -8,9 +8,9 @@ from raft_zmq.core.interface import RaftFactory
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import SettingsError
 from raftlab.playground import own_raft
-from raftlab.playground.cluster import Playground, Records
 from raftlab.playground.experiment_file import experiment_file
 from raftlab.playground.plan import ActionName, Plan
+from raftlab.playground.recording import Playground, Records
 from raftlab.playground.situations import COURSE, Situation
 from raftlab.texts import Text, to_json
 

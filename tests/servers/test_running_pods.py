@@ -171,6 +171,6 @@ def test_killed_lab_leaves_nothing_beside_a_running_server(tmp_path):
     wait_until(lambda: not guests(), "Kubernetes to delete the pods of the lab")
     cut_off = next(word for word in line.split() if word.startswith("keeps-"))
     others = [(f"keeps-{number}.keeps", 6000) for number in range(NODES) if f"keeps-{number}" != cut_off]
-    connect = f"import socket; [socket.create_connection(one, 5) for one in {others}]"
+    connect = f"import socket; [socket.create_connection(address, 5) for address in {others}]"
     run(*KUBECTL, "exec", cut_off, "--", "python", "-c", connect)
     assert "raftlab" not in run(*KUBECTL, "exec", cut_off, "--", "cat", "/proc/net/dev")

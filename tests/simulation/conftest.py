@@ -12,14 +12,14 @@ from tests.waiting import TIMEOUT_S
 def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
     """The time for a response is over when the program has printed a line. A short limit could end before that."""
     monkeypatch.setattr(processes, "RESPONSE_S_MAX", TIMEOUT_S)
-    read_output = processes.Server._read_output
+    read_output = processes.ServerProcess._read_output
 
-    def read_late(server: processes.Server, output: int) -> None:
+    def read_late(server: processes.ServerProcess, output: int) -> None:
         read_output(server, output)
         if not server._is_interrupted:
             server._until_s -= TIMEOUT_S
 
-    monkeypatch.setattr(processes.Server, "_read_output", read_late)
+    monkeypatch.setattr(processes.ServerProcess, "_read_output", read_late)
 
 
 @pytest.fixture(autouse=True)

@@ -28,8 +28,8 @@ from raftlab.experiments.situations import SITUATIONS
 from raftlab.experiments.targets import Fault
 from raftlab.history import Operation
 from raftlab.learning.runtime.adapter import LACKS
-from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
+from raftlab.playground.recording import Playground
 from raftlab.simulator.known_bugs import BUGS
 
 ROOT = Path(__file__).parents[2]

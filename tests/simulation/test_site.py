@@ -12,9 +12,9 @@ from raftlab import site
 from raftlab.experiments.catalog import find, read
 from raftlab.learning import template
 from raftlab.playground import own_raft, story
-from raftlab.playground.cluster import Playground
 from raftlab.playground.experiment_file import experiment_file
 from raftlab.playground.plan import Action, Plan
+from raftlab.playground.recording import Playground
 from raftlab.playground.run import Run
 from raftlab.playground.situations import (
     COURSE,

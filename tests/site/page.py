@@ -7,8 +7,8 @@ from typing import Any
 
 import msgspec
 
-from raftlab.playground.cluster import Playground
 from raftlab.playground.plan import Plan
+from raftlab.playground.recording import Playground
 from tests.browser import Browser
 from tests.waiting import wait_until
 

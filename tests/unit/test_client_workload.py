@@ -10,7 +10,7 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.client_messages import Rejected, Request, Write
 from raft_zmq.wire.invocations import Invocation
-from raftlab.checker.linearizability import Outcome, check_history, read_history
+from raftlab.checker.linearizability import SearchOutcome, check_history, read_history
 from raftlab.workload.clients import Keys, Workload, run
 from raftlab.workload.history import HistoryWriter, result_of
 from tests.unit.client_fakes import FakeNode, Leader, config
@@ -65,7 +65,7 @@ def test_stopped_clients_read_every_key_once_more(node, tmp_path):
 
 def is_linearizable(records: list[dict]) -> bool:
     operations = read_history((f"line {n}", json.dumps(line)) for n, line in enumerate(records))
-    return {verdict.outcome for verdict in check_history(operations)} == {Outcome.LINEARIZABLE}
+    return {verdict.outcome for verdict in check_history(operations)} == {SearchOutcome.LINEARIZABLE}
 
 
 def test_write_without_a_response_has_no_return_time(node, tmp_path):

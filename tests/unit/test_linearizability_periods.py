@@ -7,7 +7,7 @@ import msgspec
 import pytest
 from msgspec import UNSET
 
-from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.checker.linearizability.periods import ContradictionError, Periods
 from raftlab.checker.linearizability.search import Search
 from raftlab.history import Operation
@@ -57,7 +57,7 @@ def test_periods_agree_with_the_search(ops: str, decided_min: int, has_lengths: 
         decided = decide(required, optional)
         found[decided] += 1
         if decided is not None:
-            is_linearizable = Search(required, optional, steps_max=1_000_000).run() is Outcome.LINEARIZABLE
+            is_linearizable = Search(required, optional, steps_max=1_000_000).run() is SearchOutcome.LINEARIZABLE
             assert decided == is_linearizable, f"seed {seed}: {history}"
     assert min(found[True], found[False]) > 20
     assert found[True] + found[False] >= decided_min
@@ -73,7 +73,7 @@ def test_old_value_in_a_long_history_is_explained(ops: str) -> None:
     old = history[reads[len(reads) // 2]]
     late = next(place for place in reads[len(reads) * 3 // 4 :] if history[place].key == old.key)
     history[late] = msgspec.structs.replace(history[late], output=old.output)
-    broken = [verdict for verdict in check_history(history) if verdict.outcome is not Outcome.LINEARIZABLE]
+    broken = [verdict for verdict in check_history(history) if verdict.outcome is not SearchOutcome.LINEARIZABLE]
     assert [verdict.explanation and verdict.explanation.stuck for verdict in broken] == [history[late]]
     assert broken[0].explanation
     assert broken[0].explanation.loss

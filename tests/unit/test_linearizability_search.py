@@ -4,7 +4,7 @@ import msgspec
 import pytest
 from hypothesis import given, settings
 
-from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.history import Operation
 from tests.unit.histories import operation, recorded
 from tests.unit.small_histories import brute_force, small_histories, until
@@ -96,27 +96,27 @@ BAD = {
 
 @pytest.mark.parametrize("history", GOOD.values(), ids=GOOD.keys())
 def test_linearizable_history_passes(history: list[Operation]) -> None:
-    assert all(verdict.outcome is Outcome.LINEARIZABLE for verdict in check_history(history))
+    assert all(verdict.outcome is SearchOutcome.LINEARIZABLE for verdict in check_history(history))
 
 
 @pytest.mark.parametrize("history", BAD.values(), ids=BAD.keys())
 def test_history_that_is_not_linearizable_fails(history: list[Operation]) -> None:
     [verdict] = check_history(history)
-    assert verdict.outcome is Outcome.NOT_LINEARIZABLE
+    assert verdict.outcome is SearchOutcome.NOT_LINEARIZABLE
     assert verdict.explanation is not None
 
 
 @pytest.mark.parametrize("seed", range(30))
 def test_history_of_an_atomic_store_is_linearizable(seed: int) -> None:
     history = recorded(seed, operations=400, clients=2 + seed % 7, keys=1 + seed % 3, unknown=0.02)
-    assert {verdict.outcome for verdict in check_history(history)} == {Outcome.LINEARIZABLE}
+    assert {verdict.outcome for verdict in check_history(history)} == {SearchOutcome.LINEARIZABLE}
 
 
 def test_many_clients_on_one_key_are_decided() -> None:
     """Most of the valid orders are found only because dead ends are recognized (observed_values.py)."""
     history = recorded(1, operations=1500, clients=16, keys=1, ops="put get", unknown=0.01)
     [verdict] = check_history(history, steps_max=100_000)
-    assert verdict.outcome is Outcome.LINEARIZABLE
+    assert verdict.outcome is SearchOutcome.LINEARIZABLE
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -127,7 +127,7 @@ def test_stale_read_is_found(seed: int) -> None:
     late = reads[len(reads) * 2 // 3]
     history[late] = msgspec.structs.replace(history[late], output=old)
     [verdict] = check_history(history)
-    assert verdict.outcome is Outcome.NOT_LINEARIZABLE
+    assert verdict.outcome is SearchOutcome.NOT_LINEARIZABLE
     assert verdict.explanation is not None
     assert verdict.explanation.stuck == history[late]
 
@@ -136,14 +136,14 @@ def test_stale_read_is_found(seed: int) -> None:
 @given(small_histories(right=True, clients=2))
 def test_histories_with_a_valid_order_pass(history: list[Operation]) -> None:
     [verdict] = check_history(history)
-    assert verdict.outcome is Outcome.LINEARIZABLE
+    assert verdict.outcome is SearchOutcome.LINEARIZABLE
 
 
 @settings(max_examples=700)
 @given(small_histories(right=False, clients=2))
 def test_search_agrees_with_a_brute_force_search(history: list[Operation]) -> None:
     [verdict] = check_history(history)
-    assert (verdict.outcome is Outcome.LINEARIZABLE) == brute_force(history)
+    assert (verdict.outcome is SearchOutcome.LINEARIZABLE) == brute_force(history)
     if verdict.explanation is not None:
         completed = sorted(
             (operation for operation in history if operation.result == "ok"),
@@ -156,4 +156,4 @@ def test_search_agrees_with_a_brute_force_search(history: list[Operation]) -> No
 
 def test_long_search_ends_as_undecided() -> None:
     [verdict] = check_history(recorded(1, operations=50, clients=4, keys=1), steps_max=10)
-    assert verdict.outcome is Outcome.UNDECIDED
+    assert verdict.outcome is SearchOutcome.UNDECIDED

@@ -37,5 +37,5 @@ def test_verdict_of_a_recorded_run(tmp_path, name, result, missed, findings):
     results = judge(tmp_path / name)
     lost = Anomalies(gather(tmp_path / name).histories).lost_writes()
     assert verdict(results) == result
-    assert [one.expectation for one in results if one.status == "inconclusive"] == missed
-    assert {finding.id for finding in (*lost, *(found for one in results for found in one.findings))} == findings
+    assert [result.expectation for result in results if result.status == "inconclusive"] == missed
+    assert {finding.id for finding in (*lost, *(found for result in results for found in result.findings))} == findings

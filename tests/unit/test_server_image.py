@@ -8,7 +8,7 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.foreign import image
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import ServerDescription
 
 
 @pytest.fixture
@@ -31,7 +31,7 @@ def test_programs_in_go_are_compiled_for_the_image(tmp_path, commands):
         (tmp_path / name).write_text("of the user")
     (tmp_path / "artifacts").mkdir()
     file = io.BytesIO()
-    image._write_context(Server(node="./srvraft {peers}", client="./lab-client"), tmp_path, file)
+    image._write_context(ServerDescription(node="./srvraft {peers}", client="./lab-client"), tmp_path, file)
     with tarfile.open(fileobj=file) as archive:
         assert {*archive.getnames()} == {"go.mod", "lab-client.go", "lab-client", "srvraft", "Dockerfile"}
         assert archive.extractfile("srvraft").read() == b"program for Linux", "it replaces the one for this machine"
@@ -60,7 +60,7 @@ def test_image_is_for_the_machines_of_the_cluster(tmp_path, monkeypatch, registr
     monkeypatch.setattr(image.programs, "run", run)
     monkeypatch.setenv(image.PLATFORM, "linux/amd64")
     (tmp_path / "kv.go").touch()
-    image.provide(Server(node="./kv {peers}", client="cat"), tmp_path, registry)
+    image.provide(ServerDescription(node="./kv {peers}", client="cat"), tmp_path, registry)
     assert (found["go"], found["docker"]) == built
 
 

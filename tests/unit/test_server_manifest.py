@@ -4,7 +4,7 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.foreign import manifest
-from raftlab.foreign.contract import Server
+from raftlab.foreign.contract import ServerDescription
 from raftlab.foreign.kubernetes import in_utc, pod_links
 from raftlab.foreign.layout import plan_pods
 from raftlab.foreign.own_manifest import read_settings
@@ -83,7 +83,7 @@ def test_unusable_manifest_is_explained(tmp_path, text, error):
 def test_address_leads_to_the_same_node_in_every_pod(command):
     """Follow each address from each pod, through the proxies of both pods."""
     addresses = {"server-0": "10.0.0.1", "server-1": "10.0.0.2", "server-2": "10.0.0.3"}
-    nodes = plan_pods(Server(node=command, client="cat"), [*addresses])
+    nodes = plan_pods(ServerDescription(node=command, client="cat"), [*addresses])
     proxies = {(addresses[name], link.port): link for name in addresses for link in pod_links(nodes, addresses, name)}
     for node in nodes:
         for port in {int(address.rpartition(":")[2]) for address in (node.listens, node.serves, *node.further)}:

@@ -8,7 +8,7 @@ import pytest
 from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker.linearizability import Outcome, check_history
+from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.foreign.answers import Http, run_check
 from raftlab.foreign.client import Client, History, Setup
 from raftlab.foreign.contract import Compare, HttpClient, Increment, Read, Request, Write
@@ -80,7 +80,7 @@ def test_write_that_is_applied_twice_is_visible_unless_it_is_a_put(tmp_path, twi
     operations = [decode(line) for line in history.path.read_text().splitlines()]
     assert {operation.result for operation in operations} == {"ok"}
     assert [operation.output for operation in operations if operation.op in ("append", "incr")] == [UNSET, UNSET]
-    is_broken = any(verdict.outcome is Outcome.NOT_LINEARIZABLE for verdict in check_history(operations))
+    is_broken = any(verdict.outcome is SearchOutcome.NOT_LINEARIZABLE for verdict in check_history(operations))
     assert is_broken == (twice != "put")
 
 

@@ -17,8 +17,8 @@ from raftlab import texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.client_words import DONE, FOUND_NOTHING, GAVE
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
-from raftlab.playground.cluster import EVENTS as SHOWN
 from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
+from raftlab.playground.recording import EVENTS as SHOWN
 from raftlab.playground.situations import COURSE, SHEET
 from raftlab.rules import LINEARIZABILITY
 from raftlab.simulator import invariants

@@ -12,7 +12,7 @@ from raftlab.checker.client_words import Utc
 from raftlab.checker.facts import Histories, Run
 from raftlab.checker.finding_text import headline, render
 from raftlab.checker.findings import LostWrite
-from raftlab.checker.linearizability import Loss, Outcome
+from raftlab.checker.linearizability import Loss, SearchOutcome
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted
 
@@ -112,5 +112,5 @@ def _undecided(histories: Histories) -> list[str]:
         f"key {verdict.key}: undecided after {verdict.steps} steps for {verdict.operations} operations. "
         "Use more keys in the workload."
         for verdict in histories.verdicts
-        if verdict.outcome is Outcome.UNDECIDED
+        if verdict.outcome is SearchOutcome.UNDECIDED
     ]

@@ -10,7 +10,7 @@ from raftlab.checker.linearizability.check import KeyVerdict, check_history, ini
 from raftlab.checker.linearizability.explain import Explanation
 from raftlab.checker.linearizability.history import HistoryError, read_history
 from raftlab.checker.linearizability.lost import Durability, Loss, durability, is_lost, with_proof
-from raftlab.checker.linearizability.search import Outcome
+from raftlab.checker.linearizability.search import SearchOutcome
 from raftlab.history import Operation
 
 __all__ = [
@@ -20,7 +20,7 @@ __all__ = [
     "KeyVerdict",
     "Loss",
     "Operation",
-    "Outcome",
+    "SearchOutcome",
     "check_history",
     "durability",
     "initial_writes",

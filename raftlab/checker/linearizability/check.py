@@ -8,7 +8,7 @@ import msgspec
 from raft_zmq.wire.invocations import Invocation
 from raftlab.checker.linearizability.decide import decide
 from raftlab.checker.linearizability.explain import Explanation, explain
-from raftlab.checker.linearizability.search import Outcome
+from raftlab.checker.linearizability.search import SearchOutcome
 from raftlab.history import Operation, begin
 
 STEPS_MAX = 20_000_000  # per search, about 20 seconds; a typical key takes a few steps per operation
@@ -19,7 +19,7 @@ class KeyVerdict(msgspec.Struct, frozen=True):
 
     key: str
     operations: int
-    outcome: Outcome
+    outcome: SearchOutcome
     steps: int
     explanation: Explanation | None
 
@@ -32,7 +32,7 @@ def check_history(operations: Iterable[Operation], steps_max: int = STEPS_MAX) -
 def check_key(key: str, operations: Sequence[Operation], steps_max: int = STEPS_MAX) -> KeyVerdict:
     required, optional = _split(operations)
     decision = decide(required, optional, steps_max)
-    is_broken = decision.outcome is Outcome.NOT_LINEARIZABLE
+    is_broken = decision.outcome is SearchOutcome.NOT_LINEARIZABLE
     explanation = explain(key, required, optional, decision.until) if is_broken else None
     return KeyVerdict(key, len(operations), decision.outcome, decision.steps, explanation)
 
@@ -50,7 +50,7 @@ def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
     values = dict.fromkeys(operation.found for operation in required if operation.call <= changed)
     starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
     for start in [[], *starts] if starts else ():
-        if decide([*start, *required], optional, STEPS_MAX).outcome is not Outcome.NOT_LINEARIZABLE:
+        if decide([*start, *required], optional, STEPS_MAX).outcome is not SearchOutcome.NOT_LINEARIZABLE:
             return start
     return starts[0] if starts and None not in values else []  # the explanation should not blame the initial value
 

@@ -8,7 +8,7 @@ from msgspec import UNSET, UnsetType
 
 from raftlab.checker.linearizability.model import State
 from raftlab.checker.linearizability.periods import ContradictionError, Periods
-from raftlab.checker.linearizability.search import Outcome, Search, tied_predecessors
+from raftlab.checker.linearizability.search import Search, SearchOutcome, tied_predecessors
 from raftlab.history import Operation
 
 TIE_STEPS_PER_OPERATION = 100  # a typical search takes a few
@@ -21,7 +21,7 @@ class Decision(msgspec.Struct, frozen=True):
     Otherwise, the responses up to time `until` may be enough to prove that none exists.
     """
 
-    outcome: Outcome
+    outcome: SearchOutcome
     steps: int = 0
     order: Periods | Search | None = None
     until: float = math.inf
@@ -36,16 +36,20 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
     try:
         periods = Periods(required, optional)
     except ContradictionError as error:
-        return Decision(Outcome.NOT_LINEARIZABLE, until=error.until)
+        return Decision(SearchOutcome.NOT_LINEARIZABLE, until=error.until)
     if periods.is_complete:
         # Periods use only timestamps. If per-client order takes too long to check, the timestamps decide.
         is_broken = tied_predecessors(required) and _refutes_quickly(required, optional)
-        return Decision(Outcome.NOT_LINEARIZABLE) if is_broken else Decision(Outcome.LINEARIZABLE, order=periods)
+        return (
+            Decision(SearchOutcome.NOT_LINEARIZABLE)
+            if is_broken
+            else Decision(SearchOutcome.LINEARIZABLE, order=periods)
+        )
     search = Search(required, optional, steps_max)
     outcome = search.run()
-    return Decision(outcome, search.steps, search if outcome is Outcome.LINEARIZABLE else None)
+    return Decision(outcome, search.steps, search if outcome is SearchOutcome.LINEARIZABLE else None)
 
 
 def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
     steps_max = max(TIE_STEPS_MIN, TIE_STEPS_PER_OPERATION * len(required))
-    return Search(required, optional, steps_max).run() is Outcome.NOT_LINEARIZABLE
+    return Search(required, optional, steps_max).run() is SearchOutcome.NOT_LINEARIZABLE

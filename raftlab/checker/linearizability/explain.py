@@ -10,7 +10,7 @@ from raftlab.checker.linearizability.decide import Decision, decide
 from raftlab.checker.linearizability.lost import Loss, LossFinder
 from raftlab.checker.linearizability.model import State, effect
 from raftlab.checker.linearizability.observed_values import written_values
-from raftlab.checker.linearizability.search import Outcome
+from raftlab.checker.linearizability.search import SearchOutcome
 from raftlab.history import Operation
 
 STEPS_MAX = 1_000_000  # for each of about 15 searches; an undecided search counts as linearizable
@@ -71,7 +71,7 @@ def _count_fitting(ended: Sequence[Operation], optional: Sequence[Operation], un
         is_guessing = not is_guessing
         middle = guess if is_guessing and fitting < guess < broken else (fitting + broken) // 2
         decision = _decide_first(ended, middle, optional)
-        if decision.outcome is Outcome.NOT_LINEARIZABLE:
+        if decision.outcome is SearchOutcome.NOT_LINEARIZABLE:
             broken = middle
             guess = min(bisect_right(ends, decision.until), broken - 1)
         else:

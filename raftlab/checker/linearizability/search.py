@@ -25,7 +25,7 @@ from raftlab.checker.linearizability.observed_values import ObservedValues
 from raftlab.history import Operation
 
 
-class Outcome(Enum):
+class SearchOutcome(Enum):
     """Result of a search."""
 
     LINEARIZABLE = "linearizable"
@@ -77,7 +77,7 @@ class Search:
         self.steps = 0
         self.steps_max = steps_max
 
-    def run(self) -> Outcome:
+    def run(self) -> SearchOutcome:
         """Search for an order, starting from a key that does not exist."""
         explored: set[Placed] = set()
         branches = [iter([START])]
@@ -92,14 +92,14 @@ class Search:
                     placed = self.with_lone_operations(placed)
                 if placed.base == len(self.required):
                     self.path.append(placed)
-                    return Outcome.LINEARIZABLE
+                    return SearchOutcome.LINEARIZABLE
                 if placed not in explored:
                     explored.add(placed)
                     self.path.append(placed)
                     branches.append(self.next_orders(placed))
         except _OutOfStepsError:
-            return Outcome.UNDECIDED
-        return Outcome.NOT_LINEARIZABLE
+            return SearchOutcome.UNDECIDED
+        return SearchOutcome.NOT_LINEARIZABLE
 
     def with_lone_operations(self, placed: Placed) -> Placed:
         """Append operations as long as there is no choice, because each finished before the next one started.

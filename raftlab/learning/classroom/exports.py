@@ -282,8 +282,9 @@ def _gradescope(entries: Sequence[Path]) -> dict[Path, _Part]:
         ) from error
     parts = {}
     for path in entries:
-        if people := known[path.name].students if path.name in known else ():
-            parts[path] = _of_group(path, {str(one.sid or one.email): str(one.name or one.email) for one in people})
+        people = known.get(path.name, _Submitters()).students
+        if names := {str(person.sid or person.email): str(person.name or person.email) for person in people}:
+            parts[path] = _of_group(path, names)
     return parts
 
 

@@ -138,7 +138,7 @@ def plain(name: str) -> str:
 
 def restored(cell: str, name: str) -> str:
     """Restore a name that a spreadsheet has mangled, but keep a teacher's deliberate edits."""
-    letters = [(one, other, unicodedata.normalize("NFD", other)[0]) for one, other in zip(cell, name, strict=False)]
-    lacks_letters = len(cell) == len(name) and all(one in (other, letter, "?") for one, other, letter in letters)
+    spellings = [(letter, unicodedata.normalize("NFD", letter)[0], "?") for letter in name]
+    lacks_letters = len(cell) == len(name) and all(found in forms for found, forms in zip(cell, spellings, strict=True))
     is_number = NUMBER_OR_DATE.fullmatch(name.removeprefix("'")) and CHANGED_NAME.fullmatch(cell.removeprefix("'"))
     return name if lacks_letters or is_number or not cell else cell

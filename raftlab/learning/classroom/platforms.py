@@ -21,7 +21,7 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.texts import Text
 
 
-class Outcome(msgspec.Struct, frozen=True):
+class StudentReport(msgspec.Struct, frozen=True):
     """What a platform shows to a student."""
 
     course: Course
@@ -38,14 +38,14 @@ class Outcome(msgspec.Struct, frozen=True):
                 yield each, share, as_paragraph([remark, *advice(each, self.results), failed], self.course.language)
 
 
-def write_result(platform: str, outcome: Outcome) -> Path:
+def write_result(platform: str, outcome: StudentReport) -> Path:
     """Write the file that this platform reads to the current directory."""
     name, convert = PLATFORMS[platform]
     Path(name).write_bytes(msgspec.json.format(msgspec.json.encode(convert(outcome))))
     return Path(name)
 
 
-def _gradescope(outcome: Outcome) -> dict[str, Any]:
+def _gradescope(outcome: StudentReport) -> dict[str, Any]:
     return {
         "output": outcome.summary,
         "tests": [
@@ -62,7 +62,7 @@ def _gradescope(outcome: Outcome) -> dict[str, Any]:
     }
 
 
-def _classroom50(outcome: Outcome) -> dict[str, Any]:
+def _classroom50(outcome: StudentReport) -> dict[str, Any]:
     """The runner sets these variables. The schema allows only integer scores, so tests report unweighted points."""
     points, possible = (int(each + 0.5) for each in outcome.course.mark(outcome.marks))
     graded_at = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
@@ -111,7 +111,7 @@ def _variable(name: str) -> str:
     return value
 
 
-PLATFORMS: dict[str, tuple[str, Callable[[Outcome], dict[str, Any]]]] = {
+PLATFORMS: dict[str, tuple[str, Callable[[StudentReport], dict[str, Any]]]] = {
     "gradescope": ("results.json", _gradescope),
     "classroom50": ("result.json", _classroom50),
 }

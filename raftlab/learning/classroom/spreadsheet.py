@@ -164,7 +164,7 @@ def _is_garbled(word: str) -> bool:
     if INNER_SYMBOL.search(word) or ACCENTS.search(word) or not word.isprintable():
         return True
     letters = [pair for pair in pairwise(word) if "".join(pair).isalpha() and not "".join(pair).isascii()]
-    return any((one.islower() and other.isupper()) or _script(one) != _script(other) for one, other in letters)
+    return any((left.islower() and right.isupper()) or _script(left) != _script(right) for left, right in letters)
 
 
 def _script(letter: str) -> str:

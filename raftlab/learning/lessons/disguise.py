@@ -8,7 +8,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any, assert_never
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
-from raftlab.learning.runtime.program import Channel, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer, State
+from raftlab.learning.runtime.program import Channel, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
+from raftlab.learning.runtime.program import ReportedState as State
 
 ENTRIES_MAX = 40
 TERMS_MAX = 1000

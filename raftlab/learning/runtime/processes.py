@@ -67,7 +67,7 @@ class Host:
         self.name = Text("Your class") if is_class else Text("Your program")
         self.failures = 0  # timed-out calls and host crashes
         self.decoder: msgspec.json.Decoder[Any] = msgspec.json.Decoder(kind.program.response, dec_hook=from_json)
-        self._servers: weakref.WeakSet[Server] = weakref.WeakSet()
+        self._servers: weakref.WeakSet[ServerProcess] = weakref.WeakSet()
         self._loaded = self._start()
         if self._loaded.error:
             self.close()
@@ -117,7 +117,7 @@ class Host:
             ) from None
         return handles
 
-    def start_server(self, watched: bool, report: Print) -> "Server":
+    def start_server(self, watched: bool, report: Print) -> "ServerProcess":
         """Start the process for one server."""
         if self._loaded.died:
             raise self.explain(self._loaded.died)
@@ -137,7 +137,7 @@ class Host:
         output, their_output = (None, os.dup(2)) if self._is_free else os.pipe()
         theirs = [their_events, their_responses, their_output]
         self._started += 1
-        server = Server(self, report, events, responses, output)
+        server = ServerProcess(self, report, events, responses, output)
         weakref.finalize(server, _end_server, self._control, self._started, events, responses, output)
         self._servers.add(server)
         try:
@@ -180,7 +180,7 @@ def _end(process: "subprocess.Popen[bytes]", control: socket.socket) -> None:
     process.wait()
 
 
-class Server:
+class ServerProcess:
     """The process for one server. It is killed when this object is garbage collected."""
 
     def __init__(self, host: Host, report: Print, events: int, responses: int, output: int | None) -> None:

@@ -18,7 +18,7 @@ from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINE
 from raftlab.texts import Text
 
 
-class State(msgspec.Struct, kw_only=True):
+class ReportedState(msgspec.Struct, kw_only=True):
     """The attributes that the node reads."""
 
     role: str
@@ -31,7 +31,7 @@ class State(msgspec.Struct, kw_only=True):
     lines: dict[str, list[int]] = {}  # Python only, by attribute: the line that changed it, and its callers
 
 
-class Change(State, tag="state"):
+class Change(ReportedState, tag="state"):
     """The state between two actions. Only Python classes report it."""
 
 
@@ -78,7 +78,7 @@ class Raised(msgspec.Struct):
     hint: Text | None = None  # omitted if the problem already gives the fix
 
 
-class Response(State):
+class Response(ReportedState):
     """The state after an event, and the actions for the node to perform, in order."""
 
     accepted: bool = True  # whether the command is in the log now
@@ -216,7 +216,7 @@ class Program(Remote):
         if not response.raised:
             self._use(response)
 
-    def _use(self, state: State) -> None:
+    def _use(self, state: ReportedState) -> None:
         self._decided(state.lines)
         self.role, self.peers = state.role.lower(), state.peers
         self.current_term, self.voted_for = state.current_term, state.voted_for or None

@@ -1,4 +1,4 @@
-// What has happened in the cluster, and its state at any time. raftlab/playground/cluster.py describes the records.
+// What has happened in the cluster, and its state at any time. raftlab/playground/recording.py describes the records.
 
 /**
  * @typedef {{up: boolean, role: string, term: number, voted_for?: string, paused?: boolean, slow?: boolean,
