@@ -4,7 +4,7 @@ import asyncio
 import math
 import os
 from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
 from functools import partial
 
 from raft_zmq.client.async_engine import AsyncEngine
@@ -162,8 +162,11 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
         `identity` (default: HOST:PID).
         """
         engine, lock = self._engine(), Lock(name, ttl_s, self.host, identity)
-        async with AsyncClaim(self._scope, engine, self.timeout_s, lock, check_seconds("wait_s", wait_s)).hold():
-            yield lock
+        claim = AsyncClaim(self._scope, engine, self.timeout_s, lock, check_seconds("wait_s", wait_s))
+        async with aclosing(claim):
+            await claim.acquire()
+            with claim.hold():
+                yield lock
 
     async def holder(self, name: bytes, *, timeout_s: float | None = None) -> Holder | None:
         """Return the token and identity of the lock's current holder, or None if the lock is free."""

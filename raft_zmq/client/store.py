@@ -45,9 +45,14 @@ class HeldLock(Protocol):
     token: int
 
     @property
-    def is_lost(self) -> bool: ...
+    def held(self) -> bool: ...
 
     def lose(self) -> None: ...
+
+
+def _is_lost(lock: HeldLock) -> bool:
+    """A `Lock` can be valid without being `held`, in a child process. A caller's own class need not know that."""
+    return getattr(lock, "is_lost", not lock.held)
 
 
 class Store:
@@ -85,7 +90,7 @@ class Store:
         locks = sorted(require, key=lambda lock: lock.token)  # of two with one name, the older one is lost
         for value in put.values():
             size_of("value", value, commands.VALUE_BYTES_MAX)  # None would delete the key
-        if lost := [lock.name for lock in locks if lock.is_lost]:
+        if lost := [lock.name for lock in locks if _is_lost(lock)]:
             raise LockLostError(lost[0])
         tokens = tuple((lock.name, lock.token) for lock in locks)
         writes = (*put.items(), *((key, None) for key in delete))

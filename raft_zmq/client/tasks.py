@@ -6,8 +6,8 @@ change nor the release of a lock.
 
 import asyncio
 from collections import deque
-from collections.abc import AsyncIterator, Callable
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Self
 
 from raft_zmq.client import lock as locking
@@ -34,25 +34,28 @@ class AsyncClaim:
         self._left = asyncio.Event()  # there is no block to wait for
         self._task = engine.start(self._work(wait_s), self._stop)
 
-    @asynccontextmanager
-    async def hold(self) -> AsyncIterator[Lock]:
-        try:
-            await asyncio.wait([self._acquired, self._task], return_when=asyncio.FIRST_COMPLETED)
-            self._scope.check_open()
-            if self._task.done():
-                self._task.result()
-            if self._lock.held:  # the process may have been paused since
-                with Interruption() as self._block:
-                    yield self._lock
-            if not (self._lock.held or self._engine.is_inherited):
-                raise LockLostError(self._lock.name)
-        finally:
-            self._lock.lose()
-            if not (self._engine.is_inherited or self._engine.loop.is_closed()):
-                self._left.set()
-                self._cancel()
-                if not self._scope.closed:  # otherwise, `close` waits
-                    await asyncio.wait([self._task])
+    async def acquire(self) -> None:
+        await asyncio.wait([self._acquired, self._task], return_when=asyncio.FIRST_COMPLETED)
+        self._scope.check_open()
+        if self._task.done():
+            self._task.result()
+
+    @contextmanager
+    def hold(self) -> Iterator[None]:
+        """Not an asynchronous generator: `asyncio.run` would close it at the same time as its caller, which is one."""
+        if self._lock.held:  # the process may have been paused since
+            with Interruption() as self._block:
+                yield
+        if not (self._lock.held or self._engine.is_inherited):
+            raise LockLostError(self._lock.name)
+
+    async def aclose(self) -> None:
+        self._lock.lose()
+        if not (self._engine.is_inherited or self._engine.loop.is_closed()):
+            self._left.set()
+            self._cancel()
+            if not self._scope.closed:  # otherwise, the client's `close` waits
+                await asyncio.wait([self._task])
 
     def _stop(self) -> None:
         self._lock.lose()

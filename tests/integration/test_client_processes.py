@@ -7,10 +7,11 @@ import subprocess
 import sys
 import textwrap
 from contextlib import ExitStack
+from types import SimpleNamespace
 
 import pytest
 
-from raft_zmq import RaftClient
+from raft_zmq import LockLostError, RaftClient
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
 
@@ -245,3 +246,25 @@ def test_exit_codes(shared_node, client, name):
     assert shared_node.raftctl(*lock, "/no/such/program").returncode == 2
     with client.lock(name, ttl_s=3600):
         assert shared_node.raftctl(*lock, "false").returncode == 75
+
+
+def test_async_lock_that_is_never_exited_ends_with_the_loop(run):
+    """`asyncio.run` closes all unfinished asynchronous generators at once, in any order."""
+    run("""
+        blocks = [raft.lock(name + b"/" * number, ttl_s=3600) for number in range(8)]
+
+        async def main():
+            for block in blocks:
+                await block.__aenter__()
+
+        asyncio.run(main())
+    """)
+
+
+def test_transaction_accepts_a_stand_in_for_the_lock_of_another_process(client, name):
+    with client.lock(name, ttl_s=3600) as lock:
+        stand_in = SimpleNamespace(name=name, token=lock.token, held=True)
+        assert client.transact(require=[stand_in], put={name: b"value"})
+        stand_in.held = False
+        with pytest.raises(LockLostError):
+            client.transact(require=[stand_in], put={name: b"value"})

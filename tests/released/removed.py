@@ -12,8 +12,6 @@ _PACING = (
 
 REMOVED = {
     "old names are found per directory, not in sys.meta_path": ("raft_zmq.old_modules:OldModules.find_spec",),
-    "a transaction checks `is_lost`, which also works in a child process": ("raft_zmq.client.store:HeldLock.held",),
-    "`run_until` interrupts requests as well as pauses": ("raft_zmq.client.steps:run.sleep",),
     "a follower no longer paces the clients; the leader keeps its log on disk instead": (
         *(f"raft_zmq.core.backpressure:{name}" for name in _PACING.split()),
         "raft_zmq.core.sending:first_index_for_snapshot_receivers",
