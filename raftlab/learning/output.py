@@ -36,11 +36,8 @@ class TextOutput:
     def show(self, result: Result, file: Path) -> None:
         """Print one line, and the explanation of the first failure."""
         if self._failed:
-            if (
-                (failure := result.failure)
-                and failure.attempted
-                and (failure.rule or failure.problem) not in self._failed
-            ):
+            failure = result.failure
+            if failure and failure.attempted and (failure.rule or failure.problem) not in self._failed:
                 self._failed.add(failure.rule or failure.problem)
                 click.echo()
                 _print_line(FAILED, result.scenario)

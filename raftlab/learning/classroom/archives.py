@@ -62,8 +62,7 @@ def unpack(archive: Path, folder: Path, space: Space) -> None:
             file = folder.joinpath(*map(_shortened, parts))
             file.parent.mkdir(parents=True, exist_ok=True)
             with read() as content, file.open("wb") as output:
-                while block := content.read(1 << 20):
-                    output.write(block)
+                shutil.copyfileobj(content, output)
             if is_program:
                 file.chmod(0o755)
     except Exception as error:  # a damaged or encrypted archive can raise anything

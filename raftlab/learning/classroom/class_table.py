@@ -70,10 +70,8 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
             report(warning)
         rows = ClassRows(table, columns(course.lessons), found.submissions, report)
         compared = _grade_all(rows, found.submissions, course, secret, report, jobs)
-    remarks = similar(
-        [(printable(each.name), runs) for each, (_, runs) in zip(found.submissions, compared, strict=True)]
-    )
-    rows.finish({digest: {SIMILAR: text_cell(text)} for (digest, _), text in zip(compared, remarks, strict=True)})
+    remarks = similar([(name, runs) for _, name, runs in compared])
+    rows.finish({digest: {SIMILAR: text_cell(text)} for (digest, _, _), text in zip(compared, remarks, strict=True)})
     if count := sum(map(bool, remarks)):
         report(
             f"Submissions that are nearly identical to another one or to the public example: {count}. "
@@ -95,8 +93,8 @@ def page_of(table: Path) -> Path:
 
 def _grade_all(
     rows: ClassRows, submissions: Sequence[Submission], course: Course, secret: str, report: Report, jobs: int
-) -> list[tuple[str, Runs]]:
-    """Add a row for each submission. Returns each submission's digest and its token runs for the similarity check."""
+) -> list[tuple[str, str, Runs]]:
+    """Add a row for each submission. Returns each one's digest, name and token runs for the similarity check."""
     rules = fingerprint([("", folder) for folder in GRADERS], as_line(course), secret)
     todo: list[Job] = []
     for submission in submissions:
@@ -107,7 +105,7 @@ def _grade_all(
     with contextlib.closing(in_order(partial(_grade, course, secret), todo, jobs)) as outcomes:
         for number, ((submission, digest, _), (row, runs, took_s)) in enumerate(zip(todo, outcomes, strict=True), 1):
             row_now = rows.add(submission, row) if row else rows.keep(submission, digest)
-            compared.append((row_now[DIGEST], runs))
+            compared.append((row_now[DIGEST], printable(submission.name), runs))
             took = f"{took_s:.0f} s" if row else "unchanged"
             report(f"{number} of {len(todo)}  {row_now[POINTS]:>5} points  {printable(submission.name)}  ({took})")
     return compared

@@ -43,9 +43,8 @@ def runs_of(source: Path) -> Runs:
 def _tokens(source: Path) -> list[re.Match[str]]:
     with source.open("rb") as content:
         text = content.read(SOURCE_BYTES_MAX).decode(errors="replace")
-    return [
-        each for each in (PYTHON if source.suffix.lower() == ".py" else OTHERS).finditer(text) if not each["comment"]
-    ]
+    syntax = PYTHON if source.suffix.lower() == ".py" else OTHERS
+    return [token for token in syntax.finditer(text) if not token["comment"]]
 
 
 def _all_runs(source: Path) -> Runs:

@@ -6,7 +6,7 @@ import io
 import re
 import shutil
 import unicodedata
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from itertools import pairwise
 from pathlib import Path
@@ -72,28 +72,27 @@ def check_closed(file: Path) -> None:
     for lock in (file.with_name(name.format(file.name)) for name in LOCKS):
         if lock.exists():
             raise SettingsError(f"{file} is open in another program. Close it or, if it is not open, delete {lock}.")
-    try:
+    with _writing(file):
         if file.exists():
             file.open("r+b").close()
         new_beside(file.resolve()).unlink()
-    except OSError as error:
-        raise SettingsError(_unwritable(file, error)) from error
 
 
 def write(file: Path, content: bytes) -> None:
     """Replace the file atomically, so that an interruption leaves the old version intact. Raises SettingsError."""
+    with _writing(file), replacing(file.resolve()) as new:
+        new.write_bytes(content)
+        with contextlib.suppress(OSError):  # the file is new, or its file system has no permissions
+            shutil.copymode(file, new)
+
+
+@contextlib.contextmanager
+def _writing(file: Path) -> Iterator[None]:
     try:
-        with replacing(file.resolve()) as new:
-            new.write_bytes(content)
-            with contextlib.suppress(OSError):  # the file is new, or its file system has no permissions
-                shutil.copymode(file, new)
+        yield
     except OSError as error:
-        raise SettingsError(_unwritable(file, error)) from error
-
-
-def _unwritable(file: Path, error: OSError) -> str:
-    fix = "Close it if it is open in Excel." if isinstance(error, PermissionError) else "Check the path."
-    return f"Cannot write {file}: {error.strerror}. {fix}"
+        fix = "Close it if it is open in Excel." if isinstance(error, PermissionError) else "Check the path."
+        raise SettingsError(f"Cannot write {file}: {error.strerror}. {fix}") from error
 
 
 class TextSheet:

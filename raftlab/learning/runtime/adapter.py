@@ -8,23 +8,10 @@ from typing import Any, assert_never
 import msgspec
 
 from raft_zmq.core import inputs
+from raft_zmq.core import messages as core
 from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Role, Status, Uniform
 from raft_zmq.core.membership import Member, Membership, decode, encode
-from raft_zmq.core.messages import (
-    AppendEntries,
-    AppendReply,
-    HardState,
-    Hello,
-    InstallSnapshot,
-    JoinRequest,
-    MatchCheck,
-    PeerMessage,
-    SnapshotReply,
-    TimeoutNow,
-    VoteReply,
-    VoteRequest,
-)
 from raft_zmq.core.ready import COMMITTED_ENTRIES_MAX, Accepted, ReadGranted, Ready, Rejected
 from raft_zmq.core.stored import Stored
 from raft_zmq.events import LogTruncated, MembershipChanged
@@ -70,8 +57,10 @@ class Adapter:
         self._in_round = self._writing = False
         self._ready = Ready()
         self._saved = self._written = stored.hard_state
-        self._handling: PeerMessage | None = None
-        self._requests: dict[str, PeerMessage] = {}  # the last message from each server; a class may reply to it later
+        self._handling: core.PeerMessage | None = None
+        self._requests: dict[
+            str, core.PeerMessage
+        ] = {}  # the last message from each server; a class may reply to it later
         self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
         self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
         self._incarnations = {config.node_id: config.incarnation}
@@ -100,7 +89,7 @@ class Adapter:
 
     def send(self, to: str, message: Message) -> None:
         """Send immediately, or after the sync if the class has a save pending."""
-        if isinstance(self._handling, InstallSnapshot) and getattr(message, "success", False):
+        if isinstance(self._handling, core.InstallSnapshot) and getattr(message, "success", False):
             return  # the node replies to snapshot chunks
         waits = self._save_always or self._has_to_write()
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
@@ -108,7 +97,7 @@ class Adapter:
             message = translate.shortened(message, self._config.append_bytes_max)
         request = self._handling or self._requests.get(to)
         translated = translate.outgoing(translate.checked(message), request, self._transfer)
-        if isinstance(translated, AppendEntries):
+        if isinstance(translated, core.AppendEntries):
             outbox[:] = [each for each in outbox if each[0] != to or not translate.repeats(translated, each[1])]
         outbox.append((to, translated))
 
@@ -126,7 +115,7 @@ class Adapter:
     def save(self) -> None:
         """Add the changed state to the next write."""
         raft = self.learner
-        self._saved = HardState(raft.current_term, raft.voted_for or "")
+        self._saved = core.HardState(raft.current_term, raft.voted_for or "")
         known = self.log.memberships[-1]
         removed = self.log.save()
         if removed:
@@ -153,10 +142,8 @@ class Adapter:
     def step(self, now_s: float, item: inputs.CoreInput) -> None:
         """Let the class handle one event, now or after the sync."""
         self._now_s = max(self._now_s, now_s)
-        if isinstance(item, inputs.SnapshotInstalled | inputs.SnapshotFailed):
-            self._snapshot_received(item)
-        elif isinstance(item, inputs.SnapshotWritten):
-            self._snapshot_written(item)
+        if isinstance(item, inputs.SnapshotInstalled | inputs.SnapshotFailed | inputs.SnapshotWritten):
+            self._handle(item)  # the disk has already changed
         else:
             self._events.append(item)
         self._handle_events()
@@ -225,7 +212,9 @@ class Adapter:
         match item:
             case inputs.Received(sender, incarnation, message):
                 self._incarnations[sender] = incarnation
-                if isinstance(message, VoteReply | AppendReply | SnapshotReply) and self._lost_its_disk(sender):
+                if isinstance(message, core.VoteReply | core.AppendReply | core.SnapshotReply) and self._lost_its_disk(
+                    sender
+                ):
                     return  # it must not count toward a quorum until an administrator removes and re-adds it
                 self._handling = self._requests[sender] = message
                 self._receive(sender, message)
@@ -246,8 +235,10 @@ class Adapter:
                 self._reject(ticket, "already_formed", "this node already belongs to a cluster")
             case inputs.SnapshotGone(node_id):
                 self._outgoing.forget(node_id)
-            case inputs.SnapshotInstalled() | inputs.SnapshotFailed() | inputs.SnapshotWritten():
-                pass  # `step` handles them at once
+            case inputs.SnapshotInstalled() | inputs.SnapshotFailed():
+                self._snapshot_received(item)
+            case inputs.SnapshotWritten():
+                self._snapshot_written(item)
             case inputs.RaiseProtocolVersion() | inputs.SnapshotStored() | inputs.ReportUnreachable():
                 pass  # Figure 2 has no equivalent
             case inputs.LogKept() | inputs.EntriesRead() | inputs.DiskReadsPaused():
@@ -276,36 +267,36 @@ class Adapter:
             self._reads.clear()
         return result
 
-    def _receive(self, sender: str, message: PeerMessage) -> None:
+    def _receive(self, sender: str, message: core.PeerMessage) -> None:
         match message:
-            case VoteRequest() if message.pre_vote:
+            case core.VoteRequest() if message.pre_vote:
                 self._reply_to_pre_vote(sender, message)
-            case InstallSnapshot():
+            case core.InstallSnapshot():
                 self._receive_chunk(sender, message)
-            case SnapshotReply():
+            case core.SnapshotReply():
                 self._receive_snapshot_reply(sender, message)
-            case TimeoutNow() if message.term == self.learner.current_term:
+            case core.TimeoutNow() if message.term == self.learner.current_term:
                 self._transfer = True
                 self._call(self.learner.on_timer)
                 self._transfer = False
-            case Hello() if not message.has_data:
-                self._reply(sender, Hello(term=self.learner.current_term, has_data=True))
-            case AppendEntries() | AppendReply() | VoteRequest() | VoteReply():
+            case core.Hello() if not message.has_data:
+                self._reply(sender, core.Hello(term=self.learner.current_term, has_data=True))
+            case core.AppendEntries() | core.AppendReply() | core.VoteRequest() | core.VoteReply():
                 self._pass_on(sender, message)
-            case TimeoutNow() | Hello() | JoinRequest() | MatchCheck():
+            case core.TimeoutNow() | core.Hello() | core.JoinRequest() | core.MatchCheck():
                 pass  # Figure 2 has no equivalent
             case _:
                 assert_never(message)
 
-    def _pass_on(self, sender: str, message: PeerMessage) -> None:
+    def _pass_on(self, sender: str, message: core.PeerMessage) -> None:
         """Pass the message to the class if it has an equivalent in Figure 2."""
         known = translate.incoming(message)
         if known is None:
             return
-        if isinstance(message, VoteReply) and message.granted:
+        if isinstance(message, core.VoteReply) and message.granted:
             self._observer.vote_received(sender, message.term)
         self._call(self.learner.on_message, sender, known)
-        if isinstance(message, AppendEntries):
+        if isinstance(message, core.AppendEntries):
             self._heard_leader(sender, message.term)
 
     def _heard_leader(self, sender: str, term: int) -> None:
@@ -313,10 +304,10 @@ class Adapter:
             self._heard_leader_s = self._now_s
             self._ready.events += self._observer.heard_leader(sender)
 
-    def _reply(self, to: str, message: PeerMessage) -> None:
+    def _reply(self, to: str, message: core.PeerMessage) -> None:
         self._ready.messages_after_sync.append((to, message))
 
-    def _reply_to_pre_vote(self, sender: str, request: VoteRequest) -> None:
+    def _reply_to_pre_vote(self, sender: str, request: core.VoteRequest) -> None:
         """Answer a pre-vote on behalf of the class, which does not implement pre-votes (thesis 9.6)."""
         log, term = self.log, self.learner.current_term
         granted = (
@@ -325,7 +316,7 @@ class Adapter:
             and self._observer.role is not Role.LEADER
             and self._now_s >= self._heard_leader_s + self._config.election_timeout_s_min
         )
-        self._reply(sender, VoteReply(term=request.term if granted else term, granted=granted, pre_vote=True))
+        self._reply(sender, core.VoteReply(term=request.term if granted else term, granted=granted, pre_vote=True))
 
     # -- requests ------------------------------------------------------------------------------------------------------
 
@@ -379,7 +370,7 @@ class Adapter:
         if hasattr(self.learner, "on_snapshot"):
             self._call(self.learner.on_snapshot, self._snapshot)
 
-    def _receive_chunk(self, sender: str, chunk: InstallSnapshot) -> None:
+    def _receive_chunk(self, sender: str, chunk: core.InstallSnapshot) -> None:
         """Present each chunk to the class as a heartbeat, so that it checks the term and resets its timer."""
         start = self.learner.log[0]
         heartbeat = learning.AppendEntries(chunk.term, start.index, start.term, (), 0)
@@ -408,7 +399,7 @@ class Adapter:
             reply = self._incoming.reply(chunk.term, chunk, installed=True)
             self._reply(self._observer.leader_id, reply)
 
-    def _receive_snapshot_reply(self, sender: str, reply: SnapshotReply) -> None:
+    def _receive_snapshot_reply(self, sender: str, reply: core.SnapshotReply) -> None:
         if reply.installed or reply.term > self.learner.current_term:
             self._outgoing.forget(sender)
             result = learning.AppendReply(reply.term, reply.installed, reply.last_index)

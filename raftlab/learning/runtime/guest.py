@@ -8,6 +8,7 @@ import random
 import sys
 import threading
 import traceback
+from contextlib import nullcontext
 from enum import Enum
 from typing import Any, ClassVar, Literal, assert_never
 
@@ -133,10 +134,7 @@ class Guest:
         self._actions, self._reported, self._thread = [], {}, threading.get_ident()
         accepted, problem = True, None
         try:
-            if self._watch:
-                with self._watch:
-                    accepted = self._handle(event)
-            else:
+            with self._watch or nullcontext():
                 accepted = self._handle(event)
             state = self._state()
             self._has_started = True

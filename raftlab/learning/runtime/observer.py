@@ -2,16 +2,8 @@
 
 from collections.abc import Iterator
 
+from raft_zmq import events
 from raft_zmq.core.interface import Role
-from raft_zmq.events import (
-    BecameCandidate,
-    BecameFollower,
-    BecameLeader,
-    CoreEvent,
-    LeaderElected,
-    SteppedDown,
-    VoteGranted,
-)
 from raftlab.learning import AppendEntries, LearnerRaft
 from raftlab.learning.runtime.failure import RuleBrokenError
 from raftlab.texts import Text
@@ -33,13 +25,13 @@ class Observer:
         if term == self._raft.current_term:
             self._votes.add(sender)
 
-    def heard_leader(self, sender: str) -> Iterator[CoreEvent]:
+    def heard_leader(self, sender: str) -> Iterator[events.CoreEvent]:
         """Record that the class has handled a message from the current leader."""
         if self.leader_id != sender and self.role is not Role.LEADER:
             self.leader_id = sender
-            yield LeaderElected(term=self.term, leader_id=sender)
+            yield events.LeaderElected(term=self.term, leader_id=sender)
 
-    def changes(self, cause: object = None) -> Iterator[CoreEvent]:
+    def changes(self, cause: object = None) -> Iterator[events.CoreEvent]:
         """Yield the changes since the last call; `cause` is the message or command that the class has handled."""
         raft = self._raft
         before = (self.role, self.term)
@@ -53,14 +45,14 @@ class Observer:
             if before[0] is Role.LEADER:
                 same_term = "another_leader" if isinstance(cause, AppendEntries) else "no_quorum"
                 reason = "higher_term" if now[1] > before[1] else same_term
-                yield SteppedDown(term=before[1], reason=reason, last_log_index=raft.log[-1].index)
+                yield events.SteppedDown(term=before[1], reason=reason, last_log_index=raft.log[-1].index)
             yield self._became()
             if self.role is Role.LEADER:
                 self.leader_id = self._me
-                yield LeaderElected(term=self.term, leader_id=self._me)
+                yield events.LeaderElected(term=self.term, leader_id=self._me)
         vote = (raft.current_term, raft.voted_for or "")
         if vote != self._vote and vote[1] not in ("", self._me):
-            yield VoteGranted(term=self.term, candidate_id=vote[1])
+            yield events.VoteGranted(term=self.term, candidate_id=vote[1])
         if vote[1] or vote[0] != self._vote[0]:
             self._vote = vote
 
@@ -69,11 +61,11 @@ class Observer:
         """The last vote in this term. A class may forget it, as long as it does not vote for another server."""
         return self._vote[1]
 
-    def _became(self) -> CoreEvent:
+    def _became(self) -> events.CoreEvent:
         raft, term = self._raft, self.term
         index, last_term = raft.log[-1].index, raft.log[-1].term
         if self.role is Role.LEADER:
-            return BecameLeader(
+            return events.BecameLeader(
                 term=term,
                 last_log_index=index,
                 last_log_term=last_term,
@@ -81,8 +73,8 @@ class Observer:
                 votes=tuple(sorted(self._votes)),
             )
         if self.role is Role.CANDIDATE:
-            return BecameCandidate(term=term, last_log_index=index, last_log_term=last_term, transfer=False)
-        return BecameFollower(term=term, leader_id=self.leader_id)
+            return events.BecameCandidate(term=term, last_log_index=index, last_log_term=last_term, transfer=False)
+        return events.BecameFollower(term=term, leader_id=self.leader_id)
 
 
 def role_of(raft: LearnerRaft) -> Role:
