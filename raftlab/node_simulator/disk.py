@@ -121,7 +121,6 @@ class SimulatedDisk:
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
-        self.written_bytes = 0
         self.read_bytes = 0
         self.busy_until_s = 0.0
         self.journal = [self.files.copy()]  # the names at the last sync of the directory, and after each later change
@@ -204,7 +203,6 @@ class Mount(Disk):
         file = self._begin_on("pwrite", descriptor)
         self._reserve(file, offset + len(data))
         file.write(data, offset)
-        self._disk.written_bytes += len(data)
         return len(data)
 
     def allocate(self, descriptor: int, size_bytes: int) -> None:
