@@ -104,12 +104,13 @@ def show(name: str) -> None:
 @click.option(
     "--time-limit",
     callback=to_seconds,
-    help="Time after which `all` stops starting experiments (default: 5m with --server, otherwise no limit).",
+    help="Time after which `all` stops starting experiments (default: 5m with --server, 15m for a running database, "
+    "otherwise no limit).",
 )
 @click.option(
     "--jobs",
     type=click.IntRange(1, 64),
-    help="With --on local: number of experiments that `all` runs in parallel (default: one per two idle cores).",
+    help="With --on local: experiments that `all` runs in parallel (default: one per two idle cores, up to 4).",
 )
 @release_options
 @click.option(
