@@ -18,6 +18,7 @@ from raft_zmq.storage.replay import FIRST_RECORD_BYTES_MAX, Replay, Segment, seg
 from raft_zmq.storage.spare import SpareSegment
 
 _ZEROS = bytes(256 << 10)  # written ahead of the records
+_REUSED_BUFFER_BYTES_MAX = 1 << 20
 
 
 class Wal:
@@ -102,6 +103,8 @@ class Wal:
         if len(self._buffer) > self.free_bytes:
             self._begin_segment(len(self._buffer))
         self._append(self._segments[-1], record, self._buffer, body_bytes)
+        if len(self._buffer) > _REUSED_BUFFER_BYTES_MAX:  # if it fills the memory, no later record will shrink it
+            self._buffer = bytearray()
         self._prepare_next()
 
     def is_deleted(self) -> bool:

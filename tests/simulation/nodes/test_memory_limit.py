@@ -111,6 +111,23 @@ def test_log_never_keeps_memory_full(simulate, snapshot_log_bytes):
     assert fill(cluster) * len(VALUE) / LIMIT_BYTES > 0.64
 
 
+def test_last_record_does_not_keep_a_follower_from_receiving_entries(simulate):
+    """The data takes 74% of the limit. With a copy of the large value, the follower would stay above 85%."""
+    cluster = simulate(**SIZES)
+    follower = limit_follower(cluster)
+    with cluster.client() as client:
+        for number in range(74):
+            client.put(b"%d" % number, VALUE)
+            cluster.run_for(0.02)
+        cluster.run_for(1.0)
+        client.snapshot(follower.address)
+        cluster.run_for(2.0)
+        client.put(b"large", bytes(1300 * KIB))
+        cluster.run_for(3.0)
+        client.delete(b"large")
+    cluster.check()
+
+
 def test_equal_limits_fill_and_clear_on_all_nodes(simulate):
     cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
     count = fill(cluster)
