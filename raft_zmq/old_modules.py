@@ -31,8 +31,16 @@ def new_name(old: str) -> str:
 def _module_with_old_names(spec: ModuleSpec) -> ModuleType:
     """A `__getattr__` in the module's source would do the same, but mypy would then accept any name in it."""
     module = ModuleType(spec.name)
-    vars(module)["__getattr__"] = partial(find, spec.name)
+    vars(module)["__getattr__"] = partial(_missing_name, module)
     return module
+
+
+def _missing_name(module: ModuleType, name: str) -> Any:
+    """Without `__all__`, `from module import *` would import only the names that the module still defines."""
+    if name != "__all__":
+        return find(module.__name__, name)
+    moved = [old.rpartition(".")[2] for old in MOVED if old.rpartition(".")[0] == module.__name__]
+    return [public for public in (*vars(module), *moved) if not public.startswith("_")]
 
 
 class OldModules:

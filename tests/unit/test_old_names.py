@@ -256,3 +256,8 @@ assert old is new
 from raft_zmq.core.sending import active
 """
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+
+
+def test_star_import_includes_old_names():
+    program = "from raftlab.foreign.contract import *; assert Server is ServerDescription"
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
