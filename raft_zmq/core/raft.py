@@ -19,7 +19,7 @@ from raft_zmq.core import (
     sending,
     transfer,
 )
-from raft_zmq.core.config import Config
+from raft_zmq.core.config import FULL_TRAILING_RATIO, Config
 from raft_zmq.core.interface import Role, Status
 from raft_zmq.core.log import RaftLog
 from raft_zmq.core.membership import Membership
@@ -295,9 +295,11 @@ class Raft:
         self._drop_trailing_if_full()
 
     def _drop_trailing_if_full(self) -> None:
-        """The entries before the snapshot only speed up a catch-up, which is not worth rejecting writes for."""
-        if self.state.memory:
-            self.state.log.compact_up_to(self.state.log.snapshot_index)
+        """Entries before the snapshot are not worth rejecting writes for. Keep enough for a follower's restart."""
+        state, log = self.state, self.state.log
+        if state.memory:
+            bytes_max = state.window_bytes // FULL_TRAILING_RATIO
+            log.compact_up_to(log.trailing_from(log.snapshot_index, state.config.trailing_entries, bytes_max) - 1)
 
     def _vote_changed(self) -> bool:
         state, written = self.state, self.state.written_hard_state

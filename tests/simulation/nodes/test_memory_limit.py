@@ -111,6 +111,22 @@ def test_log_never_keeps_memory_full(simulate, snapshot_log_bytes):
     assert fill(cluster) * len(VALUE) / LIMIT_BYTES > 0.64
 
 
+def test_restart_of_a_full_follower_needs_no_snapshot(simulate):
+    """As in the rolling restart that raises the limit."""
+    cluster = simulate(memory_limit_bytes=LIMIT_BYTES, **SIZES)
+    leader, follower = cluster[cluster.leader()], cluster[cluster.followers()[0]]
+    fill(cluster)
+    cluster.wait_until_equal()
+    follower.kill()
+    with cluster.client() as client:
+        client.delete(b"absent")
+        client.snapshot(leader.address)
+    assert leader.status.memory == "full"
+    cluster.start(follower.name)
+    cluster.wait_until_equal()
+    assert not follower.logged(events.SnapshotInstalled)
+
+
 def test_last_record_does_not_keep_a_follower_from_receiving_entries(simulate):
     """The data takes 74% of the limit. With a copy of the large value, the follower would stay above 85%."""
     cluster = simulate(**SIZES)
