@@ -96,6 +96,11 @@ PIPELINE = (  # next_index advances when the entries are sent (thesis 10.2.2)
         "        self.node.send(peer, request)\n        self.next_index[peer] = self.log[-1].index + 1\n",
     ),
 )
+LOYAL = (  # as in etcd, a server that knows the leader of a term grants no new vote in it
+    ("        self.round = 0 ", "        self.led_term = -1\n        self.round = 0 "),
+    ("if not self.matches(request.prev", "self.led_term = request.term\n        if not self.matches(request.prev"),
+    (" and up_to_date\n", " and up_to_date and (self.voted_for == candidate or self.led_term < request.term)\n"),
+)
 
 DESIGNS = {
     "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP,
@@ -105,6 +110,7 @@ DESIGNS = {
     "ignores what its role does not need": SELECTIVE,
     "deletes conflicts early": EAGER,
     "pipelines": PIPELINE,
+    "does not vote in a term that has a leader": LOYAL,
 }
 
 

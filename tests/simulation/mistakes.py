@@ -213,7 +213,48 @@ MISTAKES = (
         "self.voted_for = None",
         'self.voted_for = self.voted_for if self.role == "follower" else None',
     ),
+    Mistake(
+        1,
+        "keeps its vote when AppendEntries raises the term",
+        "§5.1",
+        "self.voted_for = None",
+        "self.voted_for = self.voted_for if isinstance(message, AppendEntries) else None",
+    ),
+    Mistake(
+        1,
+        "resets its timer on every higher term",
+        "§5.2",
+        "            self.become_follower()\n        match",
+        "            self.become_follower()\n            self.restart_election_timer()\n        match",
+    ),
+    Mistake(
+        1,
+        "resets its timer only if the logs match",
+        "§5.2",
+        "        self.restart_election_timer()\n        if not self.matches",
+        "        if not self.matches",
+        (("        for entry in request.", "        self.restart_election_timer()\n        for entry in request."),),
+    ),
     # -- replication
+    Mistake(
+        2,
+        "keeps conflicting entries up to leader_commit",
+        "step 3",
+        "(entry.index, entry.term):",
+        "(entry.index, entry.term) and entry.index > min(request.leader_commit, self.log[-1].index):",
+    ),
+    Mistake(
+        2,
+        "remembers the term of a deleted last entry",
+        "§5.4.1",
+        ">= (self.log[-1].term, ",
+        ">= (max(self.last_term, self.log[-1].term), ",
+        (
+            ("        self.round = 0 ", "        self.last_term = 0\n        self.round = 0 "),
+            ("self.log.append(entry)", "self.log.append(entry); self.last_term = max(self.last_term, entry.term)"),
+        ),
+    ),
+    Mistake(2, "counts only followers with the same match_index", "majority", "match >= index", "match == index"),
     Mistake(
         2,
         "skips the consistency check for heartbeats",

@@ -39,7 +39,7 @@ BUGS = [
         "restarts its timer for an old leader",
         *adding("reply.Term, reply.Next = rf.currentTerm", "rf.resetTimer()"),
         "ElectionTimer",
-        "even though n3 is a stale leader",
+        "even though n2 is a stale leader",
     ),
     Bug(
         "counts votes of an earlier term",
@@ -127,7 +127,7 @@ BUGS = [
     ),
     Bug("restores nothing", *skipping("rf.restore()"), "UseStoredState", "current_term is 0; expected 5"),
     Bug("does not save its vote", *skipping("rf.persist() // the vote"), "SaveVote", "votes again after a restart"),
-    Bug("does not save entries", *skipping("rf.persist() // the new entries"), "SaveEntries", "acknowledges entry 4"),
+    Bug("does not save entries", *skipping("rf.persist() // the new entries"), "SaveEntries", "acknowledges entry 6"),
     Bug(
         "does not save its copy", *skipping("rf.persist() // the leader's own copy"), "SaveAsLeader", "ends at entry 0"
     ),
@@ -232,6 +232,43 @@ BUGS = [
         *adding("if rf.follow(args.Term) &&", "args.Term = rf.currentTerm"),
         "Install",
         "current_term is 3; expected 4",
+    ),
+    Bug(
+        "counts replies of an earlier term",
+        "if rf.currentTerm != args.Term {",
+        "if rf.currentTerm != args.Term && !(BUG && rf.role == leader) {",
+        "LateReplies",
+        "commit_index is 3; expected 0",
+    ),
+    Bug(
+        "counts only equal match indexes",
+        *adding("rf.commit(stored)", "if sorted[len(sorted)-2] != stored { return }"),
+        "MajorityCommits",
+        "3 of 5 servers",
+    ),
+    Bug(
+        "keeps its vote when AppendEntries raises the term",
+        *adding("isCurrent := rf.follow", "defer func(vote int) { rf.votedFor = vote }(rf.votedFor)"),
+        "NewerTerm",
+        "has not voted in term 8",
+    ),
+    Bug(
+        "sees a higher term only in replies to heartbeats",
+        'var reply AppendEntriesReply\n\tif !rf.peers[peer].Call("Raft.AppendEntries", &args, &reply)',
+        'var reply AppendEntriesReply\n\tif !rf.peers[peer].Call("Raft.AppendEntries", &args, &reply) '
+        "|| BUG && len(args.Entries) > 0 && reply.Term > args.Term",
+        "MajorityCommits",
+        "n3 is in term 7",
+    ),
+    Bug(
+        "does not restart its long timer for a vote",
+        *adding(
+            "lastTerm := rf.termAt",
+            "old := rf.deadline; if rf.nextIndex == nil { rf.nextIndex, old = []int{}, old.Add(20 * heartbeat) }; "
+            "defer func() { rf.deadline = old }()",
+        ),
+        "ElectionTimer",
+        "granted a vote only",
     ),
 ]
 

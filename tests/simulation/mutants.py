@@ -14,11 +14,13 @@ SOLUTION = Path(__file__).parents[2] / "examples" / "my_raft.py"
 REMOVABLE = matchers.Expr(matchers.Call()) | matchers.Assign() | matchers.AugAssign() | matchers.Del()
 # The lesson that teaches a piece of code, by a pattern for its method and line. The first match wins.
 TAUGHT_IN = (
+    (1, r"^on_append_entries .*(False, 0|become_follower|election_timer|request.term <)"),
+    (2, r"^last_possible_match|False, hint"),
     (7, r"[Cc]onfiguration|may_change|setdefault|its own removal|was removed|break$"),
     (6, r"snapshot|log\[0\]\.index"),
     (5, r'read|round|b""'),
     (4, r"term_at\(index\) != self.current_term"),
-    (3, r"save\(\)"),
+    (3, r"save\(\)|= voted_for"),
     (2, r"[Aa]ppend|match|entries|commit|command|term_at|truncate|next_index|up_to_date"),
     (1, ""),
 )
@@ -63,7 +65,7 @@ def mutants() -> dict[str, str]:
 
 
 def lesson_of(name: str, source: str) -> int:
-    """The latest lesson in which this mutant may lose its first point."""
+    """The lesson in which this mutant must lose a point."""
     lines = zip(SOLUTION.read_text(encoding="utf-8").splitlines(), source.splitlines(), strict=False)
     place = f"{name.partition(':')[0]} {next(old for old, new in lines if old != new)}"
     return next(lesson for lesson, pattern in TAUGHT_IN if re.search(pattern, place))

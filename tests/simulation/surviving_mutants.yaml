@@ -28,10 +28,8 @@
     - "on_append_reply: 0 -> 1"
 - reason: >-
     Safe, but less available. A deposed leader keeps its heartbeat timer, so it may start one needless election; Figure 2
-    does not say that stepping down restarts the timer. The first mutant also restarts it on a refused vote request
-    with a higher term, which can delay an election. ElectionTimer's hint advises against that, but does not check it.
+    does not say that stepping down restarts the timer.
   mutants:
-    - "become_follower: == \"leader\" -> != \"leader\""
     - "become_follower: \"leader\" -> \"XXleaderXX\""
     - "become_follower: \"leader\" -> \"LEADER\""
     - "become_follower: self.restart_election_timer() -> pass"

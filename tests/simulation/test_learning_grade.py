@@ -66,6 +66,7 @@ def test_mistake_is_found(mistake, tmp_path):
     [
         ("keeps the votes from its previous election", "CountVotes"),
         ("handles replies although it is no longer the leader", "StepDown"),
+        ("keeps conflicting entries up to leader_commit", "ConflictingEntries"),
         ("accepts commands as a candidate", "AppendCommand"),
         ("commits an entry that exactly half of the servers have", "MajorityCommits"),
         ("forgets its vote for itself after a restart", "UseStoredState"),
@@ -174,7 +175,6 @@ def test_failure_names_the_line(line, replacement, problem, tmp_path, monkeypatc
     [
         ("self.votes.add(voter)", "self.node.send(voter, reply)", "n1 replies to a VoteReply", "on_vote_reply"),
         ('self.role = "candidate"', 'self.role = "candidat"', "role is 'candidat'", "start_election"),
-        ('self.role == "candidate" and', 'self.role != "leader" and', "a late vote", "count_votes"),
     ],
 )
 def test_broken_rule_names_the_method(line, replacement, problem, method, tmp_path):
@@ -183,6 +183,21 @@ def test_broken_rule_names_the_method(line, replacement, problem, method, tmp_pa
     failure = results_of(file, LESSONS[0])[-1].failure
     assert problem in failure.problem
     assert failure.code.startswith(f"def {method}(")
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "keeps match_index from an earlier term",
+        "lets match_index decrease",
+        "keeps the votes from its previous election",
+        "counts a rejection as a vote",
+    ],
+)
+def test_wrong_count_blames_no_method(name, tmp_path):
+    """The method that acts on the count is correct in each of these."""
+    failure = find(next(each for each in MISTAKES if each.name == name), tmp_path).failure
+    assert (failure.line, failure.code, failure.callers) == (0, "", [])
 
 
 @pytest.mark.parametrize(
@@ -238,7 +253,7 @@ def test_failure_names_the_broken_rule(line, replacement, scenario, rule, tmp_pa
     ("line", "replacement", "callers"),
     [
         ("self.log[-1].index + 1)", "1 / 0)", ["self.count_votes()", "self.on_vote_reply(sender, message)"]),
-        ("self.voted_for in (None, candidate)", "True", ["self.on_request_vote(sender, message)"]),
+        ("self.voted_for in (None, candidate)", "True", []),  # the callers have broken no rule
     ],
 )
 def test_failure_names_the_callers(line, replacement, callers, tmp_path):

@@ -43,6 +43,21 @@ HABITS = [
     ),
     Bug("grants a vote with its old term", *adding("rf.votedFor, reply.VoteGranted", "reply.Term--"), "NewerTerm", ""),
     Bug("sleeps with its lock", *adding("if isDue := ", "time.Sleep(time.Millisecond)"), "ReElection", ""),
+    Bug(
+        "waits for its first heartbeat",
+        *adding("rf.broadcast()\n}", "rf.deadline = time.Now(); return"),
+        "LateReplies",
+        "",
+    ),
+    Bug(
+        "repeats a vote without restarting its timer",
+        *adding(
+            "isFree := ",
+            "if rf.votedFor == args.CandidateId && args.Term == rf.currentTerm { reply.VoteGranted = true; return }",
+        ),
+        "ElectionTimer",
+        "",
+    ),
     Bug("polls", *adding("var message raftapi.ApplyMsg", "time.Sleep(60 * time.Millisecond)"), "FollowerCommits", ""),
     Bug("seeds", *adding("rf.committed = sync", "rand.Seed(time.Now().UnixNano())"), "InitialElection", ""),
     Bug("prints", *adding("isCurrent := ", 'println("request of term", args.Term)'), "OlderTerm", ""),
@@ -77,7 +92,7 @@ def test_correct_solution_passes_each_scenario_that_it_can_experience(program):
     results = list(run_all(Examiner(program).examine, LESSONS))
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
-    assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
+    assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog"]
     assert not any(each.unreadable for each in results)
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 

@@ -1,14 +1,15 @@
-"""A mutant of the example loses points by the lesson that teaches the mutated code."""
+"""A mutant of the example loses points in the lesson that teaches the mutated code, without its random runs."""
 
 import os
 import random
+from itertools import islice
 from pathlib import Path
 
 import pytest
 import yaml
 
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.grade import LESSONS, run_all
 
 REASONS = yaml.safe_load(Path(__file__).with_name("surviving_mutants.yaml").read_text(encoding="utf-8"))
 SURVIVORS = {name for each in REASONS for name in each["mutants"]}
@@ -28,9 +29,9 @@ def test_mutants_lose_points(tmp_path):
     for number, name in enumerate(names[:SAMPLE]):
         file = tmp_path / f"mutant_{number}.py"
         file.write_text(mutants()[name], encoding="utf-8")
-        lessons = LESSONS[: lesson_of(name, mutants()[name])]
-        scenarios = [(lesson, each) for lesson in reversed(lessons) for each in lesson.scenarios()]
+        lesson = LESSONS[lesson_of(name, mutants()[name]) - 1]
         with in_child(file) as examine:  # some mutants never return
-            if not any(examine(*each).failure for each in scenarios):
+            scripted = islice(run_all(examine, [lesson], explain=False), len(lesson.functions))
+            if not any(result.failure for result in scripted):
                 missed.append(name)
     assert missed == []

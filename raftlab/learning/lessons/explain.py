@@ -135,7 +135,9 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             if isinstance(made, Solo | Services) and not lines and made.method in program.methods:
                 lines = [program.methods[made.method]]
             if lines and not isinstance(made, Services):  # the line itself may only pass on an earlier decision
-                lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0), *lines[1:]]
+                lines = [max((first for first in program.methods.values() if first <= lines[0]), default=0)]
+            if isinstance(made, Solo) and made.has_counted and error.decided in ("role", "commit_index"):
+                lines = []  # the count is private, so any method may have corrupted it
         case ViolationError() if isinstance(made, Cluster):
             failure.invariant, failure.rule = error.rule.id, error.rule.text
             failure.hint = error.rule.hint or scenario.hint

@@ -19,8 +19,8 @@ LOG = (1, 3, 3, 3)
 STATES = (("follower", None), ("follower", "n2"), ("candidate", ME), ("leader", ME))
 # Relative to LOG, as (index, term): empty, shorter, equal, longer, and conflicting with an earlier or a later term.
 LOG_ENDS = ((0, 0), (3, 3), (4, 3), (5, 3), (4, 2), (6, 2), (2, 4))
-# The entries after such a place: new, known, overlapping, conflicting (twice), after a gap, and after a conflict.
-ENTRIES = (((4, 3), 4, 4), ((1, 1), 3), ((3, 3), 3, 4), ((1, 1), 2), ((3, 3), 4), ((5, 3), 4), ((4, 4), 4))
+# Such a place, then entries: new, known, overlapping, conflicting (twice), after a gap, and after a conflict.
+ENTRIES = ((4, 3, 4, 4), (1, 1, 3), (3, 3, 3, 4), (1, 1, 2), (3, 3, 4), (5, 3, 4), (4, 4, 4))
 
 
 class Case(NamedTuple):
@@ -41,7 +41,8 @@ def _messages(role: str, log: tuple[int, ...], term: int) -> Iterator[Message]:
     yield from (RequestVote(term, *end) for end in ends)
     if (role, term) != ("leader", TERM):
         yield from (append(term, end) for end in ends)
-        yield from (append(term, *entries) for entries in ENTRIES if log)
+        for index, previous, *terms in ENTRIES if log else ():  # the newer leader has already committed them
+            yield append(term, (index, previous), *terms, commit=index + len(terms) if term == NEWER else 0)
     if not log or (role, term) == ("leader", NEWER):  # with a log, a deposed leader could retry
         yield from (VoteReply(term, False), AppendReply(term, False))
         yield from (VoteReply(term, True), AppendReply(term, True, 1)) if term == OLDER else ()

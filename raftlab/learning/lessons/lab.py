@@ -17,7 +17,7 @@ from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
-from raftlab.learning.runtime.program import Program
+from raftlab.learning.runtime.program import Program, ProgramError
 from raftlab.rules import COMMITTED_ENTRIES_STAY, TRUNCATES_ONLY_A_CONFLICT
 
 ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
@@ -94,6 +94,7 @@ class Lab:
         self.program = program.with_record(watched=watched)
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
         self._starts_timer = lesson > ELECTION_LESSON
+        self._replicates = lesson >= COMMAND_LESSON
         self._save_always = lesson < SAVE_LESSON or SAVE_LESSON in scenario.helped
 
     def close(self) -> None:
@@ -105,7 +106,17 @@ class Lab:
         return type("Server", (Forgiving, *variants, self.program), {"milliseconds": self.milliseconds})
 
     def server(self, *terms: int, **state: Any) -> Solo:
-        """A single server; see `Solo.start`."""
+        """A single server; see `Solo.start`. Unless it restarts, it receives its log in messages if it can."""
+        if terms and self._replicates and state.keys() <= {"term", "servers"}:
+            try:
+                solo = self._start(**state | {"term": 0})
+                if solo.catches_up(terms, state.get("term", terms[-1])):
+                    return solo
+            except ProgramError:  # the scenario that tests that code reports it
+                self._replicates = False
+        return self._start(*terms, **state)
+
+    def _start(self, *terms: int, **state: Any) -> Solo:
         program = self._program()
         if self.scenario.secret:
             secret, start = f"{self.scenario.secret}/{len(self.made)}", program.start

@@ -30,6 +30,7 @@ REACTION_S = 0.05  # deadline for reacting to an event; shorter than any electio
 HEARTBEAT_S = 0.5  # deadline for a leader's next messages
 TIMER_S = 0.3  # default for a server that has not set a timer
 ELECTION_S = 10.0  # deadline for a server without a leader to start an election
+CALL_FAILS_S = 0.1  # until an unanswered RPC fails; an MIT solution may send its next heartbeat only afterwards
 COPY_S = 3.0  # deadline for replicating a few entries, even if only heartbeats carry them
 
 # Rules that apply in every scenario, with their hints
@@ -88,6 +89,7 @@ class Solo:
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
         self.method = "__init__"  # the method that handled the last event
+        self.has_counted = False  # whether the scenario's last event was a reply without a newer term
         self.followers: dict[str, Follower] = {}
         self.snapshots: list[str] = []  # followers for which the class has requested a snapshot
         self.completed_reads: list[int] = []
@@ -115,6 +117,20 @@ class Solo:
         self.trust(*(name for name, value in given.items() if self._has({name: value})))
         if self._starts_timer and self._timer_s == math.inf:
             self.set_timer(TIMER_S)
+
+    def catches_up(self, terms: Sequence[int], term: int) -> bool:
+        """Bring an empty server to this log and term through messages. Returns whether it got there."""
+        save_always, self._save_always, leader_term = self._save_always, True, terms[-1]
+        if term >= leader_term + 2:  # entries that it must forget: more of them, and from a later term
+            self.receive("n2", append(leader_term + 1, (0, 0), *[leader_term + 1] * (len(terms) + 1)))
+            leader_term += 2
+        self.receive("n3", append(leader_term, (0, 0), *terms))
+        self.grants_vote("n3", RequestVote(term, 0, 0))  # raises the term, but cannot win the vote
+        self.save()
+        self._save_always, self.has_saved, self.sent = save_always, False, []
+        expected = {"role": "follower", "current_term": term, "voted_for": None, "commit_index": 0}
+        self.trust(*expected, "log")
+        return self._has(expected) and tuple(self.raft.log[1:]) == _entries(1, terms)
 
     def trust(self, *attributes: str) -> None:
         """Do not blame the lines that gave these attributes their current values."""
@@ -229,6 +245,9 @@ class Solo:
     def _handle(self, event: str, method: str, *arguments: object) -> object:
         self.events.append(event)
         before, self.method = len(self.sent), method
+        if arguments:
+            reply = arguments[-1]
+            self.has_counted = isinstance(reply, VoteReply | AppendReply) and reply.term <= self.raft.current_term
         result: object = getattr(self.raft, method)(*arguments)
         if len(self.sent) - before > MESSAGES_PER_S_MAX:
             raise too_many_messages()
@@ -311,6 +330,10 @@ class Solo:
         """Deliver a follower's acknowledgment of all entries through this index."""
         self.receive(peer, AppendReply(self.raft.current_term, True, index))
 
+    def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
+        """Like `acknowledge`, but the reply stays in the network until the result is called."""
+        return partial(self.receive, peer, AppendReply(self.raft.current_term, True, index))
+
     # -- checks --------------------------------------------------------------------------------------------------------
 
     def messages(self, to: str, kind: Any) -> list[Any]:
@@ -353,7 +376,7 @@ class Solo:
 
     def becomes(self, condition: Callable[[], object], otherwise: str, decided: str = "", unsafe: bool = False) -> None:
         """Check that the condition holds after a short delay. A failure reports the events before that delay."""
-        if self._lines(decided) == self._correct_lines.get(decided):
+        if self._lines(decided) == self._correct_lines.get(decided) and not self.has_counted:
             decided = ""  # a line is missing in the method that handled the event
         before, error = (list(self.events), self.method), RuleBrokenError(otherwise, decided, unsafe=unsafe)
         error.lines = self._lines(decided)

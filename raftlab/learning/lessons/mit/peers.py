@@ -7,10 +7,9 @@ import msgspec
 from raftlab.learning import AppendEntries, AppendReply, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.known_state import KnownState
 from raftlab.learning.lessons.mit.simulation import Called
-from raftlab.learning.lessons.solo import Follower
+from raftlab.learning.lessons.solo import CALL_FAILS_S, Follower
 
 VOTE_FAILS_S = 2.5  # until an unanswered RequestVote returns false: long enough for a late reply in the next election
-CALL_FAILS_S = 0.1  # the same for other calls, because a solution may send its next heartbeat only afterwards
 
 
 class Call(msgspec.Struct):
@@ -22,6 +21,12 @@ class Call(msgspec.Struct):
     @property
     def to(self) -> str:
         return name_of(self.event.to)
+
+    @property
+    def last_index(self) -> int:
+        """Where an AppendEntries ends; -1 for other calls."""
+        request = self.request
+        return request.prev_log_index + len(request.entries) if isinstance(request, AppendEntries) else -1
 
 
 class Answer(msgspec.Struct):
@@ -100,8 +105,7 @@ class Peers:
             return False
         if call.to in self._followers or call.request is None:
             return call.to in self._followers
-        last = call.request.prev_log_index + len(call.request.entries)
-        return last <= self._stored.get((call.to, call.request.term), 0)
+        return call.last_index <= self._stored.get((call.to, call.request.term), 0)
 
 
 def name_of(index: int) -> str:

@@ -30,7 +30,7 @@ from raftlab.learning.lessons.mit.simulation import (
     State,
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
-from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, show
+from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, append, show
 from raftlab.learning.runtime.failure import NotApplicableError, expect
 from raftlab.texts import Text
 
@@ -72,8 +72,7 @@ class MitSolo(Solo):
         self._take_events()
         term = max([term, *terms])
         if terms:
-            entries = tuple(Entry(index, each, b"x") for index, each in enumerate(terms, 1))
-            self._request(LEADER, AppendEntries(terms[-1], 0, 0, entries, 0))
+            self._request(LEADER, append(terms[-1], (0, 0), *terms))
         if snapshot:
             self.node_has_snapshot(Entry(snapshot, terms[snapshot - 1]))
         self._reach_term(term, voted_for)
@@ -254,11 +253,12 @@ class MitSolo(Solo):
     def _deliver_reply(self, sender: str, reply: VoteReply | AppendReply) -> None:
         """A call gets at most one reply, so a second one is dropped, as is one to a call that has already failed."""
         kind = RequestVote if isinstance(reply, VoteReply) else AppendEntries
+        first_call_s = HEARTBEAT_S if self.raft.role == "leader" else 0.0
         if reply.term > self.raft.current_term:
             self._report_newer_term(sender, reply.term)
         elif isinstance(reply, AppendReply) and reply.success and reply.term == self.raft.current_term:
             self._acknowledge(sender, reply.term, reply.match_index)
-        elif not self._peers.was_asked(sender, kind, reply.term):
+        elif not self.wait(first_call_s, partial(self._peers.was_asked, sender, kind, reply.term)):
             raise NotApplicableError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
         elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
             self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
@@ -274,9 +274,26 @@ class MitSolo(Solo):
 
     def _acknowledge(self, peer: str, term: int, index: int) -> None:
         self._peers.store(peer, term, index)
-        if not self.wait(COPY_S, lambda: self._peers.has_reported(peer, term, index)):
-            raise NotApplicableError(Text("The leader never sends a request that ends at entry {0}.", index))
+        self._await_request(index, lambda: self._peers.has_reported(peer, term, index))
         self.wait(SETTLE_S)
+
+    def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
+        def calls() -> list[Call]:
+            return [call for call in self._peers.open if (call.to, call.last_index) == (peer, index)]
+
+        def deliver() -> None:
+            self._peers.add(answer.call)
+            self._answer(answer)
+            self.wait(SETTLE_S)
+
+        self._await_request(index, calls)
+        answer = Answer(calls()[0], AppendReply(self.raft.current_term, True, index), self.raft.log[1:])
+        self._peers.open.remove(answer.call)  # so that it does not time out
+        return deliver
+
+    def _await_request(self, index: int, is_sent: Callable[[], object]) -> None:
+        if not self.wait(COPY_S, is_sent):
+            raise NotApplicableError(Text("The leader never sends a request that ends at entry {0}.", index))
 
     def _answer(self, answer: Answer) -> None:
         call, body = answer.call, self._probes.reply(answer)

@@ -1,15 +1,14 @@
 """Lesson 1: leader election (§5.1, §5.2). Follower behavior is tested first."""
 
-from raftlab.learning import AppendEntries, Message, RequestVote, VoteReply
+from msgspec.structs import replace
+
+from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons import cluster as clusters
-from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
+from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import ELECTION_S, Solo, append
+from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect
 from raftlab.texts import Text
-
-TURNS = 20
-PAUSE_S = 0.05  # shorter than any election timeout
 
 # -- a follower --------------------------------------------------------------------------------------------------------
 
@@ -24,6 +23,18 @@ def newer_term(lab: Lab) -> None:
     server.is_now("the message has term 5", current_term=5, role="follower")
     server.replies(Text("n1 has not voted in term {0} yet", 5), vote_granted=True)
     check_all(lab, (case for case in cases(Message, NEWER) if case.role == "follower"), _follows)
+    server = lab.server()
+    server.receive("n2", append(NEWER, (0, 0)))
+    if server.grants_vote("n2", RequestVote(NEWER, 0, 0)):  # it need not vote once it knows the leader
+        selected = cases(AppendEntries | VoteReply | AppendReply, NEWER)
+        check_all(lab, (case for case in selected if case.vote == ME and not case.log), _votes_again)
+
+
+def _votes_again(server: Solo, _case: Case) -> None:
+    if (server.raft.role, server.raft.current_term) == ("follower", NEWER):  # otherwise, see StepDown
+        problem = "n1 has not voted in term {0} yet, but refuses to vote."
+        last = server.raft.log[-1]
+        expect(server.grants_vote("n2", RequestVote(NEWER, last.index, last.term)), problem, NEWER)
 
 
 def _follows(server: Solo, case: Case) -> None:
@@ -39,7 +50,7 @@ def _follows(server: Solo, case: Case) -> None:
     if case.role == "candidate":
         server.receive("n3", VoteReply(TERM, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
-        expect(not server.wait(PAUSE_S, lambda: server.raft.role == "leader"), problem, decided="role", unsafe=True)
+        expect(not server.wait(REACTION_S, lambda: server.raft.role == "leader"), problem, decided="role", unsafe=True)
 
 
 def older_term(lab: Lab) -> None:
@@ -89,39 +100,34 @@ def election_timer(lab: Lab) -> None:
     Hint: Do not reset it on any other message. Otherwise, a server that cannot win could keep the others from starting
     an election.
     """
-    server = lab.server(term=2)
-    for _ in range(TURNS):
-        server.receive("n2", append(2, (0, 0)))
-        server.wait(PAUSE_S)
-        problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
-        expect(server.raft.current_term == 2, problem, PAUSE_S, decided="current_term")
-    server = lab.server(term=2)
-    for term in range(3, 3 + TURNS):
-        server.receive("n3", RequestVote(term, 0, 0))
-        server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True)
-        server.wait(PAUSE_S)
-        problem = Text("n1 starts an election even though it granted a vote only {0} s earlier.", PAUSE_S)
-        expect(server.raft.current_term == term, problem, decided="current_term")
-    server = lab.server(term=2)
+    server = lab.server(term=TERM)
     server.time_out()
-    if server.raft.current_term == 2:
-        return  # StartElection follows
-    for message, because in (
-        (append(1, (0, 0)), "n3 is a stale leader"),
-        (RequestVote(2, 0, 0), "it rejects n3's requests"),
-    ):
-        server = lab.server(term=2, voted_for="n2")
-        for _ in range(round(ELECTION_S / PAUSE_S)):
-            if server.raft.current_term == 2:
-                server.receive("n3", message)
-                server.wait(PAUSE_S)
-        problem = Text(
-            "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}.",
-            ELECTION_S,
-            because,
-        )
-        is_granted = any(reply.vote_granted for reply in server.messages("n3", VoteReply))  # OneVote reports that
-        expect(server.raft.current_term > 2 or is_granted, problem, decided="timer")
+    if server.raft.role != "candidate":  # StartElection follows; until then, only a follower's part is required
+        server.receive("n3", RequestVote(NEWER, 0, 0))
+        server.replies(Text("n1 has not voted in term {0} yet", NEWER), vote_granted=True)
+        return
+    selected = [case for case in cases(RequestVote | AppendEntries, OLDER, TERM, NEWER) if case.vote == "n2"]
+    check_all(lab, [*selected, Case("follower", None, LOG, RequestVote(NEWER, 0, 0))], _times_out)
+
+
+def _times_out(server: Solo, case: Case) -> None:
+    """Repeat the request for longer than any election timeout. A candidate with a newer term keeps raising it."""
+    request = case.message
+    for _ in range(round(ELECTION_S / REACTION_S)):
+        if isinstance(request, RequestVote):
+            request = replace(request, term=request.term + 1) if request.term > TERM else request
+            must_reset, because = server.grants_vote("n3", request), "it rejects n3's requests"
+            problem = "n1 starts an election even though it granted a vote only {0} s earlier."
+        else:
+            server.receive("n2", request)
+            must_reset, because = request.term >= TERM, "n2 is a stale leader"
+            problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
+        server.wait(REACTION_S)
+        if server.raft.role == "candidate":
+            expect(not must_reset, problem, REACTION_S)
+            return
+    problem = "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}."
+    expect(must_reset, problem, ELECTION_S, because, decided="timer")
 
 
 def follower_among_built_in_nodes(lab: Lab) -> None:
@@ -153,17 +159,12 @@ def start_election(lab: Lab) -> None:
     each election.
     """
     server = lab.server(1, 3, term=4)
-    for term in (5, 6):
+    for term, problem in (
+        (5, "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election."),
+        (6, "n1 does not start a second election within {0} s. Call node.set_timer in each election."),
+    ):
         server.time_out()
-        problem = Text(
-            "n1 does not start an election within {0} s. Call node.set_timer at startup and in each election.",
-            ELECTION_S,
-        )
-        if term > 5 and server.raft.current_term >= 5:
-            problem = Text(
-                "n1 does not start a second election within {0} s. Call node.set_timer in each election.", ELECTION_S
-            )
-        expect(server.raft.current_term >= term, problem, decided="timer")
+        expect(server.raft.current_term >= term, problem, ELECTION_S, decided="timer")
         server.is_now("the election timeout has expired", role="candidate", current_term=term, voted_for="n1")
         for peer in ("n2", "n3"):
             request = server.message(peer, RequestVote)
@@ -197,7 +198,7 @@ def count_votes(lab: Lab) -> None:
     for term, voter in ((1, "n2"), (2, "n3")):
         server.time_out()
         server.receive(voter, VoteReply(term, True))
-        server.wait(PAUSE_S)
+        server.wait(REACTION_S)
         problem = "n1 becomes the leader of term {0} with only 2 of 5 votes from that term (n1 and {1})."
         expect(server.raft.role != "leader", problem, term, voter, decided="role", unsafe=True)
     check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)

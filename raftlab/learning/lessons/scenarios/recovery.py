@@ -1,13 +1,14 @@
 """Lesson 3: crash recovery (Figure 2, persistent state). From this lesson on, the class must call node.save()."""
 
+from collections.abc import Iterable
+
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
-from raftlab.learning.lessons.figure_2 import TERM, cases, check_all
+from raftlab.learning.lessons.figure_2 import NEWER, TERM, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import HEARTBEAT_S, append
+from raftlab.learning.lessons.solo import HEARTBEAT_S, REACTION_S, append
 from raftlab.learning.runtime.failure import expect
 from raftlab.texts import Text
 
-PAUSE_S = 0.05  # shorter than any election timeout
 FIRST_TIMEOUT = (
     "§5.2: a server starts as a follower and waits for a leader.",
     "In __init__, set the timer to a random election timeout.",
@@ -38,14 +39,9 @@ def save_vote(lab: Lab) -> None:
 
     Hint: Call node.save() after you change voted_for or current_term, and before node.send().
     """
-    server = lab.server(1)
-    server.receive("n2", RequestVote(2, 1, 1))
-    server.replies("n1 has not voted in term 2 yet", vote_granted=True)
-    server.receive("n3", append(3, (1, 1)))
-    server.receive("n2", append(4, (2, 3)))  # n1 rejects both requests, but must save their terms
-    server.receive("n3", RequestVote(5, 0, 0))
-    server.time_out()
-    _check_saves(lab, RequestVote)
+    lab.server().time_out()
+    heartbeats = (case for case in cases(AppendEntries, NEWER) if not case.message.entries)
+    _check_saves(lab, [*cases(RequestVote, TERM, NEWER), *heartbeats])
 
 
 def save_entries(lab: Lab) -> None:
@@ -53,17 +49,13 @@ def save_entries(lab: Lab) -> None:
 
     Hint: Call node.save() after you change the log, and before node.send().
     """
-    server = lab.server(1, 1, term=1)
-    server.receive("n2", append(1, (2, 1), 1, 1))
-    server.replies("the entries are new", success=True, match_index=4)
-    server.receive("n3", append(2, (2, 1), 2))
-    server.replies("the new entries overwrite the ones from term 1", success=True, match_index=3)
-    _check_saves(lab, AppendEntries)
+    _check_saves(lab, cases(AppendEntries, TERM))
 
 
-def _check_saves(lab: Lab, kind: type) -> None:
-    """Send the requests that bring no new term to persist. `Solo` compares every reply with the disk."""
-    check_all(lab, (case for case in cases(kind, TERM) if not case.vote), lambda _server, _case: None)
+def _check_saves(lab: Lab, selected: Iterable[Case]) -> None:
+    """`Solo` compares every reply with the disk, so the cases need no check of their own."""
+    followers = (case for case in selected if not case.vote)
+    check_all(lab, followers, lambda _server, _case: None, needs_log=True)
 
 
 def save_as_leader(lab: Lab) -> None:
@@ -106,7 +98,7 @@ def persist_1(lab: Lab) -> None:
     cluster.one(2)
     term = max(cluster.terms())
     cluster.restart(follower)
-    cluster.wait(PAUSE_S)
+    cluster.wait(REACTION_S)
     problem = Text(
         "{0} started an election immediately after restarting, even though the cluster has a leader.", follower
     )

@@ -6,7 +6,7 @@ from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import COPY_S, Follower, Solo, append
+from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, Follower, Solo, append
 from raftlab.learning.runtime.failure import TooManyMessagesError, expect
 from raftlab.texts import Text
 
@@ -161,28 +161,39 @@ def majority_commits(lab: Lab) -> None:
     Hint: match_index tracks what each follower has replicated. Count the leader's own copy too.
     """
     server = lab.server(servers=5)
-    server.elect()
-    for _ in range(3):
-        server.command()
-    server.acknowledge("n3", server.raft.log[-1].index)
-    server.receive("n5", append(2, (0, 0), 2))  # the next leader overwrites all entries
-    server.wait(COPY_S, lambda: server.raft.role == "follower")
-    server.elect()
-    if server.raft.log[-1].term == 2:
-        server.command()
-    last = server.raft.log[-1].index
-    server.acknowledge("n2", last)
-    server.acknowledge("n2", last)
+    _lead_through(server, 3)
+    server.acknowledge("n3", 3)
+    _lead_again(server, 2)
+    server.acknowledge("n2", 2)
+    server.acknowledge("n2", 2)
     server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
+    server.command()
+    server.wait(CALL_FAILS_S)  # so that n3 acknowledges more entries than n2 in a single reply
     server.heartbeat()
     announced = server.message("n2", AppendEntries).leader_commit
     expect(
         not announced, "n1 sends leader_commit={0}, but nothing is committed.", announced, decided="sent", unsafe=True
     )
-    server.acknowledge("n3", last)
-    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
+    server.acknowledge("n3", 3)
+    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=2)
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
+    server.receive("n3", AppendReply(7, False))  # unlike in StepDown, the request had entries
+    server.is_now("n3 is in term 7", current_term=7, role="follower")
+
+
+def _lead_through(server: Solo, index: int) -> None:
+    """Elect n1 and fill its log through this index, whether or not it adds a no-op."""
+    server.elect()
+    for _ in range(index - server.raft.log[-1].index):
+        server.command()
+
+
+def _lead_again(server: Solo, index: int) -> None:
+    """The leader of term 2 overwrites all of n1's entries, and n1 wins term 3."""
+    server.receive("n5", append(2, (0, 0), 2))
+    server.wait(COPY_S, lambda: server.raft.role == "follower")
+    _lead_through(server, index)
 
 
 def try_earlier_entries(lab: Lab) -> None:
@@ -206,18 +217,17 @@ def late_replies(lab: Lab) -> None:
 
     Hint: Replies may arrive late or out of order. A late vote must not reset next_index or match_index.
     """
-    server = lab.server(1, 1, term=1, servers=5)
-    server.elect()
-    server.command()
-    last = server.raft.log[-1].index
-    server.command()
-    server.acknowledge("n2", last)
+    server = lab.server(servers=5)
+    _lead_through(server, 3)
+    deliver_late_reply = server.delay_acknowledgment("n4", 3)
+    _lead_again(server, 3)
+    server.acknowledge("n2", 3)
     server.acknowledge("n2", 1)
-    server.receive("n3", AppendReply(1, True, last))
-    server.is_now("n3's reply is from term 1, when another server was leader", commit_index=0)
-    server.receive("n5", VoteReply(2, True))
-    server.acknowledge("n3", last)
-    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=last)
+    deliver_late_reply()
+    server.is_now("n4's reply is from term 1, and those entries have been overwritten", commit_index=0)
+    server.receive("n5", VoteReply(3, True))
+    server.acknowledge("n3", 3)
+    server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=3)
     because = "no follower has acknowledged an entry in this term"
     check_all(lab, cases(AppendReply, OLDER, TERM), lambda server, _: server.is_now(because, commit_index=0))
 
