@@ -66,6 +66,8 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.foreign.proxy.WINDOW_S": "raftlab.foreign.carrier.WINDOW_S",
     "raftlab.foreign.senders.is_possible": "raftlab.remote.sockets.is_possible",
     "raftlab.learning.classroom.class_table.TooLongError": "raftlab.learning.classroom.grading.TooLongError",
+    "raftlab.learning.lessons.scenarios.election.PAUSE_S": "raftlab.learning.lessons.solo.REACTION_S",
+    "raftlab.learning.lessons.scenarios.recovery.PAUSE_S": "raftlab.learning.lessons.solo.REACTION_S",
     "raftlab.learning.runtime.guest.as_program": "raftlab.learning.runtime.kinds.as_program",
     "raftlab.learning.runtime.guest.describe": "raftlab.learning.runtime.kinds.describe",
     "raftlab.learning.runtime.host.Event": "raftlab.learning.runtime.guest.Event",
@@ -97,6 +99,11 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.learning.classroom.platforms.Outcome": "raftlab.learning.classroom.platforms.StudentReport",
     "raftlab.learning.runtime.processes.Server": "raftlab.learning.runtime.processes.ServerProcess",
     "raftlab.learning.runtime.program.State": "raftlab.learning.runtime.program.ReportedState",
+    "raftlab.learning.lessons.mit.observed_cluster.Server": (
+        "raftlab.learning.lessons.mit.observed_cluster.ObservedServer"
+    ),
+    "raftlab.learning.lessons.mit.simulation.State": "raftlab.learning.lessons.mit.simulation.StateChanged",
+    "raftlab.learning.lessons.service_cluster.Server": "raftlab.learning.lessons.service_cluster.ServiceReplica",
     "raftlab.node_simulator.model.State": "raftlab.node_simulator.model.ModelState",
     "raftlab.playground.recording.Entry": "raftlab.playground.recording.DisplayedEntry",
     "raftlab.remote.process_tree.Entry": "raftlab.remote.process_tree.ProcessInfo",
@@ -157,6 +164,7 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
         for name in names.split()
     },
     **{f"raftlab.learning.lessons.{name}": f"raftlab.learning.lessons.scenarios.{name}" for name in _SCENARIOS.split()},
+    "raftlab.learning.lessons.mit.cluster": "raftlab.learning.lessons.mit.observed_cluster",
     "raftlab.learning.service": "raftlab.learning.lessons",
     "raftlab.learning.service.cluster": "raftlab.learning.lessons.service_cluster",
     "raftlab.learning.service.program": "raftlab.learning.runtime.service_program",

@@ -11,6 +11,7 @@ _PACING = (
 )
 
 REMOVED = {
+    "ElectionTimer repeats a request for ELECTION_S": ("raftlab.learning.lessons.scenarios.election:TURNS",),
     "old names are found per directory, not in sys.meta_path": ("raft_zmq.old_modules:OldModules.find_spec",),
     "a follower no longer paces the clients; the leader keeps its log on disk instead": (
         *(f"raft_zmq.core.backpressure:{name}" for name in _PACING.split()),

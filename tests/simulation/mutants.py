@@ -24,6 +24,13 @@ TAUGHT_IN = (
     (2, r"[Aa]ppend|match|entries|commit|command|term_at|truncate|next_index|up_to_date"),
     (1, ""),
 )
+# Mutants that break a rule from another lesson than the rest of their line
+BREAKS_RULE_OF = {
+    "append_as_leader: self.send_to_all() -> pass": 1,  # no first heartbeat; commands may wait for the next one
+    "count_votes: self.log[-1].index + 1 -> self.log[-1].index - 1": 1,  # no heartbeat if the log is empty
+    "send_entries: -1 -> +1": 6,  # these two raise only if a snapshot has emptied the log
+    "send_entries: 1 -> 2": 6,
+}
 
 
 def replacements(node: libcst.CSTNode) -> Iterator[libcst.CSTNode]:
@@ -68,4 +75,4 @@ def lesson_of(name: str, source: str) -> int:
     """The lesson in which this mutant must lose a point."""
     lines = zip(SOLUTION.read_text(encoding="utf-8").splitlines(), source.splitlines(), strict=False)
     place = f"{name.partition(':')[0]} {next(old for old, new in lines if old != new)}"
-    return next(lesson for lesson, pattern in TAUGHT_IN if re.search(pattern, place))
+    return BREAKS_RULE_OF.get(name) or next(lesson for lesson, pattern in TAUGHT_IN if re.search(pattern, place))

@@ -1,5 +1,6 @@
 """A simulated cluster with the operations of the MIT 6.5840 tester. Raft's invariants are checked after every step."""
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import Any
 
@@ -32,25 +33,74 @@ def too_many_messages() -> TooManyMessagesError:
     return TooManyMessagesError(problem)
 
 
-class Cluster:
+class BaseCluster(ABC):
+    """The operations that do not depend on how the servers are simulated."""
+
+    def __init__(self, servers: int) -> None:
+        self.names = [f"n{number}" for number in range(1, servers + 1)]
+        self.connected = set(self.names)
+        self.events: list[str] = []
+        self.proposed: set[bytes] = set()  # a leader can add commands of its own at the start of its term
+
+    @abstractmethod
+    def note(self, what: str) -> None:
+        """Add a line to the run's event list, which shows faults and commands but not messages."""
+
+    @abstractmethod
+    def one(self, servers: int, command: bytes | None = None) -> int:
+        """Propose a command until this many servers have applied it. Returns its index."""
+
+    @abstractmethod
+    def _set_connected(self, names: set[str]) -> None: ...
+
+    @abstractmethod
+    def _set_conditions(self, conditions: Conditions) -> None: ...
+
+    def disconnect(self, *names: str) -> None:
+        """Disconnect these servers from all others, and from each other."""
+        self.note(Text("disconnect {0}", ", ".join(names)))
+        self._set_connected(self.connected - set(names))
+
+    def connect(self, *names: str) -> None:
+        """Reconnect these servers (default: all)."""
+        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
+        self._set_connected(self.connected | set(names or self.names))
+
+    def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
+        """Drop and delay messages (by default, 10% are dropped)."""
+        self.note("the network drops and delays messages")
+        self._set_conditions(conditions)
+
+    def reliable(self) -> None:
+        self.note("the network is reliable again")
+        self._set_conditions(Conditions())
+
+    def others(self, name: str) -> list[str]:
+        """The other servers in name order, starting after this one and wrapping around."""
+        place = self.names.index(name)
+        return self.names[place + 1 :] + self.names[:place]
+
+    def some(self, count: int, servers: int) -> None:
+        """Commit this many commands, one at a time."""
+        for _ in range(count):
+            self.one(servers)
+
+
+class Cluster(BaseCluster):
     """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
 
     def __init__(self, servers: int, seed: int = 0, make_raft: RaftFactory = Raft, **options: Any) -> None:
-        self.events: list[str] = []
+        super().__init__(servers)
         self.faults: list[Fault] = []  # servers that were disconnected or crashed, named as in docs/experiments.md
         self.world = World.cluster(servers, seed=seed, make_raft=make_raft, **options)
         self.world.checker.counts_votes_at_once = False  # a class may handle its messages with the next tick
         self.rng = self.world.rng
-        self.names = list(self.world.first_members)
-        self.connected = set(self.names)
         self.asks_only_leaders = False  # otherwise, clients can send commands to any server
         self._commands = 0
-        self.proposed: set[bytes] = set()  # a leader can add commands of its own at the start of its term
         self._second, self._sent = 0, 0
         self.world.watchers.append(self._limit_messages)
 
     def note(self, what: str) -> None:
-        """Add a line to the run's event list, which shows faults and commands but not messages."""
         self.events.append(Text("{0} s  {1}", f"{self.world.now_s:6.2f}", what))
 
     def _limit_messages(self, _server: Server) -> None:
@@ -69,25 +119,15 @@ class Cluster:
             if fault.action == action and fault.target in names and not fault.end_ts:
                 self.faults[place] = msgspec.structs.replace(fault, end_ts=utc(self.world.now_s))
 
-    def disconnect(self, *names: str) -> None:
-        """Disconnect these servers from all others, and from each other."""
-        self.note(Text("disconnect {0}", ", ".join(names)))
-        for name in names:
-            if name in self.connected:
-                self._begin("partition", name)
-        self.connected -= set(names)
-        self._cut()
+    def _set_connected(self, names: set[str]) -> None:
+        for name in sorted(self.connected - names):
+            self._begin("partition", name)
+        self._end("partition", names)
+        self.connected = names
+        self.world.network.cut(split([sorted(names), *([name] for name in self.names if name not in names)]))
 
-    def connect(self, *names: str) -> None:
-        """Reconnect these servers (default: all)."""
-        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
-        self.connected |= set(names or self.names)
-        self._end("partition", names or self.names)
-        self._cut()
-
-    def _cut(self) -> None:
-        alone = [[name] for name in self.names if name not in self.connected]
-        self.world.network.cut(split([sorted(self.connected), *alone]))
+    def _set_conditions(self, conditions: Conditions) -> None:
+        self.world.network.conditions = conditions
 
     def mute(self, name: str) -> None:
         """Drop all outgoing messages from this server. Incoming messages still arrive."""
@@ -96,15 +136,6 @@ class Cluster:
 
     def is_up(self, name: str) -> bool:
         return self.world.servers[name].up
-
-    def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
-        """Drop and delay messages (by default, 10% are dropped)."""
-        self.note("the network drops and delays messages")
-        self.world.network.conditions = conditions
-
-    def reliable(self) -> None:
-        self.note("the network is reliable again")
-        self.world.network.conditions = Conditions()
 
     def crash(self, *names: str) -> None:
         for name in names:
@@ -148,11 +179,6 @@ class Cluster:
     def _up(self) -> list[Server]:
         return [self.world.servers[name] for name in sorted(self.connected) if self.world.servers[name].up]
 
-    def others(self, name: str) -> list[str]:
-        """The other servers in name order, starting after this one and wrapping around."""
-        place = self.names.index(name)
-        return self.names[place + 1 :] + self.names[:place]
-
     def terms(self) -> set[int]:
         """The terms of the connected servers."""
         return {server.core.status().term for server in self._up()}
@@ -187,7 +213,6 @@ class Cluster:
         return sum(server.replica.last_applied >= index for server in self.world.servers.values() if server.up)
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        """Propose a command until this many servers have applied it. Returns its index."""
         command = command or self.command()
         missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
         problem = "The {0} connected servers did not all apply a command within {1} s."
@@ -224,11 +249,6 @@ class Cluster:
         server = self.world.servers[name]
         last = server.core.log.last_index
         self.world.run(until=lambda: server.replica.last_applied >= last)
-
-    def some(self, count: int, servers: int) -> None:
-        """Commit this many commands, one at a time."""
-        for _ in range(count):
-            self.one(servers)
 
     def finish(self) -> None:
         """Commit a final command, and check that the client history is linearizable."""

@@ -21,7 +21,7 @@ class Services:
         self._numbers: dict[str, int] = {}
         self._mark = str(Random(secret).randint(1, 1000)) if secret else ""  # makes the requests unpredictable
 
-    def start(self, name: str, snapshot: str = "", applied: int = 0) -> "Server":
+    def start(self, name: str, snapshot: str = "", applied: int = 0) -> "ServiceReplica":
         """Start a server, or restart it from a snapshot."""
         self.note(
             "__init__",
@@ -29,7 +29,7 @@ class Services:
             if applied
             else Text("{0} starts with no data", name),
         )
-        return Server(self, name, snapshot, applied)
+        return ServiceReplica(self, name, snapshot, applied)
 
     def note(self, method: str, event: str) -> None:
         """Record an event and the method that will handle it."""
@@ -52,7 +52,7 @@ class Read(NamedTuple):
     read_index: int
 
 
-class Server:
+class ServiceReplica:
     """One server in the cluster, which acts as the `Node` for its service."""
 
     def __init__(self, cluster: Services, name: str, snapshot: str, applied: int) -> None:

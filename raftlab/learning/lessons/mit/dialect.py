@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from raftlab.learning import AppendEntries, Entry, RequestVote
-from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, State
+from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, StateChanged
 from raftlab.learning.runtime.failure import UnreadableError
 from raftlab.texts import Text
 
@@ -223,7 +223,7 @@ def observe(simulation: Simulation) -> Dialect:
             elif isinstance(event, Replied):
                 exchanges.append(Exchange(*handling[event.instance].pop(0), event.reply))
                 simulation.reply(exchanges[-1].call, event.reply)
-            elif isinstance(event, State) and event.is_leader and leader < 0:
+            elif isinstance(event, StateChanged) and event.is_leader and leader < 0:
                 leader = me
                 simulation.start(event.instance, COMMAND)
             elif isinstance(event, Applied):

@@ -13,8 +13,8 @@ from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
 from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError
-from raftlab.learning.lessons.mit.cluster import MitCluster
 from raftlab.learning.lessons.mit.dialect import Dialect, observe
+from raftlab.learning.lessons.mit.observed_cluster import MitCluster
 from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.solo import SAVES

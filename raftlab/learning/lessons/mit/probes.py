@@ -12,14 +12,23 @@ import msgspec
 from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.mit.dialect import Dialect
 from raftlab.learning.lessons.mit.peers import Answer
-from raftlab.learning.lessons.mit.simulation import EMPTY, Body, Called, CrashError, Disk, Replied, Simulation, State
+from raftlab.learning.lessons.mit.simulation import (
+    EMPTY,
+    Body,
+    Called,
+    CrashError,
+    Disk,
+    Replied,
+    Simulation,
+    StateChanged,
+)
 from raftlab.learning.lessons.solo import ELECTION_S
 from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.texts import Text
 
 FAR = 1_000_000  # an index beyond every log
 
-Wanted = TypeVar("Wanted", Called, Replied, State)
+Wanted = TypeVar("Wanted", Called, Replied, StateChanged)
 
 
 class Stored(NamedTuple):
@@ -75,7 +84,7 @@ class Probes:
         """Restart the server from this disk. It has kept its vote if it rejects any other candidate."""
         if (disk, voted_for) not in self._stored:
             with self._instance(0, disk) as instance:
-                term = _next_event(self._simulation, instance, State).term
+                term = _next_event(self._simulation, instance, StateChanged).term
                 last = self.next_election(self._simulation, instance)
             with self._instance(0, disk) as instance:
                 votes_again = self._is_granted(instance, RequestVote(term, FAR, term), self._other(voted_for), 0)

@@ -55,7 +55,7 @@ class _Event(msgspec.Struct, kw_only=True, tag=str.lower):
     disk: Disk = EMPTY  # at that moment; not for instances on the network
 
 
-class State(_Event):
+class StateChanged(_Event, tag="state"):
     """The result of GetState has changed."""
 
     term: int
@@ -105,7 +105,7 @@ class DiskReported(_Event, tag="disk"):
     """The response to a request for the persisted state."""
 
 
-Event = State | Started | Applied | Restored | Called | Replied | DiskReported
+Event = StateChanged | Started | Applied | Restored | Called | Replied | DiskReported
 
 
 class _Response(msgspec.Struct):

@@ -27,7 +27,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Restored,
     Simulation,
     Started,
-    State,
+    StateChanged,
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, append, show
@@ -105,7 +105,7 @@ class MitSolo(Solo):
 
     def _see(self, event: Event) -> None:
         match event:
-            case State():
+            case StateChanged():
                 self.raft.see_state(event.term, event.is_leader, self._dialect.has_no_op)
             case Started():
                 self._started.append(event)

@@ -11,7 +11,7 @@ from typing import assert_never
 
 import msgspec
 
-from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, UNRELIABLE
+from raftlab.learning.lessons.cluster import ELECTION_S, LEADER_S, RETRY_S, BaseCluster
 from raftlab.learning.lessons.mit.applying import InvariantBrokenError, check_order
 from raftlab.learning.lessons.mit.simulation import (
     EMPTY,
@@ -24,7 +24,7 @@ from raftlab.learning.lessons.mit.simulation import (
     Restored,
     Simulation,
     Started,
-    State,
+    StateChanged,
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK
 from raftlab.learning.runtime.failure import RuleBrokenError, expect
@@ -38,7 +38,7 @@ STABLE_S = 0.3  # how long a new leader must last, since its first heartbeat may
 COMMAND = re.compile(rb"command \d+;")
 
 
-class Server(msgspec.Struct):
+class ObservedServer(msgspec.Struct):
     """What has been observed of one server since it started."""
 
     name: str
@@ -51,17 +51,14 @@ class Server(msgspec.Struct):
     last_accepted: int = 0  # the index from Start
 
 
-class MitCluster:
+class MitCluster(BaseCluster):
     """Servers that can be disconnected, crashed and restarted, and that must agree on commands."""
 
     def __init__(self, simulation: Simulation, servers: int, seed: int, snapshot_entries: int = 0) -> None:
+        super().__init__(servers)
         self.simulation, self._snapshot_entries = simulation, snapshot_entries
         self.rng = random.Random(seed)
-        self.names = [f"n{number}" for number in range(1, servers + 1)]
-        self.connected = set(self.names)
-        self.events: list[str] = []
-        self.proposed: set[bytes] = set()
-        self._servers = {name: Server(name) for name in self.names}
+        self._servers = {name: ObservedServer(name) for name in self.names}
         self._conditions = NORMAL
         self._muted = ""
         self._numbers = itertools.count(1)
@@ -94,9 +91,9 @@ class MitCluster:
         for event in self.simulation.take():
             self._check(servers[event.instance], event)
 
-    def _check(self, server: Server, event: Event) -> None:
+    def _check(self, server: ObservedServer, event: Event) -> None:
         match event:
-            case State():
+            case StateChanged():
                 self._check_state(server, event)
             case Started():
                 self._started.append(event)
@@ -110,7 +107,7 @@ class MitCluster:
             case _:
                 assert_never(event)
 
-    def _check_state(self, server: Server, state: State) -> None:
+    def _check_state(self, server: ObservedServer, state: StateChanged) -> None:
         if state.term < server.term:
             problem = Text("{0}'s term decreases from {1} to {2}.", server.name, server.term, state.term)
             raise InvariantBrokenError(TERM_NEVER_GOES_BACK, problem)
@@ -140,29 +137,17 @@ class MitCluster:
         ]
         self.simulation.set_conditions(cut=cut, **msgspec.structs.asdict(self._conditions))
 
-    def disconnect(self, *names: str) -> None:
-        self.note(Text("disconnect {0}", ", ".join(names)))
-        self.connected, self._muted = self.connected - set(names), ""
+    def _set_connected(self, names: set[str]) -> None:
+        self.connected, self._muted = names, ""
         self._update_network()
 
-    def connect(self, *names: str) -> None:
-        self.note(Text("connect {0}", ", ".join(names or ["all servers"])))
-        self.connected, self._muted = self.connected | set(names or self.names), ""
+    def _set_conditions(self, conditions: Conditions) -> None:
+        self._conditions = conditions
         self._update_network()
 
     def mute(self, name: str) -> None:
         self.note(Text("all messages from {0} are dropped", name))
         self._muted = name
-        self._update_network()
-
-    def unreliable(self, conditions: Conditions = UNRELIABLE) -> None:
-        self.note(Text("the network drops and delays messages"))
-        self._conditions = conditions
-        self._update_network()
-
-    def reliable(self) -> None:
-        self.note(Text("the network is reliable again"))
-        self._conditions = NORMAL
         self._update_network()
 
     def is_up(self, name: str) -> bool:
@@ -173,7 +158,7 @@ class MitCluster:
             self.note(Text("crash {0}", name))
             disk = self.simulation.kill(self._servers[name].instance)
             self._take_events()
-            self._servers[name] = Server(name, disk=disk)
+            self._servers[name] = ObservedServer(name, disk=disk)
 
     def restart(self, *names: str) -> None:
         self.connect(*names)
@@ -189,10 +174,10 @@ class MitCluster:
 
     # -- elections -----------------------------------------------------------------------------------------------------
 
-    def _reachable(self) -> list[Server]:
+    def _reachable(self) -> list[ObservedServer]:
         return [server for name, server in self._servers.items() if server.instance and name in self.connected]
 
-    def leaders(self) -> list[Server]:
+    def leaders(self) -> list[ObservedServer]:
         """The connected leader in the latest term that has a leader, or []."""
         return sorted((server for server in self._reachable() if server.is_leader), key=lambda each: each.term)[-1:]
 
@@ -207,13 +192,9 @@ class MitCluster:
         expect(is_elected, problem, len(self._reachable()), len(self.names), LEADER_S)
         return self.leaders()[0].name
 
-    def _is_followed(self, leader: Server) -> bool:
+    def _is_followed(self, leader: ObservedServer) -> bool:
         followers = sum(server.term == leader.term for server in self._reachable())
         return 2 * followers > len(self.names) and self.simulation.now_s >= leader.changed_s + STABLE_S
-
-    def others(self, name: str) -> list[str]:
-        place = self.names.index(name)
-        return self.names[place + 1 :] + self.names[:place]
 
     def terms(self) -> set[int]:
         return {server.term for server in self._reachable()}
@@ -245,7 +226,6 @@ class MitCluster:
         return sum(server.last_applied >= index for server in self._servers.values())
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        """Propose a command until this many servers have applied it. Returns its index."""
         chosen, end_s = command or self.command(), self.simulation.now_s + AGREE_S
         while self._wait_until(self.leaders, end_s - self.simulation.now_s) and self.simulation.now_s < end_s:
             index = self.start(self.leaders()[0].name, chosen)
@@ -258,10 +238,6 @@ class MitCluster:
 
     def _is_applied(self, index: int, command: bytes, servers: int) -> bool:
         return self._wait_until(lambda: self.agreed(index, command) >= servers, RETRY_S)
-
-    def some(self, count: int, servers: int) -> None:
-        for _ in range(count):
-            self.one(servers)
 
     def finish(self) -> None:
         self.one(len(self.names))
