@@ -101,6 +101,15 @@ LOYAL = (  # as in etcd, a server that knows the leader of a term grants no new 
     ("if not self.matches(request.prev", "self.led_term = request.term\n        if not self.matches(request.prev"),
     (" and up_to_date\n", " and up_to_date and (self.voted_for == candidate or self.led_term < request.term)\n"),
 )
+STICKY = (  # a follower ignores candidates for the minimum election timeout after it has heard from a leader (§6)
+    ("        self.round = 0 ", "        self.lease = 0\n        self.round = 0 "),
+    ("        self.ticks -= 1\n", "        self.ticks -= 1\n        self.lease -= 1\n"),
+    ("if not self.matches(request.prev", "self.lease = 24\n        if not self.matches(request.prev"),
+    (
+        CHECKS_TERM,
+        "        if self.lease > 0 and isinstance(message, RequestVote):\n            return\n" + CHECKS_TERM,
+    ),
+)
 
 DESIGNS = {
     "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP,
@@ -111,6 +120,7 @@ DESIGNS = {
     "deletes conflicts early": EAGER,
     "pipelines": PIPELINE,
     "does not vote in a term that has a leader": LOYAL,
+    "ignores candidates while it has a leader": TICKS + STICKY,
 }
 
 

@@ -160,7 +160,7 @@ MISTAKES = (
     ),
     Mistake(
         1,
-        "votes only if it has no known leader",
+        "stops voting once it has received a heartbeat",
         "§5.2",
         " and up_to_date\n",
         " and up_to_date and not self.leader\n",
@@ -169,7 +169,8 @@ MISTAKES = (
             ('        self.role = "candidate"\n', '        self.role = "candidate"\n        self.leader = ""\n'),
             (
                 "        self.become_follower()\n        self.restart_election_timer()\n",
-                "        self.become_follower()\n        self.leader = leader\n        self.restart_election_timer()\n",
+                "        self.become_follower()\n        self.leader = self.leader if request.entries else leader\n"
+                "        self.restart_election_timer()\n",
             ),
         ),
     ),

@@ -45,7 +45,7 @@ HABITS = [
     Bug("sleeps with its lock", *adding("if isDue := ", "time.Sleep(time.Millisecond)"), "ReElection", ""),
     Bug(
         "waits for its first heartbeat",
-        *adding("rf.broadcast()\n}", "rf.deadline = time.Now(); return"),
+        *adding("rf.broadcast()\n}", "rf.deadline = rf.deadline.Add(-10 * heartbeat); return"),
         "LateReplies",
         "",
     ),
