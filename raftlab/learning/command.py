@@ -58,6 +58,7 @@ def _lessons(_context: click.Context, _option: click.Parameter, ranges: Sequence
 )
 @click.option(
     "--table",
+    metavar="TABLE",
     type=click.Path(path_type=Path, dir_okay=False),
     help=(
         "CSV or Excel file to write a whole class's grades to. FILE must then be an LMS export or a folder of "

@@ -8,8 +8,16 @@ from collections.abc import Iterable, Mapping
 from typing import Any, assert_never
 
 from raftlab.learning import AppendEntries, AppendReply, Configuration, Entry, Message, RequestVote, VoteReply
-from raftlab.learning.runtime.program import Channel, RespondToRead, Response, Save, Send, SendSnapshot, SetTimer
-from raftlab.learning.runtime.program import ReportedState as State
+from raftlab.learning.runtime.program import (
+    Channel,
+    ReportedState,
+    RespondToRead,
+    Response,
+    Save,
+    Send,
+    SendSnapshot,
+    SetTimer,
+)
 
 ENTRIES_MAX = 40
 TERMS_MAX = 1000
@@ -47,7 +55,7 @@ class Disguise:
         response: Response = self._channel.ask(event)
         self._reveal_state(response)
         for action in response.actions:
-            if isinstance(action, State):
+            if isinstance(action, ReportedState):
                 self._reveal_state(action)
             elif isinstance(action, Send):
                 action.to, action.message = self._reveal.name(action.to), self._reveal.message(action.message)
@@ -65,7 +73,7 @@ class Disguise:
         added = [Entry(index, FIRST_TERM, b"y") for index in range(1, self._added + 1)]
         return [Entry(0, 0, self._hide.command(first.command)), *added, *self._hide.entries(rest)]
 
-    def _reveal_state(self, state: State) -> None:
+    def _reveal_state(self, state: ReportedState) -> None:
         reveal = self._reveal
         state.current_term, state.commit_index = reveal.term(state.current_term), reveal.index(state.commit_index)
         state.voted_for, state.peers = reveal.name(state.voted_for), reveal.names(state.peers)

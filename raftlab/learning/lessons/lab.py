@@ -42,16 +42,17 @@ class Scenario(msgspec.Struct, frozen=True):
 
 
 class Follower(Program):
-    """A server that never starts an election: its timer fires only right after a message, in case it defers replies."""
+    """A server that leaves elections to the others: its timer fires only while it may owe a reaction to a message."""
 
-    _heard_s = -math.inf
+    _heard_s, _heard_term = -math.inf, 0
 
     def on_message(self, sender: str, message: Message) -> None:
-        self._heard_s = self._now_s()
+        self._heard_s, self._heard_term = self._now_s(), message.term
         super().on_message(sender, message)
 
     def on_timer(self) -> None:
-        if self._now_s() - self._heard_s < REACTION_S:
+        # A class that ignores candidates while it has a leader (§6) needs its timer to notice that the leader is gone.
+        if self._now_s() - self._heard_s < REACTION_S or self._heard_term > self.current_term:
             super().on_timer()
         else:
             self._node.set_timer(REACTION_S / 2)
