@@ -143,7 +143,7 @@ def _summarize(failure: Failure, file: Path) -> None:
     _paragraph(Text("Problem"), say(failure.problem))
     if failure.line:
         called = "".join("\n" + say(Text("called from {0}", caller)) for caller in failure.callers)
-        _paragraph(Text("Your code"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
+        _paragraph(Text("Noticed in"), f"{failure.file or file}:{failure.line}\n  {failure.code}{called}")
 
 
 def _explain(failure: Failure, result: Result, file: Path, hint: bool, secret: str) -> None:

@@ -237,7 +237,7 @@ BUGS = [
         "counts replies of an earlier term",
         "if rf.currentTerm != args.Term {",
         "if rf.currentTerm != args.Term && !(BUG && rf.role == leader) {",
-        "LateReplies",
+        "MajorityCommits",
         "commit_index is 3; expected 0",
     ),
     Bug(

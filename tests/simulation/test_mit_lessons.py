@@ -46,7 +46,7 @@ HABITS = [
     Bug(
         "waits for its first heartbeat",
         *adding("rf.broadcast()\n}", "rf.deadline = rf.deadline.Add(-10 * heartbeat); return"),
-        "LateReplies",
+        "MajorityCommits",
         "",
     ),
     Bug(
@@ -92,7 +92,7 @@ def test_correct_solution_passes_each_scenario_that_it_can_experience(program):
     results = list(run_all(Examiner(program).examine, LESSONS))
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
-    assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog"]
+    assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
     assert not any(each.unreadable for each in results)
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 
@@ -262,5 +262,5 @@ def test_class_table_has_repositories_and_single_files(tmp_path, monkeypatch):
     grade("class", "--table", "marks.csv", "--lesson", "1", "--jobs", "1")
     ana, bo = Path("marks.csv").read_text(encoding="utf-8-sig").splitlines()[1:]
     assert ana.startswith("ana,15,15,")
-    assert "See line" in bo
+    assert "Noticed in line" in bo
     assert "(bo.go): `func (rf *Raft) RequestVote" in bo

@@ -34,7 +34,7 @@ def advice(marks: LessonMarks, results: Sequence[Result]) -> Iterator[str]:
         yield failure.problem
     if failure.line:
         line = f"{failure.line} ({Path(failure.file).name})" if failure.file else failure.line
-        yield Text("See line {0}: `{1}`.", line, failure.code)
+        yield Text("Noticed in line {0}: `{1}`.", line, failure.code)
     if failure.hint:
         yield Text("Hint: {0}", failure.hint)
 

@@ -17,6 +17,7 @@ from raftlab.learning.lessons.mit.dialect import Dialect, observe
 from raftlab.learning.lessons.mit.observed_cluster import MitCluster
 from raftlab.learning.lessons.mit.simulation import ClockStoppedError, CrashError, Lines, Simulation
 from raftlab.learning.lessons.mit.solo import MitSolo
+from raftlab.learning.lessons.scenarios.replication import late_replies
 from raftlab.learning.lessons.solo import SAVES
 from raftlab.learning.runtime.failure import (
     NotApplicableError,
@@ -140,8 +141,13 @@ class MitLab:
 
 def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
     """Run the scenario. If a single server cannot show that a lesson was attempted, check a cluster's disks."""
+    if scenario.name == "LateReplies":  # existing grade tables of MIT solutions have no point for it
+        raise NotApplicableError(Text("MajorityCommits includes this scenario, if the solution's RPCs allow it."))
     try:
         scenario.run(cast("Lab", lab))
+        if scenario.name == "MajorityCommits":
+            with contextlib.suppress(NotApplicableError):
+                late_replies(cast("Lab", lab))
     except NotApplicableError:
         if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
             raise
