@@ -58,9 +58,7 @@ class Adapter:
         self._ready = Ready()
         self._saved = self._written = stored.hard_state
         self._handling: core.PeerMessage | None = None
-        self._requests: dict[
-            str, core.PeerMessage
-        ] = {}  # the last message from each server; a class may reply to it later
+        self._requests: dict[str, core.PeerMessage] = {}  # each server's last message; a class may reply to it later
         self._transfer = False  # the leader has asked this server to start an election (thesis 3.10)
         self._reads: dict[int, int] = {}  # ticket -> the entry to wait for; 0 if the class responds to the read
         self._incarnations = {config.node_id: config.incarnation}
@@ -212,9 +210,8 @@ class Adapter:
         match item:
             case inputs.Received(sender, incarnation, message):
                 self._incarnations[sender] = incarnation
-                if isinstance(message, core.VoteReply | core.AppendReply | core.SnapshotReply) and self._lost_its_disk(
-                    sender
-                ):
+                is_reply = isinstance(message, core.VoteReply | core.AppendReply | core.SnapshotReply)
+                if is_reply and self._lost_its_disk(sender):
                     return  # it must not count toward a quorum until an administrator removes and re-adds it
                 self._handling = self._requests[sender] = message
                 self._receive(sender, message)
