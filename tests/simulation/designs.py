@@ -110,6 +110,17 @@ STICKY = (  # a follower ignores candidates for the minimum election timeout aft
         "        if self.lease > 0 and isinstance(message, RequestVote):\n            return\n" + CHECKS_TERM,
     ),
 )
+CALLS = (  # as with the paper's RPCs, the leader infers match_index from its own request, which `round` identifies
+    ("        self.round = 0 ", "        self.calls = {}\n        self.round = 0 "),
+    (
+        "        request = AppendEntries(\n",
+        "        self.calls[self.round] = self.log[-1].index\n        request = AppendEntries(\n",
+    ),
+    (  # the reply to a snapshot has no round
+        "max(match_index, reply.match_index)",
+        "max(match_index, self.calls.get(reply.round, min(reply.match_index, self.log[0].index)))",
+    ),
+)
 
 DESIGNS = {
     "slowest": TICKS + ONLY_HEARTBEATS + ONE_ENTRY + STEP_BY_STEP,
@@ -121,6 +132,7 @@ DESIGNS = {
     "pipelines": PIPELINE,
     "does not vote in a term that has a leader": LOYAL,
     "ignores candidates while it has a leader": TICKS + STICKY,
+    "matches replies to its requests": CALLS,
 }
 
 

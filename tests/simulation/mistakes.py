@@ -238,6 +238,25 @@ MISTAKES = (
     ),
     # -- replication
     Mistake(
+        1,
+        "counts a rejection as a vote once another vote arrives",
+        "§5.2",
+        " and reply.vote_granted:\n            self.votes.add(voter)\n",
+        ":\n            self.votes.add(voter)\n            if not reply.vote_granted:\n                return\n",
+    ),
+    Mistake(
+        1,
+        "clears its vote when a majority rejects it",
+        "§5.2",
+        "            self.count_votes()\n",
+        "            self.count_votes()\n"
+        '        elif self.role == "candidate" and reply.term == self.current_term:\n'
+        "            self.rejections.add(voter)\n"
+        "            if self.is_majority(self.rejections):\n"
+        '                self.role, self.voted_for = "follower", None\n',
+        (("self.votes = {self.me}", "self.votes, self.rejections = {self.me}, set()"),),
+    ),
+    Mistake(
         2,
         "keeps conflicting entries up to leader_commit",
         "step 3",
@@ -418,6 +437,13 @@ MISTAKES = (
     ),
     # -- crash recovery
     Mistake(
+        2,
+        "deletes its uncommitted entries when it becomes leader",
+        "§5.3",
+        'self.role = "leader"\n',
+        'self.role = "leader"\n            self.truncate(self.commit_index + 1)\n',
+    ),
+    Mistake(
         3,
         "sends its vote before persisting it",
         "persistent state",
@@ -509,6 +535,21 @@ MISTAKES = (
     ),
     # -- partitions
     Mistake(
+        3,
+        "treats its whole log as committed after a restart",
+        "Figure 2",
+        "self.commit_index = self.log[0].index",
+        "self.commit_index = self.log[-1].index",
+    ),
+    Mistake(
+        3,
+        "does not persist its term and vote when it retries an election",
+        "Figure 2",
+        "{self.me}\n        self.node.save()",
+        "{self.me}\n        if not retries:\n            self.node.save()",
+        (('self.role = "candidate"', 'retries, self.role = self.role == "candidate", "candidate"'),),
+    ),
+    Mistake(
         4,
         "commits entries from earlier terms by counting replicas",
         "Figure 8",
@@ -578,7 +619,7 @@ MISTAKES = (
         "keeps serving reads for 0.6 s after the last replies",
         "§8",
         "            self.send_to_all()\n            self.reads[read] = self.round\n",
-        "            recent = {peer for peer, last in self.last_round.items() if last > max(0, self.round - 8)}\n"
+        "            recent = {peer for peer, last in self.last_round.items() if last > max(2, self.round - 8)}\n"
         "            if self.is_majority({self.me} | recent) "
         "and self.term_at(self.commit_index) == self.current_term:\n"
         "                self.node.answer_read(read)\n                return\n"

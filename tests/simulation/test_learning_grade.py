@@ -72,6 +72,11 @@ def test_mistake_is_found(mistake, tmp_path):
         ("forgets its vote for itself after a restart", "UseStoredState"),
         ("persists its vote only along with a new term", "SaveVote"),
         ("persists entries only if the length of its log has changed", "SaveEntries"),
+        ("counts a rejection as a vote once another vote arrives", "CountVotes"),
+        ("clears its vote when a majority rejects it", "OneVote"),
+        ("deletes its uncommitted entries when it becomes leader", "AppendCommand"),
+        ("treats its whole log as committed after a restart", "UseStoredState"),
+        ("does not persist its term and vote when it retries an election", "SaveVote"),
     ],
 )
 def test_single_server_shows_that_a_mistake_is_unsafe(name, scenario, tmp_path):

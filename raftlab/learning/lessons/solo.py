@@ -86,6 +86,7 @@ class Solo:
         self._timer_s = math.inf
         self.has_saved = False
         self._replies: deque[tuple[str, AppendReply]] = deque()  # from the followers
+        self._requests: list[tuple[str, int, int]] = []  # this term's AppendEntries: recipient, last index, round
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
         self.method = "__init__"  # the method that handled the last event
@@ -144,6 +145,7 @@ class Solo:
         self.sent.append((to, message))
         if isinstance(message, AppendEntries):
             self._check_previous(to, message)
+            self._requests.append((to, message.prev_log_index + len(message.entries), message.round))
             if to in self.followers:
                 self._replies.append((to, self.followers[to].copy(message)))
         if not self._save_always:
@@ -283,7 +285,7 @@ class Solo:
 
     def time_out(self) -> None:
         """Wait until the server requests votes in a new term, as it must without a leader."""
-        term, self.sent = self.raft.current_term, []
+        term, self.sent, self._requests = self.raft.current_term, [], []
         if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
             self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
 
@@ -328,11 +330,16 @@ class Solo:
 
     def acknowledge(self, peer: str, index: int) -> None:
         """Deliver a follower's acknowledgment of all entries through this index."""
-        self.receive(peer, AppendReply(self.raft.current_term, True, index))
+        self.receive(peer, self._acknowledgment(peer, index))
 
     def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:
         """Like `acknowledge`, but the reply stays in the network until the result is called."""
-        return partial(self.receive, peer, AppendReply(self.raft.current_term, True, index))
+        return partial(self.receive, peer, self._acknowledgment(peer, index))
+
+    def _acknowledgment(self, peer: str, index: int) -> AppendReply:
+        """Echo the round of the latest request that this index covers, because a leader may look its request up."""
+        rounds = (round_ for to, last, round_ in reversed(self._requests) if to == peer and last <= index)
+        return AppendReply(self.raft.current_term, True, index, next(rounds, 0))
 
     # -- checks --------------------------------------------------------------------------------------------------------
 

@@ -86,6 +86,8 @@ def one_vote(lab: Lab) -> None:
 
 def _keeps_vote(server: Solo, case: Case) -> None:
     because = Text("n1 already voted for {0} in term {1}", case.vote, TERM)
+    if case.message == VoteReply(TERM, False):
+        server.receive("n3", case.message)  # now a candidate has lost the election
     if not server.raft.voted_for:
         server.is_now(because, voted_for=case.vote)
     if isinstance(case.message, RequestVote) and case.message.term == TERM:
@@ -201,6 +203,7 @@ def count_votes(lab: Lab) -> None:
     server = lab.server(servers=5)
     for term, voter in ((1, "n2"), (2, "n3")):
         server.time_out()
+        server.receive("n5", VoteReply(term, False))
         server.receive(voter, VoteReply(term, True))
         server.wait(REACTION_S)
         problem = "n1 becomes the leader of term {0} with only 2 of 5 votes from that term (n1 and {1})."

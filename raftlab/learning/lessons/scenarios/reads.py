@@ -82,6 +82,7 @@ def stale_leader(lab: Lab) -> None:
     """
     cluster = lab.cluster(3)
     cluster.one(3)
+    cluster.wait()  # for several rounds of heartbeats, which a lease would rely on
     old = cluster.leader()
     cluster.disconnect(old)
     cluster.one(2)

@@ -23,6 +23,7 @@ def use_stored_state(lab: Lab) -> None:
     server = lab.server(1, 2, term=5, voted_for="n2")
     server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
     server.has_log("these are the entries stored on disk", 1, 2)
+    server.is_now("a stored entry may be uncommitted", commit_index=0)
     granted = server.grants_vote("n3", RequestVote(5, 2, 2))
     # Not `refuses_vote`: lesson 1 already penalizes a class that always votes twice.
     expect(not granted, "n1 votes for n3 even though it voted for n2 before restarting.", decided="sent")
@@ -39,7 +40,9 @@ def save_vote(lab: Lab) -> None:
 
     Hint: Call node.save() after you change voted_for or current_term, and before node.send().
     """
-    lab.server().time_out()
+    server = lab.server()
+    server.time_out()
+    server.time_out()
     heartbeats = (case for case in cases(AppendEntries, NEWER) if not case.message.entries)
     _check_saves(lab, [*cases(RequestVote, TERM, NEWER), *heartbeats])
 

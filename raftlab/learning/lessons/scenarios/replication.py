@@ -140,6 +140,7 @@ def append_command(lab: Lab) -> None:
     server = lab.server(1, 1, term=1)
     expect(not server.command(), "n1 is a follower, but on_command did not return False.")
     server.elect()
+    Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1], [1, 1, 2])
     last = server.raft.log[-1]
     server.follow("n2", "n3", terms=(1, 1))
     expect(server.command(b"x"), "n1 is the leader, but on_command returned False.")
