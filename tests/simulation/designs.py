@@ -114,7 +114,9 @@ CALLS = (  # as with the paper's RPCs, the leader infers match_index from its ow
     ("        self.round = 0 ", "        self.calls = {}\n        self.round = 0 "),
     (
         "        request = AppendEntries(\n",
-        "        self.calls[self.round] = self.log[-1].index\n        request = AppendEntries(\n",
+        "        self.round += 1\n"
+        "        self.calls[self.round] = previous.index + len(entries)\n"
+        "        request = AppendEntries(\n",
     ),
     (  # the reply to a snapshot has no round
         "max(match_index, reply.match_index)",
@@ -133,6 +135,7 @@ DESIGNS = {
     "does not vote in a term that has a leader": LOYAL,
     "ignores candidates while it has a leader": TICKS + STICKY,
     "matches replies to its requests": CALLS,
+    "matches replies to its requests of one entry": CALLS + ONE_ENTRY,
 }
 
 

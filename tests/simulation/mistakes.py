@@ -435,7 +435,21 @@ MISTAKES = (
         "(entry.index, entry.term):",
         "(entry.index, entry.term) and entry.term > (self.term_at(entry.index + 1) or 0):",
     ),
+    Mistake(
+        2,
+        "sends old entries with its current term",
+        "§5.3",
+        "tuple(self.log[start:])",
+        "tuple(Entry(each.index, self.current_term, each.command) for each in self.log[start:])",
+    ),
     # -- crash recovery
+    Mistake(
+        3,
+        "forgets its vote after a restart with an empty log",
+        "persistent state",
+        "self.voted_for = voted_for",
+        "self.voted_for = voted_for if log and len(log) > 1 else None",
+    ),
     Mistake(
         2,
         "deletes its uncommitted entries when it becomes leader",
@@ -470,6 +484,13 @@ MISTAKES = (
         "persistent state",
         "        self.node.save()\n        self.send_to_all()\n",
         "        self.send_to_all()\n",
+    ),
+    Mistake(
+        3,
+        "does not persist its no-op",
+        "persistent state",
+        "        self.node.save()\n        self.send_to_all()\n",
+        "        if command:\n            self.node.save()\n        self.send_to_all()\n",
     ),
     Mistake(
         3,

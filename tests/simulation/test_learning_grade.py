@@ -73,6 +73,8 @@ def test_mistake_is_found(mistake, tmp_path):
         ("persists its vote only along with a new term", "SaveVote"),
         ("persists entries only if the length of its log has changed", "SaveEntries"),
         ("counts a rejection as a vote once another vote arrives", "CountVotes"),
+        ("sends old entries with its current term", "TryEarlierEntries"),
+        ("does not persist its no-op", "SaveAsLeader"),
         ("clears its vote when a majority rejects it", "OneVote"),
         ("deletes its uncommitted entries when it becomes leader", "AppendCommand"),
         ("treats its whole log as committed after a restart", "UseStoredState"),

@@ -54,6 +54,12 @@ def test_single_server_shows_the_unsafe_method(name, scenario, method, secret, t
     assert result.failure.code.startswith(f"def {method}(")
 
 
+def test_secret_hides_no_mistake(tmp_path):
+    program = load(write_mistake("forgets its vote after a restart with an empty log", tmp_path))
+    (result,) = run_all(partial(examine, program), LESSONS, "UseStoredState", "a")
+    assert result.failure.unsafe
+
+
 @pytest.mark.slow
 def test_secret_does_not_change_the_points(tmp_path):
     file = write_mistake("remains leader after a vote request with a higher term", tmp_path)

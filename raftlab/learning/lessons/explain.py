@@ -77,12 +77,15 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
     error = _run(scenario, lab)
+    if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
+        lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
+        error = _run(scenario, lab)
     if isinstance(error, NotApplicableError):
         result.not_applicable = said(error)
     elif error:
         alone = not any(isinstance(made, Cluster) for made in lab.made)
         if not isinstance(error, ProgramError) and (alone or not scenario.brief):
-            lab = Lab(lab.program, lesson, scenario, watched=True)
+            lab = Lab(lab.program, lesson, lab.scenario, watched=True)
             error = _run(scenario, lab)
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone

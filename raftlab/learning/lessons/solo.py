@@ -329,7 +329,18 @@ class Solo:
         self.wait(HEARTBEAT_S, lambda: self.raft.commit_index >= last)
 
     def acknowledge(self, peer: str, index: int) -> None:
-        """Deliver a follower's acknowledgment of all entries through this index."""
+        """Acknowledge all entries through this index. A leader may send them only as earlier ones are acknowledged."""
+        stored = -1
+
+        def last_sent() -> int:
+            return max((last for to, last, _ in self._requests if to == peer), default=-1)
+
+        def has_sent_more() -> bool:
+            return last_sent() > stored
+
+        while self._requests and self.wait(HEARTBEAT_S, has_sent_more) and last_sent() < index:
+            stored = last_sent()
+            self.receive(peer, self._acknowledgment(peer, stored))
         self.receive(peer, self._acknowledgment(peer, index))
 
     def delay_acknowledgment(self, peer: str, index: int) -> Callable[[], None]:

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from raftlab.learning import AppendEntries, RequestVote, VoteReply
 from raftlab.learning.lessons.figure_2 import NEWER, TERM, Case, cases, check_all
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import HEARTBEAT_S, REACTION_S, append
+from raftlab.learning.lessons.solo import REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import expect
 from raftlab.texts import Text
 
@@ -68,11 +68,15 @@ def save_as_leader(lab: Lab) -> None:
     """
     server = lab.server()
     server.elect()
+    if server.raft.log[-1].index:  # a no-op
+        _commits_only_saved(server)
     server.command()
-    last = server.raft.log[-1].index
-    server.acknowledge("n2", last)
-    server.wait(HEARTBEAT_S, lambda: server.raft.commit_index == last)
-    saved = server.saved[2][-1].index
+    _commits_only_saved(server)
+
+
+def _commits_only_saved(server: Solo) -> None:
+    server.commit("n2")
+    last, saved = server.raft.log[-1].index, server.saved[2][-1].index
     problem = "n1 committed entry {0}, but its on-disk log ends at entry {1}, so only n2 has persisted the entry."
     expect(saved >= server.raft.commit_index, problem, last, saved, unsafe=True)
 

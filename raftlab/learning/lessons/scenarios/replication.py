@@ -206,6 +206,9 @@ def try_earlier_entries(lab: Lab) -> None:
     server.elect()
     server.follow("n2", terms=())
     server.follow("n3", terms=(1, 1, 1, 1, 1))
+    copied = server.followers["n2"].terms
+    if server.wait(COPY_S, lambda: copied[1:]):
+        expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
     server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
     server.receive("n2", AppendReply(3, False, 0))  # arrives late
     server.command()
