@@ -142,6 +142,7 @@ class MitLab:
 def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
     """Run the scenario. If a single server cannot show that a lesson was attempted, check a cluster's disks."""
     if scenario.name == "LateReplies":  # existing grade tables of MIT solutions have no point for it
+        lab.server()  # unless their RPCs are unreadable, which this raises
         raise NotApplicableError(Text("MajorityCommits includes this scenario, if the solution's RPCs allow it."))
     try:
         scenario.run(cast("Lab", lab))
