@@ -24,7 +24,7 @@ from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.platforms import PLACES, PLATFORMS, choose, options_of
 from raftlab.experiments.runner import Runner, possible_jobs
-from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, show_coverage, show_table
+from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, overall, show_coverage, show_table
 from raftlab.experiments.simulator import BUG_NAMES
 from raftlab.foreign.file import describes_pods
 from raftlab.learning.lessons.child import check_file
@@ -184,6 +184,8 @@ def _run(
         else:
             commands = {repeat(argument): experiment for argument, experiment in chosen.items()}
             runner.run_all(commands, jobs or possible_jobs(platform.cores))
+    if "bug" in options and overall(results.rows) == "passed":
+        click.echo("This run did not expose the injected bug. Try another experiment or --seed.")
     if place == "simulator":
         click.echo("Only the Raft core ran, in the simulator. For real nodes, use --on local.")
     if name == "all" and not duration:

@@ -37,6 +37,17 @@ def test_failed_experiment_explains_and_writes_report(tmp_path, monkeypatch):
     assert "Failed:</span> a server voted for two candidates in one term (Figure 2, §5.2)." in page.read_text()
 
 
+@pytest.mark.parametrize(
+    ("arguments", "is_hidden"),
+    [("leader-killed --bug votes-twice", True), ("split-votes --bug votes-twice", False), ("leader-killed", False)],
+)
+def test_pass_with_an_injected_bug_says_that_it_stayed_hidden(tmp_path, monkeypatch, arguments, is_hidden):
+    monkeypatch.chdir(tmp_path)
+    done = CliRunner().invoke(experiment, f"run {arguments}")
+    assert "Only the Raft core ran" in done.output
+    assert ("did not expose the injected bug" in done.output) == is_hidden
+
+
 def test_node_that_votes_twice_is_found(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     example = Path(__file__).parents[2] / "examples" / "votes_twice.py"
