@@ -133,7 +133,7 @@ class Watches:
         self._refill(writes_waited)
         floor = max(0.0, self._tokens - RESPONSES_IN_TURN)
         while self._ready and self._tokens > floor:
-            self._tokens -= 1 + self._send_changes(*self._ready.popleft()) / RESPONSE_UNIT_BYTES
+            self._tokens -= max(1, self._send_changes(*self._ready.popleft()) / RESPONSE_UNIT_BYTES)
 
     def expire(self, now_s: float) -> None:
         """Respond to the watchers that have waited long enough, and drop the index of unwatched prefixes."""

@@ -92,6 +92,14 @@ def test_responses_are_rate_limited_and_then_carry_more_changes(server):
     assert [len(found.changes) for found in server.sent()] == [2] * (waits.RESPONSES_PER_S + 100 - first)
 
 
+@pytest.mark.parametrize("value_kib", [1, 16, 32, 63, 64, 128, 1024])
+def test_watchers_get_the_documented_responses_or_bytes_per_second(server, value_kib):
+    for _ in range(1100):
+        server.watch(b"", 2)
+    server.write(Put(b"a", bytes(value_kib << 10)))
+    assert len(server.sent()) == pytest.approx(min(1000, (64 << 10) / value_kib), rel=0.03)
+
+
 def test_busy_writers_get_most_of_a_slow_machine(server):
     for _ in range(2 * waits.RESPONSES_PER_S):
         server.watch(b"", 2)
