@@ -1,15 +1,15 @@
 """Derive findings from the client history. Each non-linearizable key gets the most specific finding that applies."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from functools import cached_property
 
 from raftlab.checker import findings
-from raftlab.checker.aggregates import check_aggregates, out_of_range
+from raftlab.checker._writes import KeyWrites
+from raftlab.checker.aggregates import check_aggregates
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import Finding, WrongValue
 from raftlab.checker.linearizability import Explanation, Loss, check_history
-from raftlab.checker.linearizability.model import integer
 from raftlab.history import Operation
 
 STORES_VALUE = ("put", "cas")
@@ -20,6 +20,7 @@ class Anomalies:
 
     def __init__(self, histories: Histories, allows_stale_reads: bool = False) -> None:
         self._histories, self._allows_stale_reads = histories, allows_stale_reads
+        self._writes_by_key: dict[str, KeyWrites] = {}
 
     def lost_writes(self) -> list[findings.LostWrite]:
         """The acknowledged writes that the cluster has lost; for a register, only the last one."""
@@ -61,7 +62,7 @@ class Anomalies:
         """Find a value that no order of the writes produces, or write responses that are consistent with no order."""
         if wrong := self._first_wrong_value(key):
             return wrong
-        found = next((verdict.explanation for verdict in check_history(self._writes(key))), None)
+        found = next((verdict.explanation for verdict in check_history(self._writes(key).all)), None)
         return findings.NotLinearizable(found.stuck, found.involved, found.value) if found else None
 
     @cached_property
@@ -96,7 +97,7 @@ class Anomalies:
 
     def _older_than_a_read(self, read: Operation) -> findings.StaleRead | None:
         """Detect a read that misses no acknowledged write, but returns an older value than an earlier read."""
-        writes = self._writes(read.key)
+        writes = self._writes(read.key).all
         if read.op != "get" or any(write.op not in STORES_VALUE for write in writes):
             return None
         replaced_ns = max((write.end for write in writes if write.value == read.output), default=float("-inf"))
@@ -112,14 +113,13 @@ class Anomalies:
         if read.op != "get" or not isinstance(read.output, str):
             return None
         writes = self._writes(read.key)
-        kinds = {write.op for write in writes}
-        if kinds == {"incr"}:
-            return _above_all_increments(read, writes)
-        if "incr" in kinds:
+        if writes.kinds == {"incr"}:
+            return writes.above_all_increments(read)
+        if "incr" in writes.kinds:
             return None
-        if "append" in kinds:
-            return _appended_twice(read, writes) or _failed_append(read, writes)
-        writers = [write for write in writes if write.value == read.output]
+        if "append" in writes.kinds:
+            return writes.appended_twice(read) or writes.failed_append(read)
+        writers = writes.by_value.get(read.output)
         if not writers:
             return self._misrouted(read) or findings.UnwrittenValue(read)
         is_aborted = all(write.result == "fail" or write.changed_nothing for write in writers)
@@ -127,7 +127,7 @@ class Anomalies:
 
     def _misrouted(self, read: Operation) -> findings.MisroutedResponse | None:
         writers = self._writers.get(str(read.output), [])
-        if read.output is None or any(write.op in ("append", "incr") for write in self._writes(read.key)):
+        if read.output is None or self._writes(read.key).kinds & {"append", "incr"}:
             return None
         if len(writers) == 1 and writers[0].key != read.key:  # a non-unique value may be a coincidence
             return findings.MisroutedResponse(read, writers[0])
@@ -137,12 +137,10 @@ class Anomalies:
     def _reads(self, key: str) -> Iterator[Operation]:
         return (read for read in self._histories.by_key[key] if read.op == "get" and read.result == "ok")
 
-    def _writes(self, key: str) -> list[Operation]:
-        return self._writes_by_key.get(key, [])
-
-    @cached_property
-    def _writes_by_key(self) -> dict[str, list[Operation]]:
-        return {key: [write for write in own if write.is_write] for key, own in self._histories.by_key.items()}
+    def _writes(self, key: str) -> KeyWrites:
+        if key not in self._writes_by_key:
+            self._writes_by_key[key] = KeyWrites(self._histories.by_key[key])
+        return self._writes_by_key[key]
 
     @cached_property
     def _writers(self) -> dict[str, list[Operation]]:
@@ -158,35 +156,3 @@ class Anomalies:
         """Acknowledged writes, keyed by response body: "stored" for "status 200: stored"."""
         writes = (write for write in self._histories.operations if write.is_write and write.result == "ok")
         return {body: write for write in writes if (body := write.answer.partition(": ")[2])}
-
-
-def _above_all_increments(read: Operation, increments: Sequence[Operation]) -> findings.CounterOutOfRange | None:
-    """A counter that is too low is a stale read or a lost write instead."""
-    sent = [write for write in increments if write.result != "fail" and write.call <= read.end]
-    amounts, value = [int(write.value or 0) for write in sent], integer(str(read.output))
-    if value is None or any(amount < 0 for amount in amounts) or value <= sum(amounts):
-        return None
-    acknowledged = sum(amount for amount, write in zip(amounts, sent, strict=True) if write.end < read.call)
-    return out_of_range(read, acknowledged, sum(amounts), increments)
-
-
-def _appended_twice(read: Operation, writes: Sequence[Operation]) -> findings.DuplicateWrite | None:
-    for write in writes:
-        part = str(write.value)
-        count = str(read.output).count(part) if write.op == "append" and part else 0
-        if count > 1 and count > sum(str(other.value).count(part) for other in writes):
-            return findings.DuplicateWrite(read, write)
-    return None
-
-
-def _failed_append(read: Operation, writes: Sequence[Operation]) -> findings.AbortedRead | None:
-    """Detect a value that can be built only with a part whose write failed."""
-    text, parts = str(read.output), {str(write.value) for write in writes if write.result != "fail"}
-    failed = [write for write in writes if write.result == "fail" and str(write.value) not in parts]
-    ends = {0}
-    for start in range(len(text)) if any(str(write.value) in text for write in failed) else ():
-        if start in ends:
-            ends.update(start + len(part) for part in parts if text.startswith(part, start))
-    rest = text[max(ends) :]
-    visible = (write for write in failed if write.value and rest.startswith(str(write.value)))
-    return next((findings.AbortedRead(read, write) for write in visible), None)

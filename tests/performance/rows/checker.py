@@ -49,6 +49,7 @@ def measure(plan: Plan) -> Measured:
             commands = [[sys.executable, "-m", "raftlab", "verify", str(folder)]]
             commands += [[str(porcupine), str(folder / "history.jsonl")]] if porcupine else []
             ours, *theirs = found = _run_all(commands)
+            assert "VERDICT" in ours.output, f"no verdict for {operations:,} operations on {keys} keys: {ours}"
             assert ("FAILED" in ours.output) == (not is_correct), ours
             assert all(run.output.strip() in ("", str(is_correct).lower()) for run in theirs), theirs
             what = f"{operations:,} operations on {keys} {'key' if keys == 1 else 'keys'}"

@@ -1,8 +1,8 @@
 """Watched disks: the overhead of intercepting each sync.
 
 One cluster runs with its syncs intercepted (watched), as in `power-failure`, and one without, as in `leader-killed`.
-Runs alternate between them, with 256-byte writes. Each ratio is the median over all pairs of runs. The lab replaces
-each sync with a copy of the log's tail, which can be faster than a real sync.
+Runs alternate between them, with 256-byte writes. Each ratio is the median over all pairs of runs. At each sync,
+the lab compares the whole file with its copy, so the overhead grows with the file.
 """
 
 import shutil
