@@ -9,6 +9,7 @@ import contextlib
 import os
 import statistics
 import threading
+import time
 from collections import Counter
 from collections.abc import Iterator
 
@@ -107,3 +108,4 @@ def _watching(cluster: Cluster, prefixes: list[bytes], counts: Counter[str]) -> 
         finally:
             ended.set()
             thread.join()
+    time.sleep(WAIT_S)  # until then, the leader holds the last requests, which would count in the next measurement
