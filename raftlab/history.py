@@ -42,8 +42,8 @@ class Operation(msgspec.Struct, frozen=True, kw_only=True, gc=False, omit_defaul
 
     @property
     def end(self) -> float:
-        """The response time; infinite if there was no response."""
-        return math.inf if self.return_ is None else self.return_
+        """The response time; infinite if the result is unknown, since the operation may still take effect."""
+        return math.inf if self.return_ is None or self.result == "unknown" else self.return_
 
     @property
     def is_write(self) -> bool:

@@ -1,14 +1,12 @@
 """Compare a read with the writes of its key. The writes are indexed, because every read of the key may be compared."""
 
 import math
-from bisect import bisect_right
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Container, Iterable, Iterator
 from functools import cached_property
-from itertools import accumulate
 
 from raftlab.checker import findings
-from raftlab.checker.aggregates import out_of_range
-from raftlab.checker.linearizability.model import integer
+from raftlab.checker.aggregates import Sum
 from raftlab.history import Operation
 
 
@@ -22,60 +20,70 @@ class KeyWrites:
         for write in self.all:
             if isinstance(write.value, str):
                 self.by_value.setdefault(write.value, []).append(write)
-        self._lengths = set(map(len, self.by_value))
-        self._occurrences: dict[str, int] = {}
+        self._lengths = sorted({len(value) for value in self.by_value if value})
+        self._not_failed = {write.value for write in self.all if write.result != "fail"}
 
-    def above_all_increments(self, read: Operation) -> findings.CounterOutOfRange | None:
-        """A counter that is too low is a stale read or a lost write instead."""
-        highest = self._highest_sums[bisect_right(self.all, read.end, key=lambda write: write.call)]
-        value = integer(str(read.output))
-        if value is None or value <= highest:
-            return None
-        acknowledged = sum(_amount(write) for write in self.all if write.end < read.call)
-        return out_of_range(read, acknowledged, int(highest), self.all)
+    def outside_all_sums(self, read: Operation) -> findings.CounterOutOfRange | None:
+        """A counter that merely lacks some increments is a stale read or a lost write instead."""
+        is_wrong = any(self._sum.wrong(read, may_be_stale=True))
+        return next(self._sum.wrong(read, may_be_stale=False)) if is_wrong else None
+
+    def can_produce(self, read: Operation) -> bool:
+        """Whether one write and later appends, all sent before the read ended, can produce its value."""
+        text = str(read.output)
+        if not text or "append" not in self.kinds:
+            return text in self.by_value and self.by_value[text][0].call <= read.end
+        earliest = {0: -math.inf}  # when the key can first have held the prefix of each length
+        for start, end, part in self._parts(text, self.by_value):
+            since = earliest.get(start, math.inf)
+            if since <= self._appended_until.get(part, -math.inf):
+                earliest[end] = min(earliest.get(end, math.inf), max(since, self.by_value[part][0].call))
+        return earliest.get(len(text), math.inf) <= read.end
 
     def appended_twice(self, read: Operation) -> findings.DuplicateWrite | None:
-        text = str(read.output)
-        for write in self._parts_of(text):
-            part = str(write.value)
-            count = text.count(part) if write.op == "append" and part else 0
-            if count > 1 and count > self._times_written(part):
-                return findings.DuplicateWrite(read, write)
+        for part, count in Counter(self._only_split(str(read.output))).items():
+            if part in self._appended_until and count > len(self.by_value[part]):
+                return findings.DuplicateWrite(read, self.by_value[part][0])
         return None
 
     def failed_append(self, read: Operation) -> findings.AbortedRead | None:
         """Detect a value that can be built only with a part whose write failed."""
         text = str(read.output)
-        writes = self._parts_of(text)
-        parts = {str(write.value) for write in writes if write.result != "fail"}
-        failed = [write for write in writes if write.value and write.value not in parts]
-        ends = {0}
-        for start in range(len(text)) if failed else ():
-            if start in ends:
-                ends.update(start + len(part) for part in parts if text.startswith(part, start))
-        rest = text[max(ends) :]
-        return next((findings.AbortedRead(read, write) for write in failed if rest.startswith(str(write.value))), None)
+        if any(end == len(text) for _, end, _ in self._parts(text, self._not_failed)):
+            return None
+        parts = self._only_split(text) or (part for _, _, part in self._parts(text, self.by_value))
+        failed = (self.by_value[part][0] for part in parts if part not in self._not_failed)
+        return next((findings.AbortedRead(read, write) for write in failed), None)
+
+    def _parts(self, text: str, values: Container[object]) -> Iterator[tuple[int, int, str]]:
+        """Yield the start, end and text of each value that begins the text or follows another, from left to right."""
+        starts = {0}
+        for start in filter(starts.__contains__, range(len(text))):
+            for end in (start + length for length in self._lengths):
+                if end <= len(text) and (part := text[start:end]) in values:
+                    starts.add(end)
+                    yield start, end, part
+
+    def _only_split(self, text: str) -> list[str]:
+        """The written values that make up the text. Empty if it has no such split, or several, which prove nothing."""
+        last_parts: dict[int, str | None] = {}  # by end; None if ambiguous
+        for _, end, part in self._parts(text, self.by_value):
+            last_parts[end] = None if end in last_parts else part
+        parts, end = [], len(text)
+        while last := last_parts.get(end):
+            parts.append(last)
+            end -= len(last)
+        return [] if end else parts[::-1]
 
     @cached_property
-    def _highest_sums(self) -> list[float]:
-        """The counter's upper bound after each number of calls. After a decrement, the sum is not a bound."""
-        return [0, *accumulate(amount if amount >= 0 else math.inf for amount in map(_amount, self.all))]
+    def _sum(self) -> Sum:
+        return Sum(self.all, None)
 
-    def _parts_of(self, text: str) -> list[Operation]:
-        """The writes whose values occur in the text. Tries its substrings or the values, whichever are fewer."""
-        values: Iterable[str] = self.by_value
-        if len(text) * len(self._lengths) < len(self.by_value):
-            values = dict.fromkeys(text[at : at + length] for length in self._lengths for at in range(len(text)))
-        writes = (
-            write for value in values if value in self.by_value and value in text for write in self.by_value[value]
-        )
-        return sorted(writes, key=lambda write: write.call)
-
-    def _times_written(self, part: str) -> int:
-        if part not in self._occurrences:
-            self._occurrences[part] = sum(str(write.value).count(part) for write in self.all)
-        return self._occurrences[part]
-
-
-def _amount(increment: Operation) -> int:
-    return 0 if increment.result == "fail" else int(increment.value or 0)
+    @cached_property
+    def _appended_until(self) -> dict[object, float]:
+        """The latest time at which each value can have been appended."""
+        until: dict[object, float] = {}
+        for write in self.all:
+            if write.op == "append":
+                until[write.value] = max(write.end, until.get(write.value, -math.inf))
+        return until

@@ -62,7 +62,7 @@ class Sum:
         self._sent_up, self._sent_down = _running_sums(self._sent)
         self._acknowledged_up, self._acknowledged_down = _running_sums(self._acknowledged)
 
-    def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[Finding]:
+    def wrong(self, read: Operation, may_be_stale: bool) -> Iterator[findings.CounterOutOfRange]:
         """Yield a finding if the read is outside its bounds."""
         low, high = self._bounds(read, 0 if may_be_stale else self._required(read))
         if not low <= int(str(read.output)) <= high:

@@ -10,6 +10,8 @@ from raftlab.checker.aggregates import check_aggregates
 from raftlab.checker.facts import Histories
 from raftlab.checker.findings import Finding, WrongValue
 from raftlab.checker.linearizability import Explanation, Loss, check_history
+from raftlab.checker.linearizability.lost import DIGITS
+from raftlab.checker.linearizability.model import integer
 from raftlab.history import Operation
 
 STORES_VALUE = ("put", "cas")
@@ -55,7 +57,9 @@ class Anomalies:
         return [wrong for found in self._histories.explanations if (wrong := self._first_wrong_value(found.key))]
 
     def _first_wrong_value(self, key: str) -> WrongValue | None:
-        first_reads = {read.output: read for read in reversed([*self._reads(key)])}
+        first_reads: dict[object, Operation] = {}
+        for read in sorted(self._reads(key), key=lambda read: read.end):
+            first_reads.setdefault(read.output, read)
         return next((wrong for read in first_reads.values() if (wrong := self._wrong_value(read))), None)
 
     def _besides_staleness(self, key: str) -> Finding | None:
@@ -76,6 +80,10 @@ class Anomalies:
         losses = (self._histories.durability(found.loss).lost for found in self._histories.explanations if found.loss)
         return {loss.read.key: loss for loss in losses if loss and not self._misleads(loss.read)}
 
+    @cached_property
+    def _first_loss_ns(self) -> float:
+        return min((loss.writes[0].end for loss in self._lost.values()), default=float("inf"))
+
     def _misleads(self, read: Operation) -> bool:
         return bool(self.misrouted or self._wrong_value(read))
 
@@ -90,7 +98,7 @@ class Anomalies:
 
     def _may_be_lost(self, loss: Loss | None) -> bool:
         """Whether a write never reappears in a run that lost earlier data. Overwriting the key hides such a loss."""
-        if not loss or not any(lost.writes[0].end < loss.read.call for lost in self._lost.values()):
+        if not loss or loss.read.call <= self._first_loss_ns:
             return False
         later = {read.output for read in self._reads(loss.read.key) if read.call > loss.read.call}
         return all(write.op in STORES_VALUE and write.value not in later for write in loss.writes)
@@ -114,14 +122,16 @@ class Anomalies:
             return None
         writes = self._writes(read.key)
         if writes.kinds == {"incr"}:
-            return writes.above_all_increments(read)
-        if "incr" in writes.kinds:
-            return None
-        if "append" in writes.kinds:
-            return writes.appended_twice(read) or writes.failed_append(read)
-        writers = writes.by_value.get(read.output)
-        if not writers:
+            return findings.UnwrittenValue(read) if integer(read.output) is None else writes.outside_all_sums(read)
+        if "incr" in writes.kinds and read.output.startswith(tuple(DIGITS)):
+            return None  # any increment may have produced the leading number
+        if "append" in writes.kinds and (wrong := writes.appended_twice(read) or writes.failed_append(read)):
+            return wrong
+        if not writes.can_produce(read):
             return self._misrouted(read) or findings.UnwrittenValue(read)
+        if "append" in writes.kinds:
+            return None
+        writers = writes.by_value[read.output]
         is_aborted = all(write.result == "fail" or write.changed_nothing for write in writers)
         return findings.AbortedRead(read, writers[0]) if is_aborted else None
 

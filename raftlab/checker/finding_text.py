@@ -143,7 +143,7 @@ def headline(finding: f.Finding) -> str:
         case f.MisroutedResponse(read):
             return f"{_read(read)}, which is the server's response to a write."
         case f.UnwrittenValue(read):
-            return f"{_read(read)}, which no client wrote to this key."
+            return f"{_read(read)}, which no client had written to this key."
         case f.AbortedRead(read, write):
             return f"{_read(read)}, although its write {write.name} had failed."
         case f.DuplicateWrite(read, write):

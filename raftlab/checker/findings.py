@@ -42,7 +42,7 @@ class MisroutedResponse(_Finding, frozen=True, tag="misrouted-response"):
 
 
 class UnwrittenValue(_Finding, frozen=True, tag="unwritten-value"):
-    """`read` returned a value that no client wrote to its key."""
+    """`read` returned a value that no client had written to its key by then."""
 
     read: Operation
 

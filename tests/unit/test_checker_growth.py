@@ -1,4 +1,4 @@
-"""Classifying a violation takes linear work. The test counts executed lines, which do not depend on the load."""
+"""A failed history takes no quadratic work. The tests count executed lines, which do not depend on the load."""
 
 import sys
 
@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
-from tests.unit.histories import recorded
+from tests.unit.histories import operation, recorded
 
 WRONG_OUTPUTS = {"stale": lambda earlier: earlier.output, "absent": lambda _: None, "unwritten": lambda _: "999999"}
 
@@ -27,24 +27,46 @@ def lines_to_check(run):
         lines += 1
         return count
 
-    assert run.histories.explanations  # the search has its own step limit, so it is not counted
     previous = sys.gettrace()
     sys.settrace(count)
     try:
         check_run(run)
     finally:
         sys.settrace(previous)
+    assert run.histories.explanations
     return lines
 
 
 @pytest.mark.parametrize("allows_stale_reads", [False, True])
 @pytest.mark.parametrize("wrong", WRONG_OUTPUTS)
 @pytest.mark.parametrize("writes", ["put", "put cas", "incr", "put append", "put cas append incr"])
-def test_work_grows_linearly(writes, wrong, allows_stale_reads):
+def test_classification_grows_linearly(writes, wrong, allows_stale_reads):
+    histories = [Histories(failed_history(size, writes, wrong)) for size in (500, 2000)]
+    assert all(failed.explanations for failed in histories)  # not counted: their bisection takes O(n log n)
     small, large = (
-        lines_to_check(
-            Run(histories=Histories(failed_history(size, writes, wrong)), allows_stale_reads=allows_stale_reads)
-        )
-        for size in (500, 2000)
+        lines_to_check(Run(histories=failed, allows_stale_reads=allows_stale_reads)) for failed in histories
     )
     assert large < 6 * small, "linear growth is a factor of 4, and quadratic growth 16"
+
+
+def lost_append(size):
+    parts = [f"<{number}>" for number in range(size)]
+    yield from ({"op": "append", "value": part} for part in parts)
+    yield {"op": "get", "output": "".join(parts).replace("<5>", "")}
+
+
+def stale_and_lost_keys(size):
+    for key in map(str, range(size)):
+        yield {"op": "put", "key": key, "value": key}
+        yield {"op": "get", "key": key}
+        if int(key) < size / 2:
+            yield {"op": "get", "key": key, "output": key}
+
+
+@pytest.mark.parametrize("steps", [lost_append, stale_and_lost_keys])
+def test_work_grows_linearly_with_appends_and_keys(steps):
+    def lines(size):
+        history = [operation("c", at, call=2 * at, back=2 * at + 1, **step) for at, step in enumerate(steps(size))]
+        return lines_to_check(Run(histories=Histories(history)))
+
+    assert lines(2000) < 5 * lines(500)

@@ -18,6 +18,7 @@ from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import utc
 from raftlab.history import Operation
 from raftlab.report.command import report
+from tests.unit.histories import recorded
 
 NODES = ("n1", "n2", "n3")
 BEGIN_S = 1_900_000_000
@@ -94,6 +95,13 @@ HISTORIES = {
         {"misrouted-response"},
     ),
     "garbage": ([A, *everywhere(2, "?")], {"unwritten-value"}),
+    "garbage among appends": ([*APPENDS, get("n3", "k", 3, "a;?"), *everywhere(4, "a;b;")], {"unwritten-value"}),
+    "appends in reverse": ([*APPENDS, get("n3", "k", 3, "b;a;"), *everywhere(4, "a;b;")], {"unwritten-value"}),
+    "a future append": ([*APPENDS, get("n3", "k", 1.5, "a;b;"), *everywhere(4, "a;b;")], {"unwritten-value"}),
+    "a future value": ([get("n3", "k", 0, "a"), A, *everywhere(2, "a")], {"unwritten-value"}),
+    "two puts joined": ([A, B, get("n3", "k", 4, "ab"), *everywhere(5, "b")], {"unwritten-value"}),
+    "garbage in a counter": ([incr("n1", 1), get("n3", "k", 2, "?"), *everywhere(4, "1")], {"unwritten-value"}),
+    "a negative counter": ([incr("n1", 1), get("n3", "k", 2, "-7"), *everywhere(4, "1")], {"counter-out-of-range"}),
     "a failed write": ([put("n1", "k", 1, result="fail", value="a"), get("n2", "k", 2, "a")], {"aborted-read"}),
     "a cas that did not swap": (
         [A, operation("cas", "n1", "k", 2, 0.01, "ok", value="c", expected="b", output=False), *everywhere(3, "c")],
@@ -112,6 +120,23 @@ HISTORIES = {
             *everywhere(4, "a;b;"),
         ],
         LOST,
+    ),
+    "an append that other appends spell": (
+        [*APPENDS, append("n1", 3, "a;b;"), get("n3", "k", 4, "a;"), *everywhere(5, "a;b;a;b;")],
+        {"stale-read"},
+    ),
+    "an append that takes effect after its timeout": (
+        [
+            msgspec.structs.replace(APPENDS[0], result="unknown"),
+            APPENDS[1],
+            get("n3", "k", 3, None),
+            *everywhere(4, "b;a;"),
+        ],
+        {"stale-read"},
+    ),
+    "a failed append that begins like another": (
+        [*APPENDS, operation("append", "n1", "k", 3, 0.01, "fail", value="b;c"), *everywhere(4, "a;b;b;c")],
+        {"aborted-read"},
     ),
     "an append is lost": ([*APPENDS, *everywhere(4, "a;")], LOST),
     "an append is late": ([*APPENDS, get("n3", "k", 3, "a;"), *everywhere(4, "a;b;")], {"stale-read"}),
@@ -136,6 +161,29 @@ def test_weaker_promise_does_not_excuse_a_wrong_value(name):
     wrong = expected - {"stale-read", *LOST}
     assert ids(operations, primary=Primary(asynchronous=True)) == wrong
     assert ids(operations, allows_stale_reads=True) == wrong | (expected & {"lost-write"})
+
+
+@pytest.mark.parametrize(
+    "writes", ["put cas delete", "append", "incr", "put append delete", "put cas append incr delete"]
+)
+def test_any_earlier_value_is_only_stale_and_any_corrupted_one_is_wrong(writes):
+    def with_output(history, read, output):
+        changed = [msgspec.structs.replace(read, output=output) if made is read else made for made in history]
+        return ids(changed, primary=Primary(asynchronous=True))
+
+    for seed in range(25):
+        history = recorded(seed, operations=60, clients=3, keys=1, unknown=0.05, ops=f"get get {writes}")
+        *earlier, last = sorted(
+            (read for read in history if read.op == "get" and read.output), key=lambda read: read.end
+        )
+        assert with_output(history, last, earlier[seed % len(earlier)].output) == set(), seed
+        assert with_output(history, last, f"?{last.output}") == {"unwritten-value"}, seed
+
+
+def test_first_wrong_value_is_reported():
+    histories = Histories([A, get("n1", "k", 2, "first"), get("n1", "k", 3, "second"), *everywhere(4, "a")])
+    (violation,) = check_run(Run(histories=histories, allows_stale_reads=True)).violations
+    assert violation.finding.read.output == "first"
 
 
 def test_times_count_from_the_first_step_of_the_experiment(tmp_path):

@@ -20,7 +20,7 @@ from typing import NamedTuple
 from msgspec import UNSET
 
 from raftlab.checker.linearizability.model import State
-from raftlab.checker.linearizability.observed_values import find_readers, written_values
+from raftlab.checker.linearizability.observed_values import find_readers
 from raftlab.history import Operation
 
 REGISTER = {"get", "put", "cas", "append"}
@@ -103,9 +103,10 @@ class Periods:
         is_register = all(operation.op in REGISTER and operation.value != "" for operation in chain(required, optional))
         found = find_readers(required, optional)
         readers: Readers = {value: [required[number] for number in numbers] for value, numbers in found.items()}
-        writers = _writers(readers, required, optional)
+        index = _WriterIndex(chain(required, optional))
+        writers = index.of(readers)
         if is_register:
-            _add_changes(readers, writers, required, optional)
+            _add_changes(readers, writers, index)
         periods = _periods(readers, writers)
         self.chains = _chains(periods)
         begins = {id(period.writer) for period in periods.values()}
@@ -186,18 +187,35 @@ class Periods:
         )
 
 
-def _writers(values: Iterable[State], required: Sequence[Operation], optional: Sequence[Operation]) -> Writers:
-    written_by = written_values(values, [*required, *optional])
-    writers: Writers = {}
-    for operation in chain(required, optional):
-        for value in written_by(operation):
-            writers[value] = None if value in writers else operation
-    return writers
+class _WriterIndex:
+    """Finds the writers of values without a scan, since a chain of appends needs one lookup per link."""
+
+    def __init__(self, operations: Iterable[Operation]) -> None:
+        self._replacing: Writers = {}
+        self._appending: Writers = {}
+        for operation in operations:
+            if not operation.changed_nothing and operation.op != "incr":
+                writers = self._appending if operation.op == "append" else self._replacing
+                value = None if operation.op == "delete" else str(operation.value)
+                writers[value] = None if value in writers else operation
+        self._lengths = {len(str(ending)) for ending in self._appending}
+
+    def of(self, values: Iterable[State]) -> Writers:
+        writers: Writers = {}
+        for value in values:
+            if value in self._replacing:
+                writers[value] = self._replacing[value]
+            for length in self._lengths:
+                if (
+                    value is not None
+                    and length <= len(value)
+                    and (end := value[len(value) - length :]) in self._appending
+                ):
+                    writers[value] = None if value in writers else self._appending[end]
+        return writers
 
 
-def _add_changes(
-    readers: Readers, writers: Writers, required: Sequence[Operation], optional: Sequence[Operation]
-) -> None:
+def _add_changes(readers: Readers, writers: Writers, index: _WriterIndex) -> None:
     """Add the changes whose result was observed, since each of them must have observed the preceding value.
 
     `readers` already contains the successful swaps, because their responses reveal the value.
@@ -218,7 +236,7 @@ def _add_changes(
                 new.append(before)
             readers[before].append(writer)
         values = new
-        writers |= _writers((value for value in new if value not in writers), required, optional)
+        writers |= index.of(new)
 
 
 def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
