@@ -1,7 +1,7 @@
 """Long polls: requests that the node holds until a key changes or a lock is free, or until their `wait_s` expires.
 
 A watcher requests more changes only after processing the previous ones, so the node queues nothing for slow watchers.
-Responses to watchers are rate-limited: above the limit, each response carries more changes, so writers are not slowed.
+Responses to watchers are rate-limited: above the limit, each response carries more changes, which protects writers.
 """
 
 from collections import deque

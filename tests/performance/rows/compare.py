@@ -2,7 +2,7 @@
 
 Both clusters have three nodes and share a disk. Runs alternate between them, with 256-byte values: `client bench`
 drives ours, and h2load, which uses less CPU, drives etcd. Each client has one request in flight. The clients share the
-nodes' cores. Each ratio is the median over three pairs of runs.
+nodes' cores. Results are ours ÷ etcd, the median over three pairs of runs.
 """
 
 from contextlib import ExitStack

@@ -1,7 +1,7 @@
 """Failover: time from leader failure to the next acknowledged write.
 
 One client writes continuously. The benchmark kills the leader with SIGKILL and measures the time until the next write
-is acknowledged. The killed node restarts before the next round. etcd uses its default election timeout of 1 s.
+is acknowledged. The killed node restarts before the next round.
 """
 
 import os

@@ -1,7 +1,7 @@
 """Comparison with etcd: Python client libraries.
 
 One asyncio program runs concurrent tasks on one client: `AsyncClient` for this project, aetcd for etcd. Each task
-writes or reads its own key with a 256-byte value. Each ratio is the median over three pairs of runs.
+writes or reads its own key with a 256-byte value. Results are ours ÷ etcd, the median over three pairs of runs.
 """
 
 import asyncio

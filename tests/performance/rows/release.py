@@ -2,7 +2,8 @@
 
 Eight clients in a pod read and write while kubectl and the playbooks change a Helm release on kind. The drain evicts
 the leader's pod, which returns once the machine is uncordoned. To simulate pod loss, the benchmark kills the leader and
-deletes its volume. The checker then verifies the history.
+deletes its volume. The checker then verifies the history. The control is an idle process: its longest gap between
+wake-ups would show a stall of the machine.
 """
 
 import itertools
@@ -86,7 +87,7 @@ def measure(_: Plan) -> Measured:
     writes = [operation for operation in operations if operation.is_write]
     moments = sorted(write.end for write in writes if write.result == "ok")
     gaps_s = {name: _longest_gap_s(moments, *span) for name, span in spans.items()}
-    notes = {name: f"an idle control process: {_longest_gap_s(ticks, *span):.2f} s" for name, span in spans.items()}
+    notes = {name: f"control: {_longest_gap_s(ticks, *span):.2f} s" for name, span in spans.items()}
     failed = sum(write.result != "ok" for write in writes)
     statuses = {check.name: check.status for check in verdict.checks}
     figures = [
