@@ -62,4 +62,4 @@ def throughput(cell: dict[str, Any], noun: str, at_least: float | None) -> Figur
     )
     if "ratio" not in cell:
         return Figure(what=what, value=cell["ours"]["ops_per_s"], note=note)
-    return Figure(what=f"{what}, ours ÷ etcd", value=cell["ratio"]["ops_per_s"], at_least=at_least, note=note)
+    return Figure(what=what, value=cell["ratio"]["ops_per_s"], at_least=at_least, note=note)
