@@ -201,7 +201,11 @@ class Checkpoint(NodeEvent, frozen=True, kw_only=True):
 
 
 class Applied(Checkpoint, frozen=True, kw_only=True):
-    """The state machine has applied an entry whose index is a power of two, or the last entry of a snapshot."""
+    """The state machine has applied all entries up to `index`.
+
+    All nodes log it at the first and last entry of each term, at each power of two and up to seven indexes in between,
+    and when writes pause. A node also logs it when it starts, and when it begins a snapshot.
+    """
 
     words = "applied entry {index}"
 

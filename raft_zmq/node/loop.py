@@ -29,6 +29,7 @@ from raft_zmq.measures import Measures
 from raft_zmq.node import process_faults, status
 from raft_zmq.node.backups import Backups
 from raft_zmq.node.compaction import Compaction
+from raft_zmq.node.digest_log import DigestLog
 from raft_zmq.node.disk_watch import RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.host import NodeHost
@@ -138,6 +139,7 @@ class Node:
         self._kept_log = KeptLog(self._raft, self._config, self._storage, self._log, host)
         self._read_budget = ReadBudget(host.now_s)
         self._lag_watch = LagWatch(self._storage, self._kept_log, self._log)
+        self._digests = DigestLog(self._replica, self._log)
         self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
         self._clock_term = 0  # the last term in which this node started the clock
@@ -244,7 +246,7 @@ class Node:
         """Do the work that is due before the first turn. Raises StorageError."""
         self._report_start()
         self._check_memory(self._now_s())  # so that the first reply to the leader contains the window
-        self._report_checkpoints()
+        self._digests.log_position()
         self._run_rounds()
 
     def close(self) -> None:
@@ -377,6 +379,8 @@ class Node:
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
         self._compaction.check(now_s)
+        if not self._installation.running:
+            self._digests.check_idle(now_s)
         for item in self._requests.take_upgrade():
             self._step(item)
         if core.role is Role.LEADER:
@@ -521,12 +525,7 @@ class Node:
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
         self._compaction.applied(committed)
         if self._replica.checkpoints:
-            self._report_checkpoints()
-
-    def _report_checkpoints(self) -> None:
-        for checkpoint in self._replica.checkpoints:
-            self._log.emit(checkpoint)
-        self._replica.checkpoints.clear()
+            self._digests.log_checkpoints()
 
     def _send_responses(self) -> None:
         if self._responses.by_connection:

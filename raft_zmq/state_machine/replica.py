@@ -34,6 +34,8 @@ COPY_FORMAT: Final = 2  # snapshots that include entries not yet applied to the 
 LOCKS_FORMAT: Final = 3  # all snapshots since protocol version 3; older versions must reject them
 CHUNK_BYTES: Final = 64 << 10
 SESSION_BYTES: Final = 64  # approximate size of a session without its outcomes
+_CHECKPOINTS_PER_DOUBLING: Final = 8
+_CHECKPOINT_STEP_MIN: Final = 256  # entries; below this index, only the powers of two are checkpoints
 
 # From this protocol version on, the leader only proposes what all members understand. Earlier logs may contain
 # arbitrary client bytes, which all versions treat as a failed operation.
@@ -71,7 +73,8 @@ class _Header(msgspec.Struct, frozen=True, array_like=True):
 class Replica:
     """A state machine with client sessions (thesis 6.3), locks and a digest of all applied entries.
 
-    `apply` adds an event to `checkpoints` at every index that is a power of two. The reader clears the list.
+    `apply` adds an event to `checkpoints` at indexes that depend only on the log: on both sides of each change of
+    term, and at those of `_checkpoint_from`. The reader clears the list.
     `survives_errors`: an exception in a custom state machine becomes the outcome of its operation.
     """
 
@@ -84,6 +87,7 @@ class Replica:
         self.last_applied = 0
         self.last_applied_term = 0
         self.checkpoints: list[Applied] = []
+        self._checkpoint_index = 0  # no regular checkpoint is due before it
         self._digest = 0
         self._sessions = Sessions()
         self.locks = Locks()
@@ -134,11 +138,18 @@ class Replica:
         results: list[bytes | None] = []
         for entry in entries:
             assert entry.index == self.last_applied + 1, f"entry {entry.index} applied after {self.last_applied}"
+            starts_term = entry.term != self.last_applied_term
+            if starts_term and self.last_applied:
+                self.checkpoints.append(self.position())
+
             self.last_applied = self.history.revision = entry.index
             self.last_applied_term = entry.term
             self._digest = chain(self._digest, entry)
-            if not entry.index & (entry.index - 1):
+            if entry.index > self._checkpoint_index:
+                self._checkpoint_index = _checkpoint_from(entry.index)
+            if starts_term or entry.index == self._checkpoint_index:
                 self.checkpoints.append(self.position())
+
             if entry.kind == _COMMAND:
                 results.append(self._command(entry))
                 continue
@@ -219,6 +230,7 @@ class Replica:
         self.last_applied = header.last_applied
         self.last_applied_term = header.last_applied_term
         self._digest = header.digest
+        self._checkpoint_index = 0
         self.apply(later)
         self.checkpoints.clear()
 
@@ -307,6 +319,14 @@ class Replica:
         if self.protocol_version >= CHECKED_VERSION:
             raise UnknownEntryError(self.last_applied, f"an unknown {what} ({found})")
         return failed(f"expected an encoded {what}, found: {found}")
+
+
+def _checkpoint_from(index: int) -> int:
+    """The first regular checkpoint at or after `index`: a power of two, or one of the even steps between two."""
+    next_power = 1 << (index - 1).bit_length()
+    step = max(_CHECKPOINT_STEP_MIN, next_power // 2 // _CHECKPOINTS_PER_DOUBLING)
+    next_step = index + (-index % step)
+    return min(next_power, next_step)
 
 
 def _as_bytes(result: object) -> bytes:

@@ -97,15 +97,28 @@ def test_a_session_with_too_many_unacknowledged_responses_ends(log, monkeypatch)
     assert log.counter() == b"4"
 
 
-def test_checkpoints_stand_at_powers_of_two(log):
+def test_checkpoints_stand_at_powers_of_two_and_around_a_change_of_term(log):
     digest = 0
     wanted = []
     for index in range(1, 20):
         log.add(b"", EntryKind.NOOP)
         digest = chain(digest, log.entries[-1])
-        if index in (1, 2, 4, 8, 16):
+        if index in (1, 2, 4, 8, 10, 11, 16):
             wanted.append((index, log.entries[-1].term, f"{digest:016x}"))
     assert [(point.index, point.entry_term, point.digest) for point in log.replica.checkpoints] == wanted
+
+
+def test_checkpoints_of_a_long_term_are_the_same_after_a_restore():
+    entries = [Entry(index, 1, EntryKind.NOOP, b"") for index in range(1, 8193)]
+    straight = Replica(KeyValueStore())
+    straight.apply(entries[:4100])
+    restored = Replica(KeyValueStore())
+    restored.restore(straight.snapshot())
+
+    straight.apply(entries[4100:])
+    restored.apply(entries[4100:])
+    assert [point.index for point in restored.checkpoints] == list(range(4608, 8193, 512))
+    assert restored.checkpoints == straight.checkpoints[-8:]
 
 
 def test_a_digest_depends_on_everything_in_an_entry():
