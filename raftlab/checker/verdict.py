@@ -84,6 +84,7 @@ class Check(msgspec.Struct, frozen=True, kw_only=True):
     detail: str
     missing: tuple[str, ...] = ()
     violations: int = 0  # the total, although the verdict lists only the first ones
+    tested_by: tuple[str, ...] = ()  # the situations of the lab's fault scenario in which the check could have failed
 
 
 class Coverage(msgspec.Struct, frozen=True, kw_only=True):
@@ -106,6 +107,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     checks: tuple[Check, ...]
     not_checked: tuple[str, ...] = ()  # rules that need node log events, when there are none
     smallest_faults: tuple[str, ...] | None = None  # a minimal failing set, if the experiment failed in the simulator
+    not_tested: tuple[str, ...] = ()  # what the lab's fault scenario cannot reach with these nodes, and why
 
 
 def to_check(rule: Rule, checked: Checked) -> Check:
