@@ -30,7 +30,7 @@ image:
     repository: raft-zmq-client
     digest: ""
 
-# Node settings, for example `log_level: debug`. `raft-node --help` lists them with their defaults.
+# Node settings, for example `log_level: warning`. `raft-node --help` lists them with their defaults.
 raft: {}
 
 auth:

@@ -182,7 +182,8 @@ class NodeStarted(NodeEvent, frozen=True, kw_only=True):
     last_log_index: int  # index of its last log entry
     last_log_term: int  # term of that entry
     snapshot_index: int  # the last entry in the latest snapshot, or 0
-    lost_bytes: int = -1  # unsynced bytes lost in an injected power failure before this start, otherwise -1
+    lost_bytes: int = -1  # unsynced bytes lost in an injected power failure before this start, otherwise omitted
+    implementation: str = ""  # built-in, or the file name of a custom Raft
 
 
 class NodeStopped(NodeEvent, frozen=True, kw_only=True):
@@ -223,6 +224,36 @@ class SnapshotInstalled(Checkpoint, frozen=True, kw_only=True):
 
     words = "installed a snapshot of the entries up to {index}"
     total_bytes: int = 0  # file size
+
+
+class WriteEvent(NodeEvent, frozen=True, kw_only=True):
+    """Base class of the events that follow a sample of client writes."""
+
+    level = "debug"
+    index: int  # index of the entry
+    entry_term: int  # its term
+    command: str  # the operation, with the first 60 bytes of its key and value
+
+
+class WriteAppended(WriteEvent, frozen=True, kw_only=True):
+    """The node appended a client's write to its log and synced it (§5.3).
+
+    Only the first 10 writes of each term, and the first 10 after each pause of 0.5 s, are logged.
+    """
+
+    words = "appended entry {index}: {command}"
+
+
+class WriteCommitted(WriteEvent, frozen=True, kw_only=True):
+    """The node's commit index has reached a write that it logged in `write_appended` (§5.3)."""
+
+    words = "committed entry {index}: {command}"
+
+
+class WriteApplied(WriteEvent, frozen=True, kw_only=True):
+    """The node applied a write that it logged in `write_appended`. A retry of an earlier write changes nothing."""
+
+    words = "applied entry {index}: {command}"
 
 
 class FollowerLagging(NodeEvent, frozen=True, kw_only=True):

@@ -55,7 +55,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     http_port: Annotated[Port, Meta(description="port for the cluster page, /livez, /readyz, /metrics and /status")] = (
         8080
     )
-    log_level: Annotated[Literal["debug", "info", "warning", "error"], Meta(description="minimum log level")] = "info"
+    log_level: Annotated[
+        Literal["debug", "info", "warning", "error"],
+        Meta(description="minimum log level; debug adds a sample of writes, with their keys and values"),
+    ] = "info"
 
     auth: Annotated[
         Literal["curve", "none"],

@@ -12,6 +12,7 @@ import contextlib
 import math
 from collections.abc import Sequence
 from functools import partial
+from pathlib import PurePath
 from typing import assert_never
 
 import msgspec
@@ -42,6 +43,7 @@ from raft_zmq.node.network import Arrivals, Network
 from raft_zmq.node.read_budget import ReadBudget
 from raft_zmq.node.reports import Reports
 from raft_zmq.node.saved_addresses import SavedAddressBook
+from raft_zmq.node.write_trace import WriteTrace
 from raft_zmq.observability.http import MemberReport
 from raft_zmq.observability.metrics import Metrics
 from raft_zmq.requests.fair_queue import FairQueue
@@ -63,6 +65,7 @@ from raft_zmq.wire.node_messages import MemoryFull, Report, ReportRequest
 TRANSFER_S = 1.0  # how long a leader tries to transfer leadership before shutting down
 MAINTENANCE_S = 0.1  # maintenance interval while the node is busy
 MAINTENANCE_S_MAX = 0.2  # an idle node wakes for maintenance after this long; heartbeats are more frequent
+JOIN_HINT_S = 30.0  # the chart and `raftctl local up` form a cluster sooner, so their users need no hint
 TURN_S = 0.002  # maximum duration of a turn before the node reads new messages
 
 
@@ -93,6 +96,8 @@ class Node:
         self._unfinished = False  # the turn ran out of time while the core still had work
         self._chunks_s = 0.0  # time spent storing snapshot chunks, which the next round reports as a sync
         self._stuck = False  # waiting for disk space for the next record
+        self._join_hint_at_s = math.inf
+        self._trace = WriteTrace(self._log) if settings.log_level == "debug" else None
         self._closers = contextlib.ExitStack()
         self._closers.callback(self._log.flush)
         try:
@@ -266,9 +271,14 @@ class Node:
             last_log_term=log.last_term,
             snapshot_index=log.snapshot_index,
             lost_bytes=process_faults.lost_bytes(),
+            implementation=PurePath(self.settings.implementation).name or "built-in",
         )
         self._log.emit(started, core.term)
-        self._report_waiting()
+        if core.membership.node_ids():
+            self._report_waiting()
+        else:
+            self._log.message("info", "Not a member of any cluster yet, which is normal with a new data directory.")
+            self._join_hint_at_s = self._now_s() + JOIN_HINT_S
         if hint := ports_hint(self.settings):
             self._log.message("warning", hint)
         if self._storage.successor:
@@ -366,6 +376,9 @@ class Node:
         self._requests.expire(now_s)
         self._measures.counters.log_lines_dropped += self._log.take_dropped_lines()
         self._check_successor()
+        if now_s >= self._join_hint_at_s:
+            self._join_hint_at_s = math.inf
+            self._report_waiting()
         self._backups.check(now_s)
         self._disk.check(now_s)
         if cleared := self._faults.expired(now_s):
@@ -444,6 +457,8 @@ class Node:
             self._check_disk_after(ready, sync_s)
         for event in ready.events:
             self._log.emit(event)  # log the event before applying the entries that it committed
+        if self._trace and ready.entries:
+            self._trace.appended(ready.entries, self._now_s())
         self._requests.decided(ready, self._replica.last_applied)
         self._memory.full_followers = ready.full_memory
         if ready.committed:
@@ -521,7 +536,13 @@ class Node:
         committed_s = self._now_s()
         if committed[0].index <= self._replica.last_applied:  # a custom Raft may ignore `Stored.applied_index`
             committed = committed[self._replica.last_applied + 1 - committed[0].index :]
+
+        if self._trace:
+            self._trace.committed(committed)
         results = self._replica.apply(committed)
+        if self._trace:
+            self._trace.applied(committed)
+
         self._requests.applied(committed, results, self._replica.last_applied, committed_s)
         self._compaction.applied(committed)
         if self._replica.checkpoints:

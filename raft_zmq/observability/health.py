@@ -23,8 +23,6 @@ def upgrade_state(statuses: Sequence[NodeStatus]) -> Iterator[str]:
     yield f"Data format {newest.data_format}, which requires version {FIRST_RELEASES[newest.data_format]} or later."
     if newest.data_format < newest.data_format_max:
         yield "You can still roll back. To complete the upgrade, run `raftctl finalize`."
-    elif {*newest.every_voter()} - {status.node_id for status in statuses}:
-        yield "If a node was rolled back to an older version, upgrade it again: `helm upgrade`."
 
 
 def _health(statuses: Sequence[NodeStatus]) -> list[str]:

@@ -8,7 +8,7 @@ from typing import IO, Any, Final
 
 import msgspec
 
-from raft_zmq.events import Applied, Event, Level, LogLinesDropped, Message, name_of
+from raft_zmq.events import Applied, Event, Level, LogLinesDropped, Message, NodeStarted, WriteEvent, name_of
 from raft_zmq.observability.line_writer import LineWriter
 from raft_zmq.sentences import sentence
 from raft_zmq.wire.node_messages import LoggedEvent
@@ -66,7 +66,8 @@ class EventLog:
             if LEVELS.index(level) < self._least:
                 return
             line = self._line(event, level, self._term if term is None else term)
-            if not isinstance(event, Applied):  # the page already shows the log position
+            # The page already shows the log position, and must not show keys or values: it has no authentication.
+            if not isinstance(event, Applied | WriteEvent):
                 self._recent.append(line)
             self._writer.write(_encode(line) + b"\n")
 
@@ -76,11 +77,15 @@ class EventLog:
         return _encode(self._line(event, event.level, self._term)) + b"\n"
 
     def _line(self, event: Event, level: Level, term: int) -> dict[str, Any]:
+        fields = msgspec.structs.asdict(event)
+        if isinstance(event, NodeStarted) and event.lost_bytes < 0:
+            del fields["lost_bytes"]
+
         return {
             "ts": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ"),
             "level": level,
             "event": name_of(type(event)),
             "node": self._node_id,
             "term": term,
-            **msgspec.structs.asdict(event),
+            **fields,
         }

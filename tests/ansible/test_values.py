@@ -47,7 +47,7 @@ def test_text_values_override_the_labs_values(values: Values) -> None:
     assert values(lab_chart_values=json.dumps(given, separators=(",", ":"))) == {
         "replicas": 5,
         "image": {"registry": "registry:5000", "tag": "src-1", "pullPolicy": "Always"},
-        "raft": {"fault_injection": True},
+        "raft": {"fault_injection": True, "log_level": "debug"},
         "client": {"enabled": False, "name": "client", "args": ARGUMENTS},
     }
 

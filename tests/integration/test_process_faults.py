@@ -22,5 +22,5 @@ def inject_each_fault(cluster):
         wait_until(lambda: cluster.status("n1"), "a response")
         found = {start["incarnation"] for start in cluster.events("n1", "node_started")}
         assert (cluster.pid("n1"), len(found)) == (pid, incarnations)
-    assert [start["lost_bytes"] for start in cluster.events("n1", "node_started")] == [-1, -1, -1, 0, -1]
+    assert [start.get("lost_bytes") for start in cluster.events("n1", "node_started")] == [None, None, None, 0, None]
     return exit_codes

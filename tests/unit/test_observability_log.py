@@ -151,3 +151,11 @@ def test_each_producer_of_an_event_or_status_gives_all_fields():
             if event and (missing := set(event.__struct_fields__) - {given.arg for given in node.keywords}):
                 forgotten.append(f"{path.relative_to(ROOT)}:{node.lineno}: {', '.join(missing)}")
     assert not forgotten, "\n".join(forgotten)
+
+
+def test_traced_writes_stay_off_the_cluster_page():
+    stream = io.BytesIO()
+    log = EventLog("n1", "debug", stream)
+    log.emit(EVENTS["write_applied"](index=3, entry_term=1, command="put key=secret"))
+    assert lines(stream)[0]["command"] == "put key=secret"
+    assert log.recent() == ()

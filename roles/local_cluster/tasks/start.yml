@@ -19,6 +19,7 @@
         local_cluster_arguments:
           - local
           - up
+          - --set=log_level=debug  # so that students can follow a write in the logs
           - --nodes={{ local_cluster_nodes }}
           - --names={{ range(local_cluster_nodes) | map('regex_replace', '^', 'raft-') | join(',') }}
           - --dir={{ local_cluster_dir }}

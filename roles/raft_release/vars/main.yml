@@ -21,6 +21,7 @@ raft_release_own:
     pullPolicy: IfNotPresent  # the content of this tag never changes
   raft:
     fault_injection: true  # for `raftlab kill` and for experiments
+    log_level: debug  # so that students can follow a write in the logs
   client:
     args:
       - run

@@ -49,7 +49,7 @@
         Select the lab    kubectl config use-context {{ validate_context }}
         Use the cluster   kubectl exec {{ validate_pod }} -n {{ validate_namespace }} -- raftctl status
         Change a setting  helm upgrade {{ validate_release }} ./chart -n {{ validate_namespace }} \
-                            --reset-then-reuse-values --set raft.log_level=debug
+                            --reset-then-reuse-values --set raft.log_level=info
       {% if validate_platform == 'kind' %}
         Add a release     helm install demo ./chart -n demo --create-namespace
       {% else %}

@@ -112,7 +112,7 @@ def test_node_with_an_address_joins_by_itself(simulate):
     new.settings["address"] = new.ip
     cluster.start("n4")
     cluster.wait_for_voters("n1", "n2", "n3", "n4")
-    assert "Not a member of any cluster." in new.logged(events.Message)[0].text
+    assert "Not a member of any cluster yet" in new.logged(events.Message)[0].text
 
 
 def test_clusters_of_the_same_name_do_not_mix(simulate):

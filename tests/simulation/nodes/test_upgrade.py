@@ -104,7 +104,9 @@ def test_recovery_keeps_the_format(upgraded):
     assert formats(cluster) == {2}
 
 
-def test_status_names_the_way_out_of_a_late_rollback(simulate):
+def test_status_does_not_blame_a_rollback_for_a_node_that_is_down(simulate):
     cluster = simulate()
     cluster.kill(cluster.followers()[0])
-    assert "If a node was rolled back to an older version, upgrade it again" in cluster.succeed("status")
+    shown = cluster.succeed("status")
+    assert "which requires version" in shown
+    assert "rolled back" not in shown
