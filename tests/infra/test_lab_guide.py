@@ -12,7 +12,8 @@ from tests.infra.named_tests import ROOT
 from tests.sampling import slow
 
 GUIDE, SPANISH_GUIDE = ROOT / "docs" / "lab-guide.md", ROOT / "docs" / "es" / "lab-guide.md"
-PREPARATION = ("make ", "source ", "export ")  # the tests run in a prepared environment
+RESTART = "raftctl local up --dir build/local"
+PREPARATION = ("make ", "source ", "export ", RESTART)  # the tests run in a prepared environment
 NEEDS_KUBERNETES = re.compile(r"kubectl|ansible-playbook|raftlab (kill|log)")
 
 
@@ -27,7 +28,7 @@ def to_run(needs_kubernetes: bool) -> list[list[str]]:
     return [block for block in found if block and bool(NEEDS_KUBERNETES.search(" ".join(block))) == needs_kubernetes]
 
 
-def check(line: str, directory: Path, **environment: str) -> None:
+def check(line: str, directory: Path, **environment: str) -> str:
     """Run a line. It must fail if the guide says so, and otherwise succeed."""
     path = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
     command = ["timeout", "5", "bash", "-c", line] if "--follow" in line else ["bash", "-c", line]
@@ -36,6 +37,7 @@ def check(line: str, directory: Path, **environment: str) -> None:
     fails = line.endswith("# fails") or "--follow" in line
     succeeded = bool(done.returncode) == fails and "Traceback" not in done.stderr
     assert succeeded, f"{line}\n{done.stdout}\n{done.stderr}"
+    return done.stdout
 
 
 def test_spanish_guide_has_the_same_commands():
@@ -51,6 +53,32 @@ def test_exercise_commands(lines, tmp_path):
     (tmp_path / "examples").symlink_to(ROOT / "examples")
     for line in lines:
         check(line, tmp_path)
+
+
+def without_docker(line: str) -> str:
+    """Apply the guide's table of replacements."""
+    for old, new in re.findall(r"^\| `(.+)` \| `(.+)` \|$", GUIDE.read_text(encoding="utf-8"), re.MULTILINE):
+        line = line.replace(old, new)
+    return line
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(300)
+def test_six_tests_without_docker(tmp_path):
+    lines = [without_docker(line) for block in blocks(GUIDE) for line in block]
+    first = next(number for number, line in enumerate(lines) if line.startswith(RESTART))
+    end = lines.index("ansible-playbook playbooks/scenario.yml")
+    config = str(tmp_path / "build/local/client.yaml")
+
+    try:
+        check(f"{RESTART} --names raft-0,raft-1,raft-2 --set log_level=debug", tmp_path)  # as `make lab` does
+        check("raftctl local down --dir build/local", tmp_path)
+        shown = {line: check(line, tmp_path, RAFTCTL_CONFIG=config) for line in lines[first:end]}
+    finally:
+        check("raftctl local down --dir build/local", tmp_path)
+
+    assert "put x=1" in shown["raftctl log raft-2 --limit 15"]
+    assert shown["raftctl get counter"].strip() == "5"
 
 
 @pytest.mark.kind
