@@ -208,7 +208,7 @@ class Applied(Checkpoint, frozen=True, kw_only=True):
     and when writes pause. A node also logs it when it starts, and when it begins a snapshot.
     """
 
-    words = "applied entry {index}"
+    words = "applied up to {index}"
 
 
 class SnapshotTaken(Checkpoint, frozen=True, kw_only=True):

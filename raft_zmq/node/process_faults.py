@@ -15,9 +15,9 @@ from collections.abc import Callable
 from typing import NoReturn, assert_never, cast
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.wire.client_messages import InjectFault, ProcessFault
+from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S, InjectFault, ProcessFault
 
-RESPONSE_S = 0.1  # time to respond to the client that injected the fault
+RESPONSE_S = PROCESS_FAULT_DELAY_S  # time to respond to the client that injected the fault
 START_AT = "NODE_START_AT_S"  # environment variable: when the new program starts, on the monotonic clock
 LOST_BYTES = "NODE_LOST_BYTES"  # environment variable: bytes lost in an injected power failure
 

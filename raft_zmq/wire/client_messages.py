@@ -154,6 +154,7 @@ class RecoverCluster(_Request, frozen=True, gc=False):
 
 NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition")
 DISK_FAULTS = ("slow_disk", "full_disk")
+PROCESS_FAULT_DELAY_S = 0.1  # between the request for a process fault and its start
 ProcessFault = Literal["kill", "pause", "restart", "lose_disk", "power_failure"]
 PROCESS_FAULTS: tuple[ProcessFault, ...] = get_args(ProcessFault)
 

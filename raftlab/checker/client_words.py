@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 from msgspec import UNSET
 
-from raftlab.checker.words import shortened
+from raftlab.checker.words import counted, shortened
 from raftlab.history import Operation
 from raftlab.texts import Text
 
@@ -66,3 +66,29 @@ def answered(operation: Operation) -> str:
     """The raw response, if recorded. A client program's response would add nothing."""
     text = "" if operation.answer.startswith(OF_PROGRAM) else operation.answer
     return f", response `{shortened(text)}`" if text else ""
+
+
+def successive_clients(operations: list[Operation]) -> list[list[str]]:
+    """Group the clients that ran one after another, because clients get new names in each phase of a run."""
+    first_ns: dict[str, int] = {}
+    last_ns: dict[str, int] = {}
+    for operation in operations:
+        name = str(operation.client)
+        first_ns.setdefault(name, operation.call)
+        last_ns[name] = operation.return_ or operation.call
+
+    groups: list[list[str]] = []
+    for name, call_ns in first_ns.items():
+        if free := next((group for group in groups if last_ns[group[-1]] < call_ns), None):
+            free.append(name)
+        else:
+            groups.append([name])
+    return groups
+
+
+def count_clients(operations: list[Operation]) -> str:
+    groups = successive_clients(operations)
+    total = sum(map(len, groups))
+    if total == len(groups):
+        return counted(total, "client")
+    return f"{total} clients (up to {len(groups)} at a time)"

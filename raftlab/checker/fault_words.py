@@ -1,14 +1,13 @@
 """A run's faults, and descriptions of those that preceded a violation."""
 
 from bisect import bisect_left
-from collections.abc import Iterator, Sequence
-from itertools import zip_longest
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from raft_zmq.events import FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
+from raftlab.checker.logged_faults import faults_of as faults_of
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import clock, listed, utc
 from raftlab.history import Operation
@@ -20,11 +19,6 @@ SHAPES = {  # partition topologies
     "bridge": "Only one node could reach both halves",
     "all": "No node could reach any other",
 }
-
-
-def faults_of(run: Run) -> list[Fault]:
-    """Return the faults that an experiment recorded, otherwise those that the logs show."""
-    return run.faults or sorted([*_injected(run), *_killed(run)], key=lambda fault: fault.ts)
 
 
 def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) -> list[Fault]:
@@ -43,37 +37,6 @@ def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) 
         return replace(fault, ts=ts, end_ts=min(responded(fault, end, fault.end_ts), default=fault.end_ts))
 
     return [*map(shortened, faults)]
-
-
-def _injected(run: Run) -> Iterator[Fault]:
-    """A fault ends when the node logs `fault_cleared`, or when its next process starts."""
-    for log in run.logs:
-        for number, line in enumerate(log.events):
-            if isinstance(fault := line.event, FaultInjected):
-                later = log.events[number:]
-                ends = (after.ts for after in later if isinstance(after.event, FaultCleared | NodeStarted))
-                yield Fault(line.ts, fault.kind, nodes=(log.node,), end_ts=next(ends, ""), peers=fault.peers)
-
-
-def _killed(run: Run) -> Iterator[Fault]:
-    """Find processes that exited without a final log line. The first peer to lose its connection shows when."""
-    for log in run.logs:
-        for last, following in zip_longest(log.events, log.events[1:]):
-            if following and following.process == last.process:
-                continue
-            end = last.event
-            if isinstance(end, NodeStopped) or (isinstance(end, FaultInjected) and action_named(end.kind).ends_process):
-                continue
-            end_ts = following.ts if following else ""
-            # Nodes that lost the connection only briefly have since reconnected.
-            connections = {
-                line.node: line
-                for line in run.of(PeerEvent)
-                if line.event.peer == log.node and last.ts <= line.ts and (not following or line.ts < end_ts)
-            }
-            lost = min((line.ts for line in connections.values() if isinstance(line.event, PeerLost)), default="")
-            if following or lost:
-                yield Fault(lost or last.ts, "kill", nodes=(log.node,), end_ts=end_ts)
 
 
 def faults_before(run: Run, ts: str) -> list[str]:

@@ -17,8 +17,9 @@ from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import seconds
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import counted
-from raftlab.report import experiment, foreign, latency, logs, reported_logs
-from raftlab.report.timeline import build_timeline
+from raftlab.report import experiment, failovers, foreign, latency, logs, reported_logs
+from raftlab.report.deployment import describe_deployment
+from raftlab.report.timeline import begin_s, build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
 
 SOURCES = Path(__file__).parent / "page"
@@ -44,6 +45,8 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         SOURCES / "page.html",
         title=folder.resolve().name,
         tried=tried,
+        deployment=describe_deployment(folder, run),
+        fault_rows=failovers.rows_of(run, begin_s(verdict) + timeline.zero),
         verdict=verdict,
         raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
         headline=headline(verdict, counts_losses=run.primary is not None),

@@ -26,7 +26,7 @@ class _Reported:
     def __init__(self, lines: Iterable[Line[events.Event]], ts: str) -> None:
         self.entries: dict[int, tuple[int, str]] = {}  # term and digest ("" if unknown), by index
         self.commit_index = 0
-        self.last_index: int | None = None  # known only if reported at `ts`, because nodes do not log appends
+        self.last_index: int | None = None  # known only if reported at `ts`, because nodes log few appends
         incarnation = ""
         for line in takewhile(lambda line: line.ts <= ts, lines):
             if line.incarnation != incarnation:

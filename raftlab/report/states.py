@@ -19,6 +19,7 @@ from raft_zmq.events import (
     SnapshotInstalled,
     SteppedDown,
     VoteGranted,
+    WriteApplied,
 )
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, NodeLog
@@ -31,7 +32,8 @@ TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded 
 class NodeState(msgspec.Struct, array_like=True, frozen=True, kw_only=True):
     """A node's state from `at`, in seconds since the start of the run.
 
-    `role` is follower, pre_candidate, candidate, leader, stopped or down.
+    `role` is follower, pre_candidate, candidate, leader, stopped or down. `applied` is a lower bound, because nodes
+    log only some indexes.
     """
 
     at: float = 0.0
@@ -46,12 +48,15 @@ def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[Nod
     kills = [fault for fault in faults if action_named(fault.action).ends_process and log.node in fault.nodes]
     ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
     states = [NodeState()]
+    started = -math.inf
     for line, following in zip_longest(log.events, log.events[1:]):
         states.append(_next(states[-1], log.node, line, unix_s(line) - begin_s))
         if following and following.process == line.process:
             continue
         last, until = states[-1], unix_s(following) - begin_s if following else math.inf
-        killed = [at for at in ends if last.at - TOLERANCE_S <= at < until]
+        earliest = started if following else last.at - TOLERANCE_S  # a restart proves that the process had ended
+        killed = [at for at in ends if earliest <= at < until]
+        started = until
         if killed and last.role != "stopped":
             states.append(msgspec.structs.replace(last, at=max(killed[0], last.at), role="down", leader=""))
     return states[1:]
@@ -76,8 +81,8 @@ def _next(state: NodeState, node: str, line: Line[Event], at: float) -> NodeStat
             changes = {"role": "follower", "leader": ""}
         case VoteGranted(candidate_id=candidate):
             changes = {"vote": candidate}
-        case Applied(index=applied) | SnapshotInstalled(index=applied):
-            changes = {"applied": applied}
+        case Applied(index=applied) | WriteApplied(index=applied) | SnapshotInstalled(index=applied):
+            changes = {"applied": max(applied, state.applied)}
         case NodeStopped():
             changes = {"role": "stopped", "leader": ""}
         case _:

@@ -13,7 +13,7 @@ import msgspec
 
 from raft_zmq.events import Applied
 from raft_zmq.sentences import HEAD, sentence
-from raftlab.checker.client_words import describe
+from raftlab.checker.client_words import describe, successive_clients
 from raftlab.checker.facts import Fault, NodeLog, Run
 from raftlab.checker.fault_words import describe as describe_fault
 from raftlab.checker.fault_words import faults_of
@@ -81,7 +81,7 @@ class Timeline(msgspec.Struct, kw_only=True):
     events: list[Event]
     faults: list[Period]
     violations: list[Moment]
-    clients: list[str]
+    clients: list[str]  # the first client in each row of operations
     keys: list[str]
     operations: list[tuple[float, float | None, int, int, str, str, str, bool]]  # see _operation
     operations_total: int
@@ -93,7 +93,7 @@ class Timeline(msgspec.Struct, kw_only=True):
 def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") -> Timeline:
     """Put the checker's facts and the messages on one time axis. `zero_ts` is displayed as 0 s."""
     covered = verdict.coverage
-    begin = math.floor(to_unix_s(covered.begin or covered.clients_begin) * 1000 + ROUNDING_MS) / 1000
+    begin = begin_s(verdict)
     # The simulator finds a violation after the last log line.
     end = to_unix_s(max(covered.end, covered.clients_end, *(violation.ts for violation in verdict.violations))) - begin
     zero = round(to_unix_s(zero_ts) - begin, 3) if zero_ts else 0.0
@@ -110,7 +110,8 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
     nodes = [lane.name for lane in lanes]
     events = [*_events(run.logs, begin, evidence), *_unlogged(verdict.violations, violations, nodes)]
     events += _output(run, faults, violations, begin, nodes)
-    clients = _numbered(str(operation.client) for operation, _ in operations)
+    client_rows = successive_clients(run.histories.operations)
+    clients = {name: number for number, names in enumerate(client_rows) for name in names}
     keys = _numbered(operation.key for operation, _ in operations)
     return Timeline(
         unix_begin=None if run.simulated else begin,
@@ -120,7 +121,7 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         events=sorted(events, key=lambda event: event.at),
         faults=[_period(fault, begin, zero, end) for fault in faults],
         violations=violations,
-        clients=list(clients),
+        clients=[names[0] for names in client_rows],
         keys=list(keys),
         operations=[
             (*_operation(operation, offset - begin, clients, keys), counts) for operation, counts in operations
@@ -130,6 +131,12 @@ def build_timeline(folder: Path, run: Run, verdict: Verdict, zero_ts: str = "") 
         clock_exact=exact,
         messages=list(_messages(folder, nodes)),
     )
+
+
+def begin_s(verdict: Verdict) -> float:
+    """The Unix time at which the time axis starts."""
+    first_ts = verdict.coverage.begin or verdict.coverage.clients_begin
+    return math.floor(to_unix_s(first_ts) * 1000 + ROUNDING_MS) / 1000
 
 
 def _events(logs: Sequence[NodeLog], begin: float, evidence: set[str]) -> Iterator[Event]:

@@ -221,3 +221,20 @@ def test_click_selects_an_operation(browser: Browser, pages: dict[str, Path]) ->
     assert "invoked at" in browser.evaluate(details)
     drawing(browser)
     assert browser.evaluate(OVERVIEW) == visible
+
+
+def test_all_sections_are_open_only_while_printing(browser: Browser, pages: dict[str, Path]) -> None:
+    browser.open(pages["passed"])
+    for event, is_shown in (("beforeprint", True), ("afterprint", False)):
+        browser.evaluate(f"dispatchEvent(new Event('{event}'))")
+        text = browser.evaluate("document.body.innerText")
+        assert [part in text for part in ("Election Safety", "p99", "RESULT: passed")] == [is_shown] * 3
+
+
+def test_labels_fit_on_a_phone(pages: dict[str, Path]) -> None:
+    clipped = "[...labels.children].filter(label => label.scrollHeight > label.clientHeight).map(row => row.innerText)"
+    with Browser() as phone:
+        phone.resize(360, 740)
+        phone.open(pages["passed"])
+        assert phone.evaluate(clipped) == []
+        assert phone.evaluate("document.documentElement.scrollWidth") == 360

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from raftlab.checker import coverage, primaries, times
 from raftlab.checker.aggregates import final_read
 from raftlab.checker.anomalies import Anomalies
-from raftlab.checker.client_words import Utc
+from raftlab.checker.client_words import Utc, count_clients
 from raftlab.checker.facts import Histories, Run
 from raftlab.checker.finding_text import headline, render
 from raftlab.checker.findings import LostWrite
@@ -93,11 +93,10 @@ def linearizability(run: Run) -> Checked:
     violations = [
         render(anomaly, to_utc) for anomaly in (anomalies.wrong_values() if may_lose_writes else anomalies.of_keys())
     ]
-    clients = len({operation.client for operation in operations})
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
     detail = (
-        f"{counted(completed, 'operation')} by {counted(clients, 'client')} on "
+        f"{counted(completed, 'operation')} by {count_clients(operations)} on "
         f"{counted(len(run.histories.by_key), 'key')}; {unknown} more without a response"
     )
     limits = filter(None, [run.histories.limit])

@@ -16,7 +16,7 @@ import { connectViolations, labelRows, showAround, showDetails, showStates } fro
 const JUMP_SPAN_S = messages.length ? 0.4 : 4; // the longest period to show around a moment that was jumped to
 const VIOLATION_SPAN_S = 0.02; // the shortest period to show around a violation
 const SAME_S = 1e-6; // rounding error of a Unix time as a float
-const AROUND_FAULT_S = 0.5; // shown before and after the first fault when the page opens
+const AROUND_FAULT_S = 0.5; // shown before and after the faults when the page opens
 const PAN = 0.2; // fraction of the visible period
 
 const canvas = document.getElementById("timeline");
@@ -179,8 +179,19 @@ const recolor = (scheme) => {
   drawNow();
 };
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => recolor(""));
-addEventListener("beforeprint", () => recolor("light"));
-addEventListener("afterprint", () => recolor(""));
+addEventListener("beforeprint", () => {
+  const closed = document.querySelectorAll("details:not([open])");
+  for (const section of closed) section.open = true;
+  root.classList.add("printing"); // the canvas must have its printed width before it is drawn
+  recolor("light");
+
+  const restore = () => {
+    for (const section of closed) section.open = false;
+    root.classList.remove("printing");
+    recolor("");
+  };
+  addEventListener("afterprint", restore, { once: true });
+});
 addEventListener("hashchange", followAddress);
 new ResizeObserver(draw).observe(canvas);
 
@@ -188,7 +199,7 @@ canvas.style.height = `${height}px`;
 labelRows();
 const [fault] = faults;
 if (fault) {
-  const moments = [fault.begin, fault.end, firstViolation?.at ?? fault.begin];
+  const moments = firstViolation ? [fault.begin, fault.end, firstViolation.at] : [fault.begin, ...faults.map((each) => each.end)];
   view.show(Math.min(...moments) - AROUND_FAULT_S, Math.max(...moments) + AROUND_FAULT_S);
 }
 const visible = events.filter(({ at }) => view.shows(at));

@@ -34,7 +34,7 @@ export function labelRows() {
   const texts = {
     overview: ["Whole run", ""],
     faults: ["Faults", ""],
-    operations: ["Operations", `by ${count(clients.length, "client")}, ${operationsTotal.toLocaleString("en")} in total`],
+    operations: ["Operations", `${operationsTotal.toLocaleString("en")}, by up to ${count(clients.length, "client")} at a time`],
     throughput: ["Throughput", "successful operations"],
     latency: ["Latency", "median to maximum"],
   };
@@ -56,8 +56,8 @@ export function showStates(at) {
 
 function logText({ role, term, leader, vote, applied }) {
   if (!term) return ""; // the node logs no events
-  if (role === "down" || role === "stopped") return `had applied ${applied.toLocaleString("en")}`;
-  const parts = [`applied ${applied.toLocaleString("en")}`];
+  if (role === "down" || role === "stopped") return `had applied ≥\u00a0${applied.toLocaleString("en")}`;
+  const parts = [`applied ≥\u00a0${applied.toLocaleString("en")}`];
   if (vote) parts.push(`voted ${vote}`);
   else if (leader) parts.push(`follows ${leader}`);
   return parts.join(", ");

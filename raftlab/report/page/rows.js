@@ -18,7 +18,7 @@ function build() {
   nodes.forEach((node, number) => add("node", 66, { node, number }));
   if (operations.length) {
     const each = Math.max(1, Math.min(9, CLIENTS_HEIGHT_MAX / clients.length));
-    add("operations", Math.max(34, each * clients.length + 12), { each });
+    add("operations", Math.max(56, each * clients.length + 12), { each });
     add("throughput", 56);
     add("latency", 62);
   }

@@ -1,0 +1,118 @@
+"""The faults that node logs show, and how they combine with those that an experiment recorded."""
+
+from collections.abc import Iterator, Sequence
+from itertools import groupby, zip_longest
+
+from msgspec.structs import replace
+
+from raft_zmq.events import Event, FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
+from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S
+from raftlab.actions import action_named
+from raftlab.checker.facts import Fault, Run
+from raftlab.checker.node_events import Line, has
+from raftlab.checker.times import to_unix_s, unix_s
+from raftlab.checker.words import utc
+
+LOGGED_S = 1.0  # the lab ends a fault by renewing it for a moment, which nodes may log this long after its end
+
+
+def faults_of(run: Run) -> list[Fault]:
+    """Return each fault once, in chronological order, whether it was recorded, logged or both."""
+    if run.faults and run.simulated:
+        return run.faults
+
+    injected = _without_repeats(list(_injected(run)))
+    faults = [_with_logged_start(fault, injected) for fault in run.faults]
+    # A single experiment records all its faults. Its logs may also cover earlier runs on the same cluster.
+    if not (run.faults and run.repeat):
+        for logged in (*injected, *_killed(run)):
+            if not any(_explains(recorded, logged) for recorded in run.faults):
+                faults.append(logged)
+    return sorted(faults, key=lambda fault: fault.ts)
+
+
+def _injected(run: Run) -> Iterator[Fault]:
+    for log in run.logs:
+        for number, line in enumerate(log.events):
+            if has(line, FaultInjected):
+                yield _requested(log.node, line, log.events[number:])
+
+
+def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Event]]) -> Fault:
+    """A node keeps working for a moment after it has logged a request to stop."""
+    event = request.event
+    action = action_named(event.kind)
+    begin_s = unix_s(request) + (PROCESS_FAULT_DELAY_S if action.stops else 0.0)
+
+    ending = NodeStarted if action.ends_process else (NodeStarted, FaultCleared)
+    ends = [line.ts for line in later if isinstance(line.event, ending)]
+    return Fault(utc(begin_s), event.kind, nodes=(node,), end_ts=min(ends, default=""), peers=event.peers)
+
+
+def _without_repeats(faults: Sequence[Fault]) -> list[Fault]:
+    """Nodes log each renewal of a fault, and both ends of a link log its partition."""
+    kept: list[Fault] = []
+    for fault in sorted(faults, key=lambda fault: (-len(fault.peers), fault.ts)):
+        similar = [other for other in kept if other.action == fault.action and _overlap(other, fault)]
+        is_renewal = any((other.nodes, other.peers) == (fault.nodes, fault.peers) for other in similar)
+        other_ends = {other.nodes[0] for other in similar if fault.nodes[0] in other.peers}
+        is_mirror = action_named(fault.action).cuts_links and fault.peers and other_ends.issuperset(fault.peers)
+        if not (is_renewal or is_mirror):
+            kept.append(fault)
+    return kept
+
+
+def _killed(run: Run) -> Iterator[Fault]:
+    """Find processes that exited without announcing it. The first peer to lose its connection shows when."""
+    for log in run.logs:
+        processes = [list(lines) for _, lines in groupby(log.events, lambda line: line.process)]
+        for lines, following in zip_longest(processes, processes[1:]):
+            if any(_announces_exit(line.event) for line in lines):
+                continue
+
+            end_ts = following[0].ts if following else ""
+            lost_ts = _connection_lost(run, log.node, lines[-1].ts, end_ts)
+            if following or lost_ts:
+                yield Fault(lost_ts or lines[-1].ts, "kill", nodes=(log.node,), end_ts=end_ts)
+
+
+def _announces_exit(event: Event) -> bool:
+    if isinstance(event, FaultInjected):
+        return action_named(event.kind).ends_process
+    return isinstance(event, NodeStopped)
+
+
+def _connection_lost(run: Run, node: str, begin_ts: str, end_ts: str) -> str:
+    """When the first peer lost its connection to the node and did not reconnect within this period, or ""."""
+    latest = {
+        line.node: line
+        for line in run.of(PeerEvent)
+        if line.event.peer == node and begin_ts <= line.ts and (not end_ts or line.ts < end_ts)
+    }
+    return min((line.ts for line in latest.values() if isinstance(line.event, PeerLost)), default="")
+
+
+def _with_logged_start(recorded: Fault, injected: Sequence[Fault]) -> Fault:
+    """The lab records when it asked a node to stop, but the node's log shows when it did."""
+    if not action_named(recorded.action).stops:
+        return recorded
+
+    starts = [fault.ts for fault in injected if fault.ts >= recorded.ts and _explains(recorded, fault)]
+    return replace(recorded, ts=min(starts, default=recorded.ts))
+
+
+def _explains(recorded: Fault, logged: Fault) -> bool:
+    action = action_named(recorded.action)
+    is_target = logged.nodes[0] in recorded.nodes
+    if action_named(logged.action).ends_process:
+        return is_target and (action.ends_process or action.may_crash) and _overlap(recorded, logged)
+
+    is_involved = is_target or action.cuts_links
+    return is_involved and recorded.action == logged.action and _overlap(recorded, logged, LOGGED_S)
+
+
+def _overlap(first: Fault, second: Fault, late_s: float = 0.0) -> bool:
+    """`second` may begin `late_s` after the end of `first`."""
+    if second.end_ts and second.end_ts < first.ts:
+        return False
+    return not first.end_ts or to_unix_s(second.ts) <= to_unix_s(first.end_ts) + late_s

@@ -1,0 +1,39 @@
+"""What a run deployed, according to its node logs and the files in its `cluster` directory."""
+
+import re
+from pathlib import Path
+
+from raft_zmq.events import NodeStarted
+from raftlab.checker.facts import Run
+from raftlab.checker.words import counted, in_order, listed
+
+# The file also holds kubectl's warnings, so it is not always valid YAML.
+_SERVER_VERSION = re.compile(r"^serverVersion:\n(?: .*\n)*? +gitVersion: (\S+)", re.MULTILINE)
+
+
+def describe_deployment(folder: Path, run: Run) -> str:
+    """Return a few sentences, or "" if the run has no real nodes that logged events."""
+    nodes = in_order(log.node for log in run.logs if log.events)
+    if run.simulated or not nodes:
+        return ""
+
+    starts = [line.event for line in run.of(NodeStarted)]
+    sentences = [f"{counted(len(nodes), 'node')} ({listed(nodes)}){_platform(folder / 'cluster')}."]
+    if versions := {start.version for start in starts}:
+        sentences.append(f"Version: raft-zmq {listed(sorted(versions))}.")
+    if implementations := {start.implementation for start in starts} - {""}:
+        sentences.append(f"Raft implementation: {listed(sorted(implementations))}.")
+    return " ".join(sentences)
+
+
+def _platform(cluster: Path) -> str:
+    """The role `logs` writes a different list of versions on each platform."""
+    if (cluster / "versions.txt").exists():
+        return " as local processes"
+
+    try:
+        versions = (cluster / "versions.yaml").read_text(encoding="utf-8", errors="replace")
+    except OSError:
+        return ""
+    found = _SERVER_VERSION.search(versions)
+    return f" on Kubernetes {found[1]}" if found else " on Kubernetes"

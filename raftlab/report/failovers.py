@@ -1,0 +1,86 @@
+"""The table at the top of the report: each fault, and each election after the first, with the time that it took."""
+
+from collections.abc import Iterator, Sequence
+from itertools import pairwise
+
+import msgspec
+
+from raft_zmq.events import BecameLeader, Event, NodeStopped, SteppedDown
+from raft_zmq.sentences import sentence
+from raftlab.actions import action_named
+from raftlab.checker.facts import Fault, Run
+from raftlab.checker.fault_words import describe, faults_of
+from raftlab.checker.node_events import Line
+from raftlab.checker.times import to_unix_s, unix_s, with_run_times
+from raftlab.checker.words import clock
+
+ELECTION_S = 0.5  # an election that starts during a fault may finish this long after it
+
+
+class Failover(msgspec.Struct, frozen=True):
+    """An election, with the old leader's `fault` and the line in which it gave up its role, if they are known."""
+
+    elected: Line[BecameLeader]
+    fault: Fault | None
+    resigned: Line[Event] | None
+
+
+class Row(msgspec.Struct, frozen=True):
+    """What happened at `ts`, and the election that followed. `failover_s` is None if its start is unknown."""
+
+    ts: str
+    text: str
+    effect: str = ""
+    elected: Line[BecameLeader] | None = None
+    failover_s: float | None = None
+
+
+def rows_of(run: Run, zero_s: float) -> list[Row]:
+    """Return the rows in chronological order. The Unix time `zero_s` is displayed as 0 s."""
+    faults = faults_of(run)
+    failovers = list(failovers_of(run, faults))
+
+    rows = []
+    for fault in faults:
+        elected = next((failover.elected for failover in failovers if failover.fault is fault), None)
+        failover_s = unix_s(elected) - to_unix_s(fault.ts) if elected else None
+        rows.append(Row(fault.ts, describe(fault), fault.effect, elected, failover_s))
+    rows += [_without_fault(failover) for failover in failovers if failover.fault is None]
+
+    return [
+        msgspec.structs.replace(row, text=with_run_times(row.text, row.ts, to_unix_s(row.ts) - zero_s))
+        for row in sorted(rows, key=lambda row: row.ts)
+    ]
+
+
+def failovers_of(run: Run, faults: Sequence[Fault]) -> Iterator[Failover]:
+    resignations = [line for line in run.of(Event) if isinstance(line.event, SteppedDown | NodeStopped)]
+    for old, new in pairwise(sorted(run.of(BecameLeader), key=lambda line: line.ts)):
+        resigned = next((line for line in resignations if line.node == old.node and old.ts <= line.ts <= new.ts), None)
+        yield Failover(new, _cause(faults, old, resigned or new), resigned)
+
+
+def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Event]) -> Fault | None:
+    """The first fault of this leader that it did not outlast, or else one that had only just ended."""
+    just_ended = None
+    for fault in faults:
+        action = action_named(fault.action)
+        hits_leader = leader.node in fault.nodes and (action.isolates or action.hands_over)
+        if not hits_leader or not leader.ts <= fault.ts <= deposed.ts:
+            continue
+
+        if action.ends_process or not fault.end_ts or deposed.ts <= fault.end_ts:
+            return fault
+        if unix_s(deposed) <= to_unix_s(fault.end_ts) + ELECTION_S:
+            just_ended = fault
+    return just_ended
+
+
+def _without_fault(failover: Failover) -> Row:
+    elected = failover.elected
+    resigned = failover.resigned
+    if resigned is None:
+        return Row(elected.ts, f"An election ended at {clock(elected.ts)}.", elected=elected)
+
+    text = f"At {clock(resigned.ts)}, {resigned.node} {sentence(resigned.raw)}."
+    return Row(resigned.ts, text, elected=elected, failover_s=unix_s(elected) - unix_s(resigned))

@@ -1,0 +1,110 @@
+"""The top of the report: what was deployed, each fault exactly once, and each failover."""
+
+import msgspec
+import pytest
+from msgspec.structs import replace
+
+from raftlab.checker.check import check_run
+from raftlab.checker.facts import Fault
+from raftlab.checker.fault_words import faults_of
+from raftlab.checker.gather import gather
+from raftlab.report.deployment import describe_deployment
+from raftlab.report.failovers import failovers_of
+from raftlab.report.page import render
+from raftlab.report.timeline import build_timeline
+from tests.unit.verify_samples import MEMBERS, Sample, digest
+
+
+def ts(seconds: float) -> str:
+    return f"2026-05-04T12:00:{seconds:09.6f}Z"
+
+
+def add(sample, node, seconds, event, /, **fields):
+    sample.logs[node].append({"ts": ts(seconds), "event": event, "node": node, "term": 1, **fields})
+    sample.logs[node].sort(key=lambda line: line["ts"])
+
+
+def inject(sample, node, seconds, kind, peers=()):
+    add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0)
+
+
+def read(sample, folder, *recorded):
+    (sample.write(folder) / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines(recorded))
+    return gather(folder)
+
+
+@pytest.mark.parametrize("is_recorded", [False, True])
+@pytest.mark.parametrize("action", ["kill", "power_failure"])
+def test_node_that_logs_after_the_request_dies_once_and_later(tmp_path, action, is_recorded):
+    sample = Sample()
+    inject(sample, "raft-0", 4.0, action)
+    add(sample, "raft-0", 4.05, "applied", index=40, entry_term=1, digest=digest(40))
+    recorded = [Fault(ts(3.9), action, nodes=("raft-0",), end_ts=ts(5.9))] if is_recorded else []
+    run = read(sample, tmp_path, *recorded)
+
+    assert [(fault.action, fault.ts) for fault in faults_of(run)] == [("delay", ts(2.5)), (action, ts(4.1))]
+    states = build_timeline(tmp_path, run, check_run(run)).nodes[0].states
+    assert next(state.at for state in states if state.role == "down") == pytest.approx(4.1)
+
+
+@pytest.mark.parametrize("recorded", [[], [Fault(ts(7.1), "partition", nodes=("raft-1",), end_ts=ts(7.5))]])
+def test_partition_that_all_nodes_log_and_renew_is_one_fault(tmp_path, recorded):
+    sample = Sample()
+    for node in MEMBERS:
+        peers = ["raft-0", "raft-2"] if node == "raft-1" else ["raft-1"]
+        inject(sample, node, 7.2, "partition", peers)
+        inject(sample, node, 7.6, "partition", peers)
+        add(sample, node, 7.7, "fault_cleared")
+
+    found = [(fault.action, *fault.nodes) for fault in faults_of(read(sample, tmp_path, *recorded))]
+    assert found == [("delay", "raft-2"), ("kill", "raft-0"), ("partition", "raft-1")]
+
+
+def test_failover_counts_from_the_fault_that_ended_the_leadership(tmp_path):
+    survived = Fault(ts(2.1), "pause", nodes=("raft-0",), end_ts=ts(2.2))
+    fatal = Fault(ts(4.0), "kill", nodes=("raft-0",), end_ts=ts(6.0))
+    run = read(Sample(), tmp_path, survived, fatal)
+
+    assert [failover.fault for failover in failovers_of(run, faults_of(run))] == [fatal]
+    assert [failover.fault for failover in failovers_of(run, [survived])] == [None]
+    header = render(tmp_path, run, check_run(run)).partition("</header>")[0]
+    assert header.count("raft-0 was killed") == 1
+    assert "<strong>0.36 s</strong> until raft-1 won term 2" in header
+
+
+def test_deployment_has_only_what_the_files_show(tmp_path):
+    sample = Sample()
+    assert describe_deployment(tmp_path, read(sample, tmp_path)) == (
+        "3 nodes (raft-0, raft-1 and raft-2). Version: raft-zmq 0.1.0."
+    )
+
+    sample.change("raft-0", "node_started", {}, implementation="mine.py")
+    (tmp_path / "cluster").mkdir()
+    (tmp_path / "cluster/versions.yaml").write_text(
+        "clientVersion:\n  gitVersion: v1.35.0\nserverVersion:\n  major: '1'\n  gitVersion: v1.37.0\n\nWARNING: a: b\n"
+    )
+    text = describe_deployment(tmp_path, read(sample, tmp_path))
+    assert text.endswith("on Kubernetes v1.37.0. Version: raft-zmq 0.1.0. Raft implementation: mine.py.")
+
+
+def test_clients_that_follow_each_other_share_a_row(tmp_path):
+    sample = Sample()
+    sample.operations = [
+        replace(sample.operations[0], client=f"{burst}-{client}", call=10 * burst, return_=10 * burst + 5)
+        for burst in range(4)
+        for client in range(2)
+    ]
+    run = read(sample, tmp_path)
+    assert len(build_timeline(tmp_path, run, check_run(run)).clients) == 2
+    assert "by 8 clients (up to 2 at a time)" in render(tmp_path, run, check_run(run))
+
+
+def test_report_says_what_tested_a_check_and_what_was_not_tested(tmp_path):
+    run = read(Sample(), tmp_path)
+    verdict = check_run(run)
+    check = replace(verdict.checks[0], tested_by=("a failover", "a restart"))
+    page = render(tmp_path, run, replace(verdict, checks=(check,), not_tested=("No pod was deleted.",)))
+
+    header, _, body = page.partition("</header>")
+    assert "No pod was deleted." in header
+    assert "Tested by: a failover; a restart" in body
