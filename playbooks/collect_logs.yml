@@ -12,11 +12,11 @@
     - name: Select the platform
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      when: lab_platform_used is not defined and kube_context is not defined
 
     - name: Collect the logs and the cluster state
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/logs"
+      ansible.builtin.import_role:
+        name: ../../roles/logs
       when: not ansible_check_mode
 
     - name: Describe the change

@@ -10,8 +10,8 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Check the logs and write the report
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/validate"
+      ansible.builtin.import_role:
+        name: ../../roles/validate
       when: not ansible_check_mode
 
     - name: Describe the change

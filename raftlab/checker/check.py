@@ -10,7 +10,9 @@ from raftlab.checker.checks import clients, elections, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
 from raftlab.checker.fault_words import faults_before
+from raftlab.checker.period import judge_period
 from raftlab.checker.promises import as_promised
+from raftlab.checker.remedy import remedies
 from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, of, to_check
 from raftlab.rules import Rule
 
@@ -42,6 +44,9 @@ def check_run(run: Run) -> Verdict:
     """Run all checks. The run passes if every check passes, and is inconclusive if any check lacks evidence."""
     not_checked = tuple(CHECKS_OF_EVENTS) if run.outputs or run.has_only_history else ()
     done = {rule: check(run) for rule, check in CHECKS.items() if rule not in not_checked}
+    untested: tuple[str, ...] = ()
+    if run.period:
+        done, untested = judge_period(run.period, done)
     results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
     if run.simulated and (broken := run.simulated.violation):
         if broken.rule not in results:  # the logs do not show every rule
@@ -62,6 +67,8 @@ def check_run(run: Run) -> Verdict:
         violations=tuple(sorted(violations, key=partial(_order, has_primary=run.primary is not None))),
         coverage=cover(run),
         checks=checks,
+        not_tested=untested,
+        remedies=remedies(run) if result == "inconclusive" else (),
         not_checked=tuple(rule.title for rule in not_checked),
         smallest_faults=run.simulated.smallest_faults if run.simulated else None,
     )

@@ -6,6 +6,7 @@ reports an election that no read follows as missing evidence, unless it happened
 
 from raft_zmq.events import BecameLeader, CoreEvent, Event, NodeStopped, SteppedDown
 from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.gaps import cover_node
 from raftlab.checker.node_events import Line
 from raftlab.checker.times import to_utc
 from raftlab.checker.verdict import Coverage
@@ -22,12 +23,15 @@ def cover(run: Run) -> Coverage:
     logged = [line.ts for line in run.of(Event)]
     operations = run.histories.operations
     utc = to_utc(run)
+    clients_end = utc(max(operation.return_ or operation.call for operation in operations)) if operations else ""
     return Coverage(
         begin=min(logged, default=""),
         end=max(logged, default=""),
         clients_begin=utc(operations[0].call) if operations else "",
-        clients_end=utc(max(operation.return_ or operation.call for operation in operations)) if operations else "",
+        clients_end=clients_end,
         zero=run.zero_ts,
+        judged_from=run.period.begin if run.period else "",
+        nodes=tuple(cover_node(run, log, clients_end) for log in run.logs),
     )
 
 

@@ -12,6 +12,7 @@ import msgspec
 from raft_zmq.events import Event
 from raftlab.checker.findings import Finding
 from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, durability, initial_writes
+from raftlab.checker.manifest import Manifest, Period
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.verdict import Violation
 from raftlab.checker.weigh import Weighed, weigh
@@ -33,6 +34,7 @@ class NodeLog(msgspec.Struct):
     other_lines: list[str] = []
     invalid_events: list[str] = []
     events: list[Line[Event]] = []
+    earlier_events: list[Line[Event]] = []  # before the period that is judged
 
 
 class Histories(msgspec.Struct, dict=True):
@@ -196,10 +198,18 @@ class Run(msgspec.Struct):
     primary: Primary | None = None
     allows_stale_reads: bool = False
     histories: Histories = msgspec.field(default_factory=Histories)
+    manifest: Manifest | None = None
+
+    @property
+    def period(self) -> Period | None:
+        """The period to judge; None means everything in the logs."""
+        return self.manifest.period if self.manifest else None
 
     @property
     def has_only_history(self) -> bool:
         """Whether the run was recorded by another program and consists only of a client history."""
+        if self.manifest:
+            return False
         return bool(self.histories.operations) and not self.logs and self.client is None and self.simulated is None
 
     def of(self, kind: type[E]) -> Iterator[Line[E]]:

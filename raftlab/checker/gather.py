@@ -1,6 +1,6 @@
 """Read a run's files into facts, without checking them."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -13,7 +13,8 @@ from raftlab.checker.facts import Expectation, Fault, NodeLog, Primary, Promises
 from raftlab.checker.fault_words import between_responses
 from raftlab.checker.history_files import HISTORY as HISTORY  # the names of all files are here
 from raftlab.checker.history_files import find_histories, read_histories, reject_misplaced
-from raftlab.checker.lines import TextLine, json_object, matching, read_lines, text_problem
+from raftlab.checker.lines import TextLine, event_time, json_object, matching, once, read_lines, text_problem
+from raftlab.checker.manifest import Manifest, read_manifest
 from raftlab.checker.node_events import decode_line
 
 Kind = TypeVar("Kind", bound=msgspec.Struct)
@@ -47,12 +48,13 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
 
 
 def _read_folder(folder: Path, run: Run) -> None:
-    run.logs = [read_node_log(path.stem, read_lines(path)) for path in node_files(folder)]
-    if not any(log.events for log in run.logs):  # otherwise such files are unrelated, like nohup.out
+    run.manifest = read_manifest(folder)
+    run.logs = [_read_node_file(path, run.manifest) for path in node_files(folder)]
+    if not run.manifest and not any(log.events for log in run.logs):  # otherwise such files are unrelated: nohup.out
         run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
         if not run.outputs and not find_histories(folder):
             reject_misplaced(folder)
-    for path in matching(folder, CLIENT_LOG):
+    for path in matching(folder, CLIENT_LOG) or filter(_is_client_log, matching(folder, "*.log")):
         run.client = [text for _, text in read_lines(path, blank=True)]
     run.faults = between_responses(read_faults(folder), run.histories.operations)
     run.expectations = _decode_lines(folder / EXPECTATIONS_FILE, Expectation)
@@ -77,20 +79,52 @@ def read_output(path: Path) -> Iterator[dict[str, Any]]:
 
 
 def node_files(folder: Path) -> list[Path]:
-    """The node logs, excluding those of other containers in the same pod, such as raft-0.init.log."""
+    """The node logs. A file that evidence.json does not describe is recognized by its name."""
+    manifest = read_manifest(folder)
+    roles = {file.path: file.role for file in manifest.files} if manifest else {}
     paths = matching(folder, "*.log")
     names = {path.stem for path in paths}
-    return [
-        path
-        for path in paths
-        if path.name.lower() not in (CLIENT_LOG, JEPSEN_LOG) and path.stem.rpartition(".")[0] not in names
-    ]
+
+    def is_node(path: Path) -> bool:
+        if path.name in roles:
+            return roles[path.name] == "node"
+        is_sidecar = path.stem.rpartition(".")[0] in names  # such as raft-0.init.log
+        return not is_sidecar and path.name.lower() not in (CLIENT_LOG, JEPSEN_LOG) and not _is_client_log(path)
+
+    return list(filter(is_node, paths))
 
 
-def read_node_log(node: str, lines: Iterable[TextLine]) -> NodeLog:
+def _is_client_log(path: Path) -> bool:
+    """Whether the file is named after the client pod of a release other than `raft`, and is not a node's."""
+    return path.name.endswith(f"-{CLIENT_LOG}") and not any(event_time(text) for _, text in read_lines(path))
+
+
+def _read_node_file(path: Path, manifest: Manifest | None) -> NodeLog:
+    file = manifest.file_of(path.stem) if manifest else None
+    starts = {f"{path.name}:{run.first_line}" for run in file.runs} if file else set()
+    log = read_node_log(path.stem, once(read_lines(path)), starts)
+
+    if manifest and manifest.period:
+        begin = manifest.period.begin
+        log.earlier_events = [line for line in log.events if line.ts < begin]
+        log.events = [line for line in log.events if line.ts >= begin]
+    return log
+
+
+def read_node_log(node: str, lines: Iterable[TextLine], container_starts: Collection[str] = ()) -> NodeLog:
+    """Decode a log. `container_starts` are the places at which another container's output begins."""
     log = NodeLog(node)
-    process, incarnation, repaired = 0, "", False
+    processes = 0
+    process = 0
+    incarnation = ""
+    repaired = False
     for place, text in lines:
+        if place in container_starts and log.events:
+            # If node_started was rotated away, the following lines must not be attributed to the previous process.
+            process = 0
+            incarnation = f"unknown at {place}"
+            repaired = False
+
         log.lines += 1
         try:
             line = decode_line(text)
@@ -103,7 +137,8 @@ def read_node_log(node: str, lines: Iterable[TextLine]) -> NodeLog:
             log.other_lines.append(place)
             continue
         if isinstance(line.event, StorageRepaired | NodeStarted) and not repaired:
-            process += 1
+            processes += 1
+            process = processes
         if isinstance(line.event, NodeStarted):
             incarnation = line.event.incarnation
         repaired = isinstance(line.event, StorageRepaired)  # a process logs this before node_started

@@ -13,6 +13,7 @@ from raft_zmq.text_file import HEAD_BYTES, check_unpacked, encoding_of, not_text
 
 # `kubectl logs --timestamps` adds this prefix to each line: RFC 3339, then a space.
 _STAMP = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d) ")
+_EVENT_TIME = re.compile(r'\{"ts": ?"([^"]+)"')
 
 TextLine = tuple[str, str]  # the location, such as "raft-0.log:12", and the text
 
@@ -32,6 +33,30 @@ def read_lines(path: Path, blank: bool = False) -> Iterator[TextLine]:
             text = (_STAMP.sub("", line) if line[0] in "12" else line).rstrip()  # the first digit of the year
             if text or blank:
                 yield f"{name}:{number}", text
+
+
+def event_time(text: str) -> str:
+    """The time of the event in a node's line, without decoding it; "" for any other line."""
+    found = _EVENT_TIME.search(text)
+    return found[1] if found else ""
+
+
+def once(lines: Iterable[TextLine]) -> Iterator[TextLine]:
+    """Skip the parts of a node's log that repeat earlier parts, as when it was appended to a file twice."""
+    seen: set[str] = set()
+    latest = ""
+    is_repeating = False
+    for place, text in lines:
+        ts = event_time(text)
+        if text not in seen:
+            is_repeating = False
+        elif ts and ts != latest:  # a simulated node can log two equal lines at the same instant
+            is_repeating = True
+
+        if not is_repeating:
+            seen.add(text)
+            latest = ts or latest
+            yield place, text
 
 
 def read_objects(path: Path) -> Iterator[TextLine]:

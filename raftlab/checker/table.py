@@ -10,9 +10,10 @@ from collections.abc import Iterator
 from rich.console import Console
 from rich.text import Text
 
+from raftlab.checker.gaps import describe_gap
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
-from raftlab.checker.verdict import Check, Coverage, Verdict, Violation
+from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation
 from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
@@ -58,6 +59,9 @@ def show(verdict: Verdict) -> None:
         print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
     for line in covered(verdict.coverage):
         print_wrapped(console, line)
+    for remedy in verdict.remedies:
+        print_wrapped(console, f"{remedy.purpose}:")
+        _print_lines(console, _wrap_command(remedy.command, console.width - 2), "  ")
     print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
 
 
@@ -150,11 +154,27 @@ def _seconds(begin: str, end: str) -> float:
 
 def covered(coverage: Coverage) -> Iterator[str]:
     """Describe the time span that the evidence covers."""
-    if not coverage.begin:
+    if coverage.judged_from:
+        yield f"The verdict covers only the time since {clock(coverage.judged_from)} UTC."
+    elif coverage.begin:
+        yield f"The logs cover {clock(coverage.begin)} to {clock(coverage.end)} UTC."
+    else:
         return
-    yield f"The logs cover {clock(coverage.begin)} to {clock(coverage.end)} UTC."
+
+    if any(node.state or node.gaps for node in coverage.nodes):
+        yield from map(_covered_by, coverage.nodes)
     if coverage.clients_begin:
         yield f"The clients' operations cover {clock(coverage.clients_begin)} to {clock(coverage.clients_end)}."
+
+
+def _covered_by(node: NodeCoverage) -> str:
+    parts = [describe_gap(gap) for gap in node.gaps]
+    if node.begin:
+        day = "" if node.begin[:10] == node.end[:10] else f"{node.begin[:10]} "
+        parts = [f"{day}{clock(node.begin)} to {clock(node.end)}", *(parts or ["no gaps"])]
+    if node.state not in ("", "running"):
+        parts.append(f"not running ({node.state})")
+    return f"{node.node}: {'; '.join(parts) or 'no events'}."
 
 
 def conclusion(verdict: Verdict) -> str:

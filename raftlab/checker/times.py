@@ -29,7 +29,7 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
     """
     operations = run.histories.operations
     logged = [at for line in run.of(Event) if (at := unix_s(line))]
-    if not operations or not logged:
+    if not operations or not logged or run.manifest:  # the clients of a release record Unix times
         return 0.0, True
     first, last = operations[0].call / 1e9, operations[-1].call / 1e9
     if min(logged) - SLACK_S <= first and last <= max(logged) + SLACK_S:
@@ -43,7 +43,7 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
         for line in run.of(BecameLeader)
         if line.event.last_log_index < len(written)
     ]
-    return max(min(applied, default=min(logged)) - first, *later), False
+    return max([min(applied, default=min(logged)) - first, *later]), False
 
 
 def to_utc(run: Run) -> Callable[[int], str]:

@@ -87,6 +87,31 @@ class Check(msgspec.Struct, frozen=True, kw_only=True):
     tested_by: tuple[str, ...] = ()  # the situations of the lab's fault scenario in which the check could have failed
 
 
+class Gap(msgspec.Struct, frozen=True):
+    """A time for which a node's log is missing. An empty `begin` or `end` leaves that side open."""
+
+    begin: str
+    end: str
+    reason: str
+
+
+class NodeCoverage(msgspec.Struct, frozen=True, kw_only=True):
+    """The time that a node's log covers. `state` is its container's state at collection, if known."""
+
+    node: str
+    begin: str
+    end: str
+    state: str = ""
+    gaps: tuple[Gap, ...] = ()
+
+
+class Remedy(msgspec.Struct, frozen=True):
+    """A step that resolves an inconclusive verdict."""
+
+    purpose: str
+    command: str
+
+
 class Coverage(msgspec.Struct, frozen=True, kw_only=True):
     """The UTC time spans that the logs and client operations cover. `zero`, if known, is displayed as 0 s."""
 
@@ -95,6 +120,8 @@ class Coverage(msgspec.Struct, frozen=True, kw_only=True):
     clients_begin: str = ""
     clients_end: str = ""
     zero: str = ""
+    judged_from: str = ""  # if set, earlier log lines were not checked
+    nodes: tuple[NodeCoverage, ...] = ()
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
@@ -108,6 +135,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     not_checked: tuple[str, ...] = ()  # rules that need node log events, when there are none
     smallest_faults: tuple[str, ...] | None = None  # a minimal failing set, if the experiment failed in the simulator
     not_tested: tuple[str, ...] = ()  # what the lab's fault scenario cannot reach with these nodes, and why
+    remedies: tuple[Remedy, ...] = ()  # only if the result is inconclusive
 
 
 def to_check(rule: Rule, checked: Checked) -> Check:

@@ -11,7 +11,7 @@ from tests.ansible.conftest import ROOT
 
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
 PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
-NO_WORK = ("include_role", "import_tasks", "assert", "debug")
+NO_WORK = ("include_role", "import_role", "import_tasks", "assert", "debug")
 WIRING = ROOT / "inventory" / "group_vars" / "lab" / "wiring.yml"
 
 

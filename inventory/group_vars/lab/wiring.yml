@@ -141,7 +141,7 @@ drill_name: "{{ drill | default(undef('Choose a drill with -e drill=NAME. `raftl
 drill_platform: "{{ lab_platform_used }}"
 drill_source_dir: "{{ lab_root }}"
 
-operations_context: "{{ kube_context | default(lab_platform_context) }}"  # the option is for these playbooks only
+operations_context: "{{ kube_context | default(lab_platform_context) }}"  # site.yml ignores this option
 operations_namespace: "{{ lab_namespace }}"
 operations_release: "{{ lab_release }}"
 operations_chart: "{{ lab_root }}/chart"
@@ -150,8 +150,8 @@ operations_values: >-
 operations_nodes: "{{ lab_nodes }}"
 operations_backup: "{{ backup | default(undef('Choose the file with -e backup=FILE')) | realpath }}"
 
-logs_platform: "{{ lab_platform_used }}"
-logs_context: "{{ lab_platform_context }}"
+logs_platform: "{{ lab_platform_used | default('kubernetes') }}"  # with kube_context, no platform is selected
+logs_context: "{{ lab_platform_context | default(kube_context) }}"
 logs_namespace: "{{ lab_namespace }}"
 logs_release: "{{ lab_release }}"
 logs_local_dir: "{{ lab_local_dir }}"

@@ -3,20 +3,26 @@
 from collections.abc import Iterator
 
 from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
+from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Expectation, NodeLog, Run
 from raftlab.checker.finding_text import render
-from raftlab.checker.times import to_utc
+from raftlab.checker.gaps import ROTATED, describe_gap
+from raftlab.checker.manifest import MANIFEST_FILE
+from raftlab.checker.times import to_utc, utc_offset_s
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted
 
 
 def node_logs(run: Run) -> Checked:
     """Find missing logs, and events that are missing or invalid."""
-    missing = [problem for log in run.logs for problem in _problems(log)]
+    missing = list(run.period.problems) if run.period else []
+    missing += [problem for log in run.logs if _is_needed(run, log.node) for problem in _problems(log)]
+    missing += _gaps(run)
     present = {log.node for log in run.logs}
     for node, place in sorted(members(run).items()):
         if node not in present:
             missing.append(f"{node}.log is missing, although {place} lists {node} as a member.")
+
     processes = {(line.node, line.process) for line in run.of(Event)}
     counts = {"node": len(run.logs), "process run": len(processes), "line": sum(log.lines for log in run.logs)}
     detail = ", ".join(counted(number, noun) for noun, number in counts.items())
@@ -59,6 +65,9 @@ def _missed(run: Run, failed: Expectation) -> list[Violation]:
 
 def members(run: Run) -> dict[str, str]:
     """Return every server that was ever a member, with the first line that mentions it."""
+    if run.period:
+        return dict.fromkeys(run.period.members, MANIFEST_FILE)
+
     named: dict[str, str] = {}
     for started in run.of(NodeStarted):
         for node in started.event.members:
@@ -69,14 +78,30 @@ def members(run: Run) -> dict[str, str]:
     return named
 
 
+def _is_needed(run: Run, node: str) -> bool:
+    return run.period is None or node in run.period.members
+
+
+def _gaps(run: Run) -> Iterator[str]:
+    """Describe the gaps that reach past the start of the clients. Earlier gaps only limit the coverage."""
+    coverage = cover(run)
+    _, has_same_clock = utc_offset_s(run)
+    begin = (coverage.judged_from or coverage.clients_begin) if has_same_clock else ""
+
+    for node in coverage.nodes:
+        for gap in node.gaps if _is_needed(run, node.node) else ():
+            if gap.reason == ROTATED and not run.manifest:
+                yield f"{node.node}.log does not begin with a node_started event: older lines are missing."
+            elif not gap.end or gap.end > begin:
+                yield f"{node.node} has {describe_gap(gap)}."
+
+
 def _problems(log: NodeLog) -> Iterator[str]:
-    """Describe missing and unusable lines; container engines and log shippers delete the oldest lines of a long log."""
+    """Describe missing and unusable lines."""
     if log.lines == 0:
         yield f"{log.node}.log is empty."
-    elif not log.events:
+    elif not log.events and not log.earlier_events:
         yield f"{log.node}.log has {log.lines} lines, but no events."
-    elif not log.events[0].process:
-        yield f"{log.node}.log does not begin with a node_started event: older lines are missing."
     yield from log.invalid_events
     for line in log.events:
         if isinstance(line.event, LogLinesDropped):

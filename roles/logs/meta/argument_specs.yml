@@ -33,3 +33,6 @@ argument_specs:
       logs_repeat:
         type: str
         description: Command that reproduces the whole run. Empty if only the logs are collected.
+      logs_run_client:
+        type: bool
+        description: Whether to run a client without faults first, and limit the verdict to its period.

@@ -4,23 +4,22 @@
     logs_dir: "{{ logs_artifacts_dir }}/{{ logs_run_id }}"
 
 - name: Check that the directory is unused
-  ansible.builtin.include_tasks:
-    file: check.yml
+  ansible.builtin.import_tasks: check.yml
 
-- name: Check that there are logs  # first, so that an error does not leave an empty directory
-  ansible.builtin.include_tasks:
-    file: "check_{{ 'local' if logs_platform == 'local' else 'kubernetes' }}.yml"
+- name: Collect the logs of local nodes
+  ansible.builtin.import_tasks: local.yml
+  when: logs_platform == "local"
 
-- name: Create the directory, and record the command that repeats the run
-  ansible.builtin.shell:
-    cmd: |
-      mkdir -p {{ logs_dir | quote }}/cluster &&
-      echo {{ logs_repeat | quote }} > {{ logs_dir | quote }}/repeat.txt
-  changed_when: true
+- name: Collect the logs of the release
+  ansible.builtin.import_tasks: kubernetes.yml
+  when: logs_platform != "local"
 
-- name: Collect the logs
-  ansible.builtin.include_tasks:
-    file: "{{ 'local' if logs_platform == 'local' else 'kubernetes' }}.yml"
+- name: Record the command that repeats the run
+  ansible.builtin.copy:
+    content: "{{ logs_repeat }}\n"
+    dest: "{{ logs_dir }}/repeat.txt"
+    mode: "0644"
+  when: logs_repeat != ""
 
 - name: Link the newest run
   ansible.builtin.file:

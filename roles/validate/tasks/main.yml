@@ -1,38 +1,6 @@
 ---
-- name: Check the logs
-  ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python }}", -m, raftlab, verify, "{{ validate_dir }}"]
-    chdir: "{{ validate_source_dir }}"
-  environment:
-    COLUMNS: "78"  # the output is indented
-  register: validate_verdict
-  changed_when: true
-  failed_when: false
-
-- name: Write the report
-  ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python }}", -m, raftlab, report, "{{ validate_dir }}"]
-    chdir: "{{ validate_source_dir }}"
-  register: validate_report
-  changed_when: true
-  failed_when: false
-
-- name: Show the result
-  ansible.builtin.debug:
-    msg: "{{ [validate_verdict.stdout, validate_verdict.stderr, validate_report.stderr] | join('\n') | trim }}"
-
-- name: Check that every step passed
-  ansible.builtin.assert:
-    that:
-      - validate_verdict.rc == 0
-      - validate_report.rc == 0
-      - validate_failure_before == ""
-    fail_msg: >-
-      {{ validate_failure_before or 'The logs did not pass all checks.' }}
-      To see the whole run, open {{ validate_report_file }} in a browser.
-    quiet: true
-  vars: &report
-    validate_report_file: "{{ validate_dir | relpath(validate_source_dir) }}/report.html"
+- name: Check the logs and write the report
+  ansible.builtin.import_tasks: judge.yml
 
 - name: Show the next steps
   ansible.builtin.debug:
@@ -63,7 +31,6 @@
       {% endif %}
         Remove the lab    {{ validate_destroy_command }}
   vars:
-    <<: *report
     validate_pod: "{{ validate_release }}{{ '' if 'raft' in validate_release else '-raft' }}-0"  # as the chart names it
 
 - name: Record the pass  # lets a converging run skip the tests

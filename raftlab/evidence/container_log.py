@@ -1,0 +1,117 @@
+"""Save all available runs of one container in one file, with each line once."""
+
+import subprocess
+from itertools import takewhile
+from pathlib import Path
+from typing import NamedTuple
+
+from raftlab.checker.lines import event_time, once, read_lines
+from raftlab.checker.manifest import ContainerRun, LogFile
+from raftlab.checker.times import to_unix_s
+from raftlab.checker.words import utc
+from raftlab.evidence.containers import Container
+from raftlab.remote import programs
+from raftlab.remote.release import TIMEOUT_S, Release
+
+# The kubelet sends these errors in place of the log, so kubectl exits with 0.
+KUBELET_ERRORS = ("unable to retrieve container logs", "failed to try resolving symlinks")
+
+
+class Output(NamedTuple):
+    """The lines of one container run."""
+
+    restart: int | None
+    lines: list[str]
+    error: str = ""
+
+
+def capture(command: list[str]) -> tuple[str, str]:
+    """Return a command's output, and its error message if it failed."""
+    try:
+        done = programs.run(command, timeout=TIMEOUT_S, encoding="utf-8", errors="replace")
+    except subprocess.TimeoutExpired:
+        return "", f"no response within {TIMEOUT_S:g} s"
+    if done.returncode:
+        return done.stdout, done.stderr.strip() or f"exit code {done.returncode}"
+    return done.stdout, ""
+
+
+def save_log(release: Release, container: Container, saved: Path | None, folder: Path, now: str) -> LogFile:
+    """Write the container's file. `saved` holds the logs of earlier pods with the same name."""
+    outputs = _read_runs(release, container)
+    if saved:
+        outputs.insert(0, _read_saved(saved, outputs))
+
+    lines: list[str] = []
+    runs = []
+    for output in outputs:
+        is_live = output is outputs[-1] and container.state == "running" and not output.error
+        runs.append(_describe(output, len(lines) + 1, now if is_live else ""))
+        lines += output.lines
+
+    text = "".join(f"{line}\n" for line in lines)
+    (folder / container.path).write_text(text, encoding="utf-8", errors="surrogateescape")
+    return LogFile(
+        path=container.path,
+        pod=container.pod,
+        container=container.name,
+        role=container.role,
+        state=container.state,
+        runs=tuple(runs),
+    )
+
+
+def _read_runs(release: Release, container: Container) -> list[Output]:
+    if container.state == "deleted":
+        return []
+
+    current = _read(release, container, container.restarts)
+    if container.is_waiting or not container.restarts:  # while it waits, --previous prints the same run
+        return [current]
+
+    previous = _read(release, container, container.restarts - 1, "--previous")
+    if previous.lines and previous.lines[:1] == current.lines[:1]:  # it has exited since the pods were listed
+        return [previous._replace(restart=container.restarts)]
+    return [previous, current]
+
+
+def _read(release: Release, container: Container, restart: int, *options: str) -> Output:
+    command = [*release.command, "logs", container.pod, f"--container={container.name}", *options]
+    if container.role != "history":
+        command.append("--timestamps")
+
+    text, error = capture(command)
+    if text.startswith(KUBELET_ERRORS):
+        return Output(restart, [], text.strip())
+    lines = text.removesuffix("\n").split("\n") if text else []
+    return Output(restart, lines, error)
+
+
+def _read_saved(path: Path, live: list[Output]) -> Output:
+    """A log may have been saved twice, or saved although its pod was not deleted in the end."""
+    lines = [text for _, text in once(read_lines(path))]
+    live_begin = _first_time([line for output in live for line in output.lines])
+    if live_begin:
+        lines = list(takewhile(lambda line: event_time(line) < live_begin, lines))
+    return Output(None, lines)
+
+
+def _describe(output: Output, first_line: int, running_at: str) -> ContainerRun:
+    return ContainerRun(
+        restart=output.restart,
+        first_line=first_line,
+        lines=len(output.lines),
+        begin=_first_time(output.lines),
+        end=max(running_at, _first_time(output.lines[::-1])),
+        error=output.error,
+    )
+
+
+def _first_time(lines: list[str]) -> str:
+    """The time of the first line that has one. An event's own time is more exact than kubectl's."""
+    for line in lines:
+        if ts := event_time(line):
+            return ts
+        if stamp_s := to_unix_s(line.partition(" ")[0]):
+            return utc(stamp_s)
+    return ""

@@ -1,0 +1,136 @@
+"""The client of playbooks/check.yml. It injects no faults, and removes its keys.
+
+It runs as `python -c` in the image of the nodes, which the cluster is known to be able to pull. That image may be
+older than this file, so import only what version 0.2.0 has. The last line of the output is the report, in JSON.
+"""
+
+import datetime
+import json
+import os
+import signal
+import sys
+import time
+from collections import Counter
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+from raft_zmq.cli.keys import config_beside_node
+from raft_zmq.client.client import RaftClient
+from raft_zmq.client.engine import Engine
+from raft_zmq.errors import RaftLabError
+from raftlab.workload.clients import Keys, Workload, run
+from raftlab.workload.history import HistoryWriter
+
+KEYS = 5
+CLIENTS = 4
+WORKLOAD_S = 3.0
+PAUSE_S = 0.01  # limits the load on a cluster in use to 400 operations per second
+TIMEOUT_S = 10.0
+WAIT_S = 15.0
+POLL_S = 0.05
+MARGIN_S = 1.0  # between the nodes' readiness and the period, because their clocks may differ from the client's
+
+
+class Probe:
+    """One run. `period` has the fields of raftlab.checker.manifest.Period."""
+
+    def __init__(self, client: RaftClient, prefix: str) -> None:
+        self._client = client
+        self._prefix = prefix
+        self._seen: dict[tuple[object, ...], dict[str, Any]] = {}  # without repetitions
+        self.period: dict[str, Any] = {"begin": _now(), "members": [], "problems": []}
+
+    def run(self, history: Path) -> None:
+        try:
+            self._client.delete(self._prefix.encode())  # makes nodes log a line, even if their log was just rotated
+            self._observe_until(self._all_are_ready)
+            time.sleep(MARGIN_S)
+
+            self.period["begin"] = _now()
+            try:
+                self._run_workload(history)
+            finally:
+                self._remove_keys()
+
+            self.period["written_index"] = self._client.status().commit_index
+            self._observe_until(self._all_are_comparable)
+        except RaftLabError as error:
+            self.period["problems"].append(f"The client stopped: {error}")
+        self.period["observations"] = list(self._seen.values())
+
+    def _run_workload(self, history: Path) -> None:
+        workload = Workload(
+            tag=self._prefix,
+            clients=CLIENTS,
+            keys=KEYS,
+            seconds=WORKLOAD_S,
+            seed=self._prefix,
+            timeout_s=TIMEOUT_S,
+            pause_s=PAUSE_S,
+        )
+        with closing(Engine(self._client.config)) as engine, HistoryWriter(history) as writer:
+            counts = run(engine, workload, writer)
+        if counts["ok"] < counts.total():
+            self.period["problems"].append(f"Only {counts['ok']} of {counts.total()} operations succeeded.")
+
+    def _remove_keys(self) -> None:
+        try:
+            for key in Keys(KEYS, self._prefix).all():
+                self._client.delete(key.encode())
+        except RaftLabError as error:
+            self.period["problems"].append(f"Keys may remain; `raftctl scan {self._prefix}/` lists them: {error}")
+
+    def _observe_until(self, is_done: Callable[[], bool]) -> None:
+        """Record statuses. After a timeout, the checker names the nodes whose evidence is missing."""
+        self._seen.clear()
+        ends_s = time.monotonic() + WAIT_S
+        self._observe()
+        while not is_done() and time.monotonic() < ends_s:
+            time.sleep(POLL_S)
+            self._observe()
+
+    def _observe(self) -> None:
+        leader = self._client.status()
+        self.period["members"] = sorted({*leader.voters, *leader.outgoing, *leader.learners})
+
+        for node in self._client.survey():
+            status = node.status
+            if status and status.ready and status.leader_id and status.node_id in self.period["members"]:
+                seen = {
+                    "node": status.node_id,
+                    "term": status.term,
+                    "leader": status.leader_id,
+                    "applied": status.last_applied,
+                    "digest": status.digest,
+                }
+                self._seen.setdefault(tuple(seen.values()), {"ts": _now(), **seen})
+
+    def _all_are_ready(self) -> bool:
+        return {seen["node"] for seen in self._seen.values()} >= set(self.period["members"])
+
+    def _all_are_comparable(self) -> bool:
+        """Whether each member has reported the same index as another one. Other clients may keep writing."""
+        members = set(self.period["members"])
+        positions = {(seen["node"], seen["applied"]) for seen in self._seen.values()}
+        nodes_at = Counter(index for _, index in positions if index >= self.period["written_index"])
+        return {node for node, index in positions if nodes_at[index] >= min(2, len(members))} >= members
+
+
+def _now() -> str:
+    return datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+
+
+def main(prefix: str, history: Path) -> None:
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that deleting the pod also removes the keys
+    history.touch()
+
+    with RaftClient(config_beside_node(Path(os.environ["RAFT_CONFIG"])), timeout_s=TIMEOUT_S) as client:
+        probe = Probe(client, prefix)
+        probe.run(history)
+    print(json.dumps({"period": probe.period, "history": history.read_text(encoding="utf-8")}))
+
+
+if __name__ == "__main__":
+    main(sys.argv[1], Path(sys.argv[2]))

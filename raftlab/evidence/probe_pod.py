@@ -1,0 +1,160 @@
+"""Run probe.py in a temporary pod beside a release's nodes, without changing the release."""
+
+import contextlib
+import json
+import secrets
+import time
+from pathlib import Path
+
+import msgspec
+import yaml
+
+from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.waiting import wait
+from raftlab.checker.manifest import Period
+from raftlab.checker.words import shortened, utc
+from raftlab.evidence.collect import SELECT_RELEASE, list_objects
+from raftlab.evidence.containers import NODE_CONTAINER, runs_node
+from raftlab.remote.pod_states import named, why_not_ready
+from raftlab.remote.pods import SHARED, Object, container_of
+from raftlab.remote.release import TIMEOUT_S, Release
+
+PROGRAM = Path(__file__).with_name("probe.py")
+ROLLOUT_S = 120
+POD_S = 180
+POLL_S = 1.0
+CONFIG_VOLUME = "config"
+RESOURCES = {"requests": {"cpu": "10m", "memory": "64Mi"}, "limits": {"cpu": "1", "memory": "128Mi"}}
+CANNOT_START = ("ErrImagePull", "ImagePullBackOff", "InvalidImageName", "CreateContainerConfigError")
+
+
+class Report(msgspec.Struct):
+    """The output of probe.py."""
+
+    period: Period
+    history: str = ""
+
+
+def run_probe(release: Release, name: str) -> Report:
+    """Raises RaftLabError if the release cannot be checked at all. Later errors become the period's problems."""
+    nodes = _find_nodes(release, name)
+    _check_settings(release, name, nodes)
+
+    begin = utc(time.time())
+    try:
+        # A pod that is replaced takes its log with it. If the rollout is stuck, the verdict names the missing node.
+        rollout = ("rollout", "status", f"statefulset/{nodes['metadata']['name']}", f"--timeout={ROLLOUT_S}s")
+        release.kubectl(*rollout, timeout_s=ROLLOUT_S + TIMEOUT_S, accept=1)
+
+        pod = describe_pod(nodes, list_objects(release, name, "pods"))
+        return read_report(_run_pod(release, pod))
+    except RaftLabError as error:
+        return Report(Period(begin=begin, problems=(f"The client did not finish: {error}",)))
+
+
+def _find_nodes(release: Release, name: str) -> Object:
+    found = [nodes for nodes in list_objects(release, name, "statefulsets") if runs_node(nodes["spec"]["template"])]
+    if len(found) != 1:
+        raise SettingsError(
+            f"Expected one Raft cluster in the release {name} in namespace {release.namespace} of {release.context}, "
+            f"found {len(found) or 'none'}. {SELECT_RELEASE}."
+        )
+    return found[0]
+
+
+def _check_settings(release: Release, name: str, nodes: Object) -> None:
+    written = release.kubectl("get", "configmap", nodes["metadata"]["name"], r"--output=jsonpath={.data.raft\.yaml}")
+    settings = yaml.safe_load(written) or {}
+    for variable in container_of(nodes).get("env", ()):
+        if variable["name"].startswith("RAFT_"):
+            settings[variable["name"].removeprefix("RAFT_").lower()] = variable.get("value", "set")
+
+    if settings.get("state_machine"):
+        raise SettingsError(
+            f"The release {name} has a custom state machine, which must not receive the client's key-value operations. "
+            f"Check it with `helm test {name}`, and collect its logs with playbooks/collect_logs.yml."
+        )
+    if settings.get("log_level") in ("warning", "error"):
+        raise SettingsError(
+            f"The release {name} has the log level {settings['log_level']}, which omits the events that the checks "
+            f"need. Run `helm upgrade {name} CHART --reset-then-reuse-values --set raft.log_level=info` first."
+        )
+
+
+def describe_pod(nodes: Object, pods: list[Object]) -> Object:
+    """The pod has the nodes' settings and keys, and the labels with which the chart's policies admit `helm test`."""
+    template = nodes["spec"]["template"]
+    stem = nodes["metadata"]["name"]
+    name = f"{stem}-check-{secrets.token_hex(4)}"
+    labels = {**template["metadata"]["labels"], "app.kubernetes.io/component": "test", f"{stem}-client": "true"}
+
+    node = container_of(nodes)
+    container = {
+        **_pick(node, "name", "imagePullPolicy", "securityContext", "env", "envFrom"),
+        "image": _working_image(pods) or node["image"],
+        "command": ["python", "-c", PROGRAM.read_text(encoding="utf-8"), name, "/history/history.jsonl"],
+        "resources": RESOURCES,
+        "volumeMounts": [*_named(node["volumeMounts"], CONFIG_VOLUME), {"name": "history", "mountPath": "/history"}],
+    }
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name, "labels": labels, **_pick(template["metadata"], "annotations")},
+        "spec": {
+            **_pick(template["spec"], *SHARED, "serviceAccountName", "priorityClassName", "enableServiceLinks"),
+            "automountServiceAccountToken": False,
+            "restartPolicy": "Never",
+            "activeDeadlineSeconds": POD_S,
+            "containers": [container],
+            "volumes": [*_named(template["spec"]["volumes"], CONFIG_VOLUME), {"name": "history", "emptyDir": {}}],
+        },
+    }
+
+
+def _pick(source: Object, *fields: str) -> Object:
+    return {field: source[field] for field in fields if field in source}
+
+
+def _named(objects: list[Object], name: str) -> list[Object]:
+    return [found for found in objects if found["name"] == name]
+
+
+def _status(pod: Object) -> Object:
+    return next(iter(_named(pod["status"].get("containerStatuses", []), NODE_CONTAINER)), {})
+
+
+def _working_image(pods: list[Object]) -> str:
+    """The image of a ready node. After a failed upgrade, the StatefulSet's image may not exist."""
+    for pod in filter(runs_node, pods):
+        if _status(pod).get("ready"):
+            return str(_named(pod["spec"]["containers"], NODE_CONTAINER)[0]["image"])
+    return ""
+
+
+def _run_pod(release: Release, pod: Object) -> str:
+    """Return the pod's output, and delete the pod. Raises RaftLabError."""
+    name = pod["metadata"]["name"]
+
+    def has_exited() -> bool:
+        state = _status(json.loads(release.kubectl("get", "pod", name, "--output=json"))).get("state", {})
+        waiting = state.get("waiting", {})
+        if waiting.get("reason") in CANNOT_START:
+            raise RaftLabError(f"{waiting['reason']}: {waiting.get('message', '')}")
+        return "terminated" in state
+
+    try:
+        release.kubectl("create", "--filename=-", text=json.dumps(pod))
+        if not wait(has_exited, POD_S, POLL_S):
+            raise RaftLabError(why_not_ready(release, named(name), 1) or f"{name} did not exit within {POD_S} s.")
+        return release.kubectl("logs", name, f"--container={NODE_CONTAINER}")
+    finally:
+        with contextlib.suppress(RaftLabError):  # keep the original error; the pod has a deadline
+            release.kubectl("delete", "pod", name, "--ignore-not-found")
+
+
+def read_report(output: str) -> Report:
+    last_line = output.strip().rpartition("\n")[2]
+    try:
+        return msgspec.json.decode(last_line, type=Report)
+    except msgspec.DecodeError:
+        raise RaftLabError(shortened(last_line) or "it exited without output.") from None

@@ -1,0 +1,88 @@
+"""A Helm release as kubectl shows it, with the logs of the correct run in verify_samples.py."""
+
+import json
+from pathlib import Path
+from subprocess import CompletedProcess
+
+import msgspec
+
+from raftlab.checker.check import check_run
+from raftlab.checker.gather import gather
+from raftlab.checker.times import to_unix_s
+from raftlab.evidence.collect import collect
+from raftlab.remote.release import Release
+from tests.unit.verify_samples import Sample, Writer, history_lines
+
+CLIENTS_BEGIN_NS = int(to_unix_s("2026-05-04T12:00:02Z")) * 10**9  # they run for about 4 s
+
+
+def text_of(lines, stamps=True):
+    stamp = "{ts} " if stamps else ""
+    return "".join(f"{stamp.format(**line)}{json.dumps(line)}\n" for line in lines)
+
+
+def restarted(node, at_s):
+    """The log of a node that starts with the sample's data."""
+    writer = Writer(node).at(at_s)
+    writer.started(2, last_log_index=600, last_log_term=2)
+    writer.applied(2, 1, 600)
+    return writer.lines
+
+
+class FakeRelease:
+    """`run` replaces the function that starts programs. A container without an entry in `logs` cannot be read."""
+
+    def __init__(self, parent: Path) -> None:
+        self.folder = parent / "run"
+        self.removed = parent / "removed"
+        self.sample = Sample()
+        self.pods = {}
+        self.logs = {}
+        for node, lines in self.sample.logs.items():
+            self.add_pod(node, "server", raft=text_of(lines))
+
+        operations = map(_in_unix_time, self.sample.operations)
+        self.history = "\n".join(history_lines(list(operations)))
+        self.add_pod("demo-raft-client", "client", client=self.sample.client_log, history=self.history)
+
+    def add_pod(self, name, component, **logs):
+        labels = {"app.kubernetes.io/component": component} if component else {}
+        statuses = [{"name": container, "restartCount": 0, "state": {"running": {}}} for container in logs]
+        self.pods[name] = {
+            "metadata": {"name": name, "labels": labels, "ownerReferences": [{"uid": "set"}]},
+            "spec": {"containers": [{"name": container} for container in logs]},
+            "status": {"containerStatuses": statuses},
+        }
+        self.logs |= {(name, container): text for container, text in logs.items()}
+
+    def set_node(self, node, lines, previous=None, **status):
+        self.logs[node, "raft"] = text_of(lines)
+        if previous:
+            self.logs[node, "raft", "--previous"] = text_of(previous)
+        self.pods[node]["status"]["containerStatuses"][0].update(status)
+
+    def save_removed(self, node, lines):
+        (self.removed / "set").mkdir(parents=True, exist_ok=True)
+        with (self.removed / "set" / f"{node}.log").open("a") as file:
+            file.write(text_of(lines, stamps=False))
+
+    def run(self, command, **_):
+        match [word for word in command[3:] if word != "--timestamps"]:
+            case ["get", "pods", *_]:
+                return CompletedProcess(command, 0, json.dumps({"items": list(self.pods.values())}), "")
+            case ["logs", pod, container, *options]:
+                text = self.logs.get((pod, container.removeprefix("--container="), *options))
+                if text is not None:
+                    return CompletedProcess(command, 0, text, "")
+        return CompletedProcess(command, 1, "", "Error from server: no route to host")
+
+    def verdict(self, period=None):
+        collect(Release("prod", "shop"), "demo", self.folder, self.removed, period)
+        if period:
+            (self.folder / "history.jsonl").write_text(self.history)
+        return check_run(gather(self.folder))
+
+
+def _in_unix_time(operation):
+    returned = operation.return_ and operation.return_ + CLIENTS_BEGIN_NS
+    return msgspec.structs.replace(operation, call=operation.call + CLIENTS_BEGIN_NS, return_=returned)

@@ -1,0 +1,158 @@
+"""Collect and judge the logs of a release after restarts, deletions and log rotation."""
+
+import msgspec
+import pytest
+
+from raft_zmq.errors import SettingsError
+from raftlab.checker import table
+from raftlab.checker.check import check_run
+from raftlab.checker.gather import gather
+from raftlab.checker.manifest import Observation, Period, read_manifest
+from raftlab.remote import programs
+from tests.unit.fake_release import FakeRelease, restarted
+from tests.unit.verify_samples import MEMBERS, Sample, Writer
+
+CHECK = "ansible-playbook playbooks/check.yml -e kube_context=prod -e lab_namespace=shop -e lab_release=demo"
+CRASH_LOOP = {"waiting": {"reason": "CrashLoopBackOff"}}
+LATER = "2026-05-04T12:00:40.000000Z"
+
+
+@pytest.fixture
+def release(tmp_path, monkeypatch):
+    release = FakeRelease(tmp_path)
+    monkeypatch.setattr(programs, "run", release.run)
+    return release
+
+
+def missing(verdict):
+    assert verdict.result == "inconclusive"
+    return [text for check in verdict.checks for text in check.missing]
+
+
+def test_release_with_any_name_passes(release):
+    verdict = release.verdict()
+    assert (verdict.result, len(verdict.checks), verdict.remedies) == ("passed", 12, ())
+    assert [(node.node, node.gaps) for node in verdict.coverage.nodes] == [(node, ()) for node in MEMBERS]
+
+
+@pytest.mark.parametrize("state", [CRASH_LOOP, {"running": {}}], ids=["waiting", "exits during collection"])
+def test_crashed_container_is_saved_once(release, state):
+    lines = release.sample.logs["raft-1"]
+    release.set_node("raft-1", lines, previous=lines, restartCount=3, state=state)
+    assert not release.verdict().violations
+    (run,) = read_manifest(release.folder).file_of("raft-1").runs
+    assert (run.restart, run.lines, run.begin) == (3, len(lines), lines[0]["ts"])
+
+
+def test_other_pods_and_init_containers_are_saved_but_not_judged(release):
+    release.add_pod("shop", "", shop="open\n")
+    release.add_pod("vault-0", "server", vault="sealed\n")
+    release.pods["shop"]["spec"]["initContainers"] = [{"name": "config"}]
+    release.pods["vault-0"]["status"] = {"phase": "Pending"}
+    release.logs["shop", "config"] = "no such key\n"
+    assert release.verdict().ok
+    assert (release.folder / "cluster/shop.log").read_text() == "open\n"
+    assert (release.folder / "cluster/shop.config.log").read_text() == "no such key\n"
+
+
+def test_unreadable_pod_does_not_stop_the_collection(release):
+    del release.logs["raft-0", "raft"]
+    verdict = release.verdict()
+    assert "raft-0 has no log (kubectl: Error from server: no route to host)." in missing(verdict)
+    assert [bool(node.begin) for node in verdict.coverage.nodes] == [False, True, True]
+
+
+def test_logs_that_begin_after_the_client_are_inconclusive(release, capsys):
+    release.set_node("raft-2", restarted("raft-2", 30))
+    verdict = release.verdict()
+    gap = "raft-2 has no log before 12:00:30.000 (the log of an earlier pod or container is gone)."
+    assert missing(verdict) == [gap]
+    table.show(verdict)
+    assert CHECK in capsys.readouterr().out.replace("\\\n  ", "")
+
+    (release.folder / "evidence.json").unlink()
+    assert missing(check_run(gather(release.folder))) == [gap]
+
+
+def test_pod_that_also_lost_its_volume_leaves_a_gap(release):
+    empty = Writer("raft-2").at(30)
+    empty.started(0)
+    release.set_node("raft-2", empty.lines)
+    assert "raft-2 has no log before 12:00:30.000" in missing(release.verdict())[0]
+
+
+def test_pods_that_the_lab_deleted_leave_no_gap(release):
+    for node, lines in release.sample.logs.items():
+        release.save_removed(node, lines[:9])
+        release.save_removed(node, lines)
+    release.set_node("raft-0", restarted("raft-0", 30))
+    del release.pods["raft-1"]  # and raft-2 was not deleted after all
+
+    assert release.verdict().ok
+    saved = sum(len((release.folder / f"{node}.log").read_text().splitlines()) for node in MEMBERS)
+    assert saved == sum(map(len, release.sample.logs.values())) + len(restarted("raft-0", 30))
+
+
+def test_saved_log_does_not_hide_a_later_deletion(release):
+    release.save_removed("raft-2", release.sample.logs["raft-2"][:9])
+    release.set_node("raft-2", restarted("raft-2", 30))
+    assert "raft-2 has no log from 12:00:02.001 to 12:00:30.000" in missing(release.verdict())[0]
+
+
+def test_rotated_log_does_not_continue_the_previous_process(release):
+    """Otherwise, replaying the log would look like a decreasing applied index."""
+    release.set_node("raft-2", restarted("raft-2", 30)[1:], previous=release.sample.logs["raft-2"], restartCount=1)
+    assert missing(release.verdict()) == ["raft-2 has no log from 12:00:09.000 to 12:00:30.001 (the log was rotated)."]
+
+
+def test_folder_of_an_earlier_collector_passes(tmp_path):
+    sample = Sample()
+    sample.logs["raft-1"] *= 2
+    sample.write(tmp_path)
+    (tmp_path / "client.log").rename(tmp_path / "demo-raft-client.log")
+    verdict = check_run(gather(tmp_path))
+    assert (verdict.result, len(verdict.checks)) == ("passed", 12)
+
+
+def test_damaged_manifest_is_rejected(tmp_path):
+    (tmp_path / "evidence.json").write_text("{}")
+    with pytest.raises(SettingsError, match="Collect the logs again"):
+        gather(tmp_path)
+
+
+def period(**of_last_node):
+    seen = [Observation(ts=LATER, node=node, term=2, leader="raft-1", applied=700, digest="a") for node in MEMBERS]
+    seen[-1] = msgspec.structs.replace(seen[-1], **of_last_node)
+    return Period(begin=LATER, members=MEMBERS, written_index=700, observations=tuple(seen))
+
+
+def test_period_passes_after_any_history_but_claims_no_election(release):
+    release.set_node("raft-0", restarted("raft-0", 30))
+    release.set_node("raft-1", restarted("raft-1", 30)[1:])
+    release.sample.change("raft-2", "node_started", {}, members=[*MEMBERS, "raft-3"])
+    release.set_node("raft-2", release.sample.logs["raft-2"])
+
+    verdict = release.verdict(period())
+    assert verdict.ok
+    assert "Leader Completeness" not in [check.name for check in verdict.checks]
+    assert "Leader Completeness" in verdict.not_tested[0]
+
+
+@pytest.mark.parametrize(
+    ("reported", "rule"), [({"digest": "b"}, "State Machine Safety"), ({"leader": "raft-2"}, "Election Safety")]
+)
+def test_period_fails_if_statuses_contradict(release, reported, rule):
+    assert [violation.rule for violation in release.verdict(period(**reported)).violations] == [rule]
+
+
+def test_period_needs_every_members_digest(release):
+    release.set_node("raft-2", release.sample.logs["raft-2"], state=CRASH_LOOP)
+    verdict = release.verdict(period(applied=600))
+    assert missing(verdict)[0].startswith("raft-2 reported no digest")
+    describe = "kubectl --context=prod --namespace=shop describe pod raft-2"
+    assert [remedy.command for remedy in verdict.remedies] == [describe, CHECK]
+
+
+def test_period_needs_logs_from_its_beginning(release):
+    release.set_node("raft-2", restarted("raft-2", 41))
+    assert "raft-2 has no log before 12:00:41.000" in missing(release.verdict(period()))[0]
