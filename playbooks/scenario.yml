@@ -34,6 +34,6 @@
 
     - name: Describe the change
       ansible.builtin.debug:
-        msg: Would run the client, which writes its own keys and kills the leader once.
+        msg: Would run the client, which writes its own keys, and inject faults.
       changed_when: true
       when: ansible_check_mode

@@ -183,6 +183,7 @@ class NodeStarted(NodeEvent, frozen=True, kw_only=True):
     last_log_term: int  # term of that entry
     snapshot_index: int  # the last entry in the latest snapshot, or 0
     lost_bytes: int = -1  # unsynced bytes lost in an injected power failure before this start, otherwise omitted
+    voted_for: str | None = None  # its stored vote in this term, "" if it has not voted
     implementation: str = ""  # built-in, or the file name of a custom Raft
 
 

@@ -25,6 +25,8 @@ ActionName = Literal[
     "add_member",
     "remove_member",
     "snapshot",
+    "drop_vote_requests",
+    "delete_pod",
 ]
 
 
@@ -103,6 +105,14 @@ ACTIONS: dict[ActionName, Action] = {
         "Remove the target from the cluster.", "removed from the cluster", hands_over=True, added_members=-1
     ),
     "snapshot": Action("Make the target write a snapshot.", "asked to write a snapshot"),
+    "drop_vote_requests": Action(
+        "Drop the target's vote requests, so that it can vote but cannot be elected.", "unable to request votes"
+    ),
+    "delete_pod": Action(
+        "Delete the pod, which Kubernetes recreates at once. The simulator restarts the node.",
+        "deleted and recreated",
+        ends_process=True,
+    ),
 }
 
 

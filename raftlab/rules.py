@@ -288,6 +288,20 @@ PROMISE_IS_DURABLE = Rule(
     "sent",
     failure="a server sent a message before syncing the state that it reports",
 )
+ACKNOWLEDGED_BY_A_MAJORITY = Rule(
+    "acknowledged_by_a_majority",
+    "Writes need a majority",
+    "Figure 2, §5.3",
+    "A write is acknowledged only after a majority has synced it.",
+    failure="a write was acknowledged before a majority had synced it",
+)
+STATE_SURVIVES_RESTARTS = Rule(
+    "state_survives_restarts",
+    "State survives restarts",
+    "Figure 2",
+    "A server restarts with its identity, its vote and its log.",
+    failure="a server lost its persistent state",
+)
 
 # -- membership --------------------------------------------------------------------------------------------------------
 
@@ -328,6 +342,13 @@ CLIENT_SCENARIO = Rule(
     "inputs",
     "Every step of the client scenario passed.",
     failure="a step of the client scenario failed",
+)
+FAULT_SCENARIO = Rule(
+    "fault_scenario",
+    "Fault scenario",
+    "inputs",
+    "The run reached every situation of the fault scenario, and no node crashed.",
+    failure="a node crashed",
 )
 SIMULATOR = Rule(
     "simulator",

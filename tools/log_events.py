@@ -32,7 +32,13 @@ unknown ones. "§" refers to a section of the Raft paper, and "thesis" to Ongaro
 This page is generated from `raft_zmq/events.py`: `python -m tools.log_events > docs/log-events.md`.
 """
 _FIELD: Final = re.compile(r"^    (?P<name>\w+): [^#\n]+  # (?P<meaning>.+)$", re.MULTILINE)
-_TYPES: Final[dict[object, str]] = {str: "string", int: "integer", float: "number", bool: "boolean"}
+_TYPES: Final[dict[object, str]] = {
+    str: "string",
+    str | None: "string",
+    int: "integer",
+    float: "number",
+    bool: "boolean",
+}
 
 
 def reference() -> str:

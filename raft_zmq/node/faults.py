@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 import msgspec
 
+from raft_zmq.core.messages import VoteRequest
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import FaultCleared, FaultInjected
 from raft_zmq.node.monotonic import monotonic_s
@@ -28,6 +29,7 @@ class Faults(msgspec.Struct, eq=False):
 
     A network fault affects messages to or from the given peers:
     - `drop` drops a fraction (`share`) of outgoing messages; a fraction of 1 is a one-way partition.
+    - `drop_vote_requests` drops only requests for votes, so the node can vote but cannot be elected.
     - `delay` delays a fraction of messages, so that newer messages overtake them.
     - `duplicate` sends a fraction of messages twice.
     - `partition` blocks all messages `from` this node, `to` it, or in `both` directions.
@@ -77,7 +79,7 @@ class Faults(msgspec.Struct, eq=False):
             return []
         sent: list[NodeMessage] = []
         for message in messages:
-            if self._sample_fault("drop", to):
+            if self._drops(to, message):
                 self._messages += 1
                 continue
             copies = [message, message] if self._sample_fault("duplicate", to) else [message]
@@ -112,6 +114,11 @@ class Faults(msgspec.Struct, eq=False):
         self.delayed = sorted((0.0, number, to, message) for _, number, to, message in self.delayed)  # all are due now
         messages, self._messages = self._messages, 0
         return FaultCleared(messages=messages)
+
+    def _drops(self, to: str, message: NodeMessage) -> bool:
+        if isinstance(message, VoteRequest) and self._sample_fault("drop_vote_requests", to):
+            return True
+        return self._sample_fault("drop", to) is not None
 
     def _blocks(self, peer: str, direction: str) -> bool:
         fault = self._sample_fault("partition", peer)

@@ -270,6 +270,7 @@ class Node:
             last_log_index=log.last_index,
             last_log_term=log.last_term,
             snapshot_index=log.snapshot_index,
+            voted_for=core.voted_for,
             lost_bytes=process_faults.lost_bytes(),
             implementation=PurePath(self.settings.implementation).name or "built-in",
         )

@@ -67,7 +67,11 @@ class Poller:
         if self._unchecked:
             self._unchecked = dict(zmq.zmq_poll([*self._unchecked.items()], 0))
         found: list[Polled] = [*self._unchecked]
-        for descriptor, _ in self._kernel.poll(0 if found else timeout_ms):
+        signaled = self._kernel.poll(0 if found else timeout_ms)
+        if timeout_ms and not signaled and not found:
+            # Python does not poll again if a signal handler or another thread has held it up beyond the timeout.
+            signaled = self._kernel.poll(0)
+        for descriptor, _ in signaled:
             if (socket := self._by_descriptor[descriptor]) not in self._unchecked:
                 found.append(socket)
         return found

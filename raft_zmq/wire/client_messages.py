@@ -152,7 +152,7 @@ class RecoverCluster(_Request, frozen=True, gc=False):
     """
 
 
-NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition")
+NETWORK_FAULTS = ("drop", "delay", "duplicate", "partition", "drop_vote_requests")
 DISK_FAULTS = ("slow_disk", "full_disk")
 PROCESS_FAULT_DELAY_S = 0.1  # between the request for a process fault and its start
 ProcessFault = Literal["kill", "pause", "restart", "lose_disk", "power_failure"]

@@ -6,7 +6,7 @@ from functools import partial
 import msgspec
 
 from raftlab import rules
-from raftlab.checker.checks import clients, elections, inputs, logs
+from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
 from raftlab.checker.fault_words import faults_before
@@ -32,9 +32,12 @@ CHECKS_OF_EVENTS: dict[Rule, Check] = {  # based on the events that nodes log
 }
 CHECKS: dict[Rule, Check] = {
     **CHECKS_OF_EVENTS,
+    rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
+    rules.ACKNOWLEDGED_BY_A_MAJORITY: fault_scenario.writes_need_majority,
     rules.ACKNOWLEDGED_WRITES: clients.acknowledged_writes,
     rules.LINEARIZABILITY: clients.linearizability,
     rules.CLIENT_SCENARIO: clients.scenario,
+    rules.FAULT_SCENARIO: fault_scenario.completed,
     rules.SIMULATOR: inputs.simulator,
     rules.EXPECTATION: inputs.expectations,
 }
@@ -57,7 +60,7 @@ def check_run(run: Run) -> Verdict:
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
         not_checked = ()  # Raft's rules do not apply
-    checks = tuple(to_check(*found) for found in results.values())
+    checks = tuple(to_check(rule, checked, fault_scenario.tested_by(run, rule)) for rule, checked in results.values())
     violations = [violation for found in results.values() for violation in _violations(run, *found)]
     statuses = {check.status for check in checks}
     result: Result = "failed" if "fail" in statuses else "inconclusive" if "inconclusive" in statuses else "passed"
@@ -67,10 +70,10 @@ def check_run(run: Run) -> Verdict:
         violations=tuple(sorted(violations, key=partial(_order, has_primary=run.primary is not None))),
         coverage=cover(run),
         checks=checks,
-        not_tested=untested,
         remedies=remedies(run) if result == "inconclusive" else (),
         not_checked=tuple(rule.title for rule in not_checked),
         smallest_faults=run.simulated.smallest_faults if run.simulated else None,
+        not_tested=tuple(run.fault_scenario.not_tested) if run.fault_scenario else untested,
     )
 
 

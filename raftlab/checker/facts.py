@@ -166,6 +166,29 @@ class Expectation(msgspec.Struct, frozen=True):
     value: str = ""
 
 
+class Reached(msgspec.Struct, frozen=True):
+    """A situation that occurred, with its proof and the IDs of the rules that could have failed in it."""
+
+    title: str
+    proof: str
+    tests: tuple[str, ...]
+
+
+class FaultScenario(msgspec.Struct):
+    """The contents of situations.json: what the lab's fault scenario did from `begin` to `end`.
+
+    `missed` explains the situations that should have occurred but did not, and `not_tested` those that cannot occur
+    with these nodes. `violations` are those that only the scenario can observe.
+    """
+
+    begin: str = ""
+    end: str = ""
+    reached: list[Reached] = []
+    missed: list[str] = []
+    not_tested: list[str] = []
+    violations: list[Violation] = []
+
+
 class Primary(msgspec.Struct, frozen=True):
     """The contents of primary.json: the server has a primary, and its replicas do not vote on writes.
 
@@ -198,6 +221,7 @@ class Run(msgspec.Struct):
     primary: Primary | None = None
     allows_stale_reads: bool = False
     histories: Histories = msgspec.field(default_factory=Histories)
+    fault_scenario: FaultScenario | None = None
     manifest: Manifest | None = None
 
     @property

@@ -9,7 +9,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import Message, NodeStarted, StorageRepaired, name_of
 from raft_zmq.text_file import read_text
-from raftlab.checker.facts import Expectation, Fault, NodeLog, Primary, Promises, Run, Simulated
+from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Run, Simulated
 from raftlab.checker.fault_words import between_responses
 from raftlab.checker.history_files import HISTORY as HISTORY  # the names of all files are here
 from raftlab.checker.history_files import find_histories, read_histories, reject_misplaced
@@ -27,6 +27,8 @@ PRIMARY_FILE = "primary.json"  # only for a server with a primary
 PROMISES_FILE = "promises.json"  # only for a server that guarantees less than linearizability
 EXPERIMENT_FILE = "experiment.json"
 EXPECTATIONS_FILE = "expectations.jsonl"
+SITUATIONS_FILE = "situations.json"  # written by the lab's fault scenario
+FAULTS_FOLDER = "faults"  # holds the files of that scenario until the logs are collected
 REPEAT_FILE = "repeat.txt"  # the command that produced the run and can repeat it
 SIMULATOR_FILE = "simulator.json"  # only simulated runs have this file and the next one
 MESSAGES_FILE = "messages.jsonl"
@@ -61,6 +63,7 @@ def _read_folder(folder: Path, run: Run) -> None:
     run.primary = next(iter(_decode_lines(folder / PRIMARY_FILE, Primary)), None)
     run.histories.has_primary = run.primary is not None
     run.allows_stale_reads |= any(found.stale_reads for found in _decode_lines(folder / PROMISES_FILE, Promises))
+    run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario)), None)
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
     if (folder / EXPERIMENT_FILE).exists():
         run.zero_ts = str((json_object(read_text(folder / EXPERIMENT_FILE)) or {}).get("zero_ts", ""))

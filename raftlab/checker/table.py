@@ -55,6 +55,8 @@ def show(verdict: Verdict) -> None:
     for check in verdict.checks:
         for missing in check.missing:
             print_wrapped(console, f"Inconclusive ({check.name}): {missing}", style=STYLES["inconclusive"])
+    for not_tested in verdict.not_tested:
+        print_wrapped(console, not_tested, "Not tested: ")
     if verdict.not_checked:
         print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
     for line in covered(verdict.coverage):
@@ -76,7 +78,10 @@ def _show_checks(checks: tuple[Check, ...], console: Console) -> None:
 
 
 def _evidence(check: Check) -> str:
-    return f"{check.detail}{_source(check.section)}"
+    evidence = f"{check.detail}{_source(check.section)}"
+    if check.tested_by:
+        evidence += f"; tested by: {', '.join(check.tested_by)}"
+    return evidence
 
 
 def _source(section: str) -> str:

@@ -138,7 +138,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     remedies: tuple[Remedy, ...] = ()  # only if the result is inconclusive
 
 
-def to_check(rule: Rule, checked: Checked) -> Check:
+def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:
     """A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence."""
     passed = checked.checked and not checked.missing
     rest = len(checked.missing) - MISSING_MAX
@@ -150,6 +150,7 @@ def to_check(rule: Rule, checked: Checked) -> Check:
         status="fail" if checked.violations else "pass" if passed else "inconclusive",
         checked=checked.checked,
         detail=checked.detail,
+        tested_by=tested_by,
         violations=len(checked.violations),
         missing=(*checked.missing[:MISSING_MAX], *([f"and {rest} more"] if rest > 0 else [])),
     )

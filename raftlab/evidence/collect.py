@@ -1,11 +1,13 @@
 """Collect the logs and the state of a release, and describe them in evidence.json."""
 
 import json
+import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from raft_zmq.errors import SettingsError
+from raftlab.checker.gather import FAULTS_FOLDER
 from raftlab.checker.manifest import LogFile, Manifest, Period, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence.container_log import capture, save_log
@@ -32,7 +34,8 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
             f"none. {SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
         )
 
-    saved = {} if period else _saved_logs(pods, removed)
+    kept = [] if period else _kept_folders(pods, removed)
+    saved = {path.name: path for source in kept for path in source.glob("*.log")}
     containers = list(list_containers(pods, with_client=period is None))
     for path in sorted(saved.keys() - {container.path for container in containers}):
         containers.append(Container(saved[path].stem, NODE_CONTAINER, "node", path, "deleted"))
@@ -41,6 +44,10 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
         return save_log(release, container, saved.get(container.path), folder, now)
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
+    for source in kept:
+        for path in source.glob(f"{FAULTS_FOLDER}/*"):
+            shutil.copy(path, folder)
+
     commands = _state_commands(release, name)
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
         files = pool.map(save, containers)
@@ -59,10 +66,10 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
     return manifest
 
 
-def _saved_logs(pods: list[Object], removed: Path) -> dict[str, Path]:
-    """The logs are filed under the StatefulSet's UID, so those of an earlier installation are left out."""
+def _kept_folders(pods: list[Object], removed: Path) -> list[Path]:
+    """The lab files its evidence under the StatefulSet's UID, so that of an earlier installation is left out."""
     owners = {owner["uid"] for pod in filter(runs_node, pods) for owner in pod["metadata"].get("ownerReferences", ())}
-    return {path.name: path for owner in owners for path in (removed / owner).glob("*.log")}
+    return [removed / owner for owner in owners]
 
 
 def _state_commands(release: Release, name: str) -> dict[str, list[str]]:

@@ -46,6 +46,7 @@ class Control:
     def __init__(self, config: ClientConfig, history: Path) -> None:
         self._config = config
         self._history = history
+        self._writer = HistoryWriter(history)
         self._client = RaftClient(config, timeout_s=REQUEST_S)
         self._addresses: dict[str, str] = {}  # by node ID, including nodes that are currently unresponsive
         self._stop = threading.Event()
@@ -58,6 +59,8 @@ class Control:
         for node_id, engine in self._probes.items():
             self._probing[node_id].join()
             engine.close()
+        if not (self._clients and self._clients.is_alive()):  # otherwise they write until the process exits
+            self._writer.close()
 
     def now_s(self) -> float:
         """Unix time, as in the history."""
@@ -81,7 +84,8 @@ class Control:
             pause_s=clients / OPS_PER_S,
             writers=int(clients > 1),  # otherwise, all clients can be blocked in reads for a whole outage
         )
-        self._writer, self._key = HistoryWriter(self._history), Keys(keys, plan.tag).all()[0]
+        self._key = Keys(keys, plan.tag).all()[0]
+        self._stop.clear()
         self._clients = threading.Thread(target=self._run_clients, args=(plan,), name="clients", daemon=True)
         self._clients.start()
 
@@ -96,8 +100,7 @@ class Control:
     def _run_clients(self, plan: Workload) -> None:
         engine = Engine(self._config)
         try:
-            with self._writer as history:
-                run(engine, plan, history, self._stop)
+            run(engine, plan, self._writer, self._stop)
         finally:
             engine.close()
 
@@ -146,11 +149,11 @@ class Control:
         return _trouble(lambda: self._client.snapshot(self._addresses[node_id]))
 
 
-async def main(folder: Path) -> None:
+async def main(folder: Path, kind: type[Control] = Control) -> None:
     """Serve calls until the input closes. The history is written to `folder`."""
     config, calls = await open_input()
     (folder / "client.yaml").write_text(config, encoding="utf-8")
-    control = Control(load(folder / "client.yaml"), folder / HISTORY)
+    control = kind(load(folder / "client.yaml"), folder / HISTORY)
     (folder / "client.yaml").unlink()  # it contains a key
     await serve(calls, control)
     control.close()

@@ -17,8 +17,10 @@ from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.checker.gather import HISTORY
 from raftlab.experiments.describe import Experiment
-from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, connect, voters_of
+from raftlab.experiments.pod_deletion import PodDeletion
+from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, voters_of
 from raftlab.experiments.run_folder import RUNS
+from raftlab.experiments.targets import Fault
 from raftlab.remote.pod_states import PLACE_S, START_S, PodsError, why_not_ready
 from raftlab.remote.pods import NODES, container_of, find_nodes, start_beside
 from raftlab.remote.release import NAMESPACE, Release, explain
@@ -31,8 +33,12 @@ LEADER_S = 120.0
 class Kubernetes(RaftNodes):
     """The nodes of a release. It is scaled to the size that an experiment needs, and scaled back afterwards."""
 
+    actions = NodeFaults.actions | PodDeletion.actions
+    control_module = CONTROL
+
     def __init__(self, *, context: str = "", namespace: str = NAMESPACE) -> None:
         self._release = Release(context, namespace)
+        self._selector = NODES
         self._may_get_machines = True  # some clusters add machines on demand
 
     def cannot_reach(self, situation: str) -> str:
@@ -42,10 +48,10 @@ class Kubernetes(RaftNodes):
 
     def __enter__(self) -> Self:
         super().__enter__()
-        self._set = find_nodes(self._release)
+        self._set = find_nodes(self._release, self._selector)
         self._name: str = self._set["metadata"]["name"]
         self._replicas = self._replicas_before = int(self._set["spec"]["replicas"])
-        self._removed = RUNS / "removed-pods" / self._set["metadata"]["uid"]
+        self._removed: Path = RUNS / "removed-pods" / self._set["metadata"]["uid"]
         self._removed.mkdir(parents=True, exist_ok=True)
         self._config = self._release.raftctl(f"{self._name}-0", "keys", "client", self._admin())
         return self
@@ -57,9 +63,8 @@ class Kubernetes(RaftNodes):
         self.running.callback(self._delete_pod)
         self._delete_pod()  # left over from an interrupted run
         self._start_pod()
-        self.control = connect([*self._release.command, "attach", POD, "--stdin", "--quiet"], self._config)
-        self.running.callback(self.control.close)
-        self.injectors = (NodeFaults(self.control, self.add_node),)
+        self.connect_control([*self._release.command, "attach", POD, "--stdin", "--quiet"], self._config)
+        self.injectors = (NodeFaults(self.control, self.add_node), PodDeletion(self._release, self._removed))
         self.running.push(self._restore)
         self._end_earlier_faults()
         self._resize(experiment.nodes)
@@ -81,6 +86,10 @@ class Kubernetes(RaftNodes):
             if client["role"] == "admin":
                 return str(name)
         raise RaftLabError("This release has no client with the admin role. Add one to the Helm value auth.clients.")
+
+    def can_hold(self, fault: Fault) -> bool:
+        """Kubernetes recreates a deleted pod at once."""
+        return fault.step.action not in PodDeletion.actions and super().can_hold(fault)
 
     def node_ids(self) -> list[str]:
         """The pods of the StatefulSet."""
@@ -172,7 +181,7 @@ class Kubernetes(RaftNodes):
         container = {
             "name": POD,
             "image": container_of(self._set)["image"].replace("raft-zmq-server", "raft-zmq-client"),
-            "command": ["python", "-m", CONTROL, POD_FOLDER],
+            "command": ["python", "-m", self.control_module, POD_FOLDER],
             "stdin": True,
             "stdinOnce": True,  # its input closes when this process exits
             "volumeMounts": [{"name": "history", "mountPath": POD_FOLDER}],

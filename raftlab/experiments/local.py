@@ -20,7 +20,7 @@ from raft_zmq.local.ports import HOST
 from raft_zmq.waiting import wait
 from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.injectors import DiskFaults, ProcessFaults, breaks_disks
-from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes, connect
+from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.targets import Fault
 from raftlab.learning.runtime.adapter import LACKS
 from raftlab.remote import processes, system_calls
@@ -75,8 +75,7 @@ class Local(RaftNodes):
         with RaftClient(load(self._data / "client.yaml")) as client:
             bootstrap(client, START_S, self._check_running)
         command = [sys.executable, "-P", "-m", CONTROL, str(folder)]
-        self.control = connect(command, (self._data / "client.yaml").read_text(encoding="utf-8"))
-        self.running.callback(self.control.close)
+        self.connect_control(command, (self._data / "client.yaml").read_text(encoding="utf-8"))
         own = self._processes, self._processes.restart
         # If the lab does not intercept syncs, the nodes inject disk faults themselves.
         disks = [DiskFaults(*own)] if self._has_watched_disks else []

@@ -10,6 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, assert_never, cast
 
+from msgspec.structs import replace
+
 from raft_zmq.events import BecameLeader, FaultCleared, NodeStarted, SnapshotInstalled
 from raft_zmq.waiting import wait
 from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, NodeStatus
@@ -51,10 +53,13 @@ class NodeFaults:
     actions: ClassVar[frozenset[str]] = frozenset((*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, *REQUESTS))
 
     def __init__(self, control: "Control", add_node: Callable[[str], str]) -> None:
-        self._control, self._add_node = control, add_node
+        self._control = control
+        self._add_node = add_node
+        self._active: list[Fault] = []
 
     def begin(self, fault: Fault) -> str:
         """Send the request to all nodes, concurrently where possible."""
+        self._active.append(fault)
         step = fault.step
         held_s = LIMITS.timeout_s(step.until) + 2 * LINGER_S if step.until and step.action in RENEWABLE else 0.0
         return self._request(fault, seconds(step.duration) + held_s)
@@ -76,6 +81,7 @@ class NodeFaults:
                 "drop"
                 | "delay"
                 | "duplicate"
+                | "drop_vote_requests"
                 | "slow_disk"
                 | "full_disk"
                 | "kill"
@@ -88,7 +94,7 @@ class NodeFaults:
                 options["duration_s"] = duration_s
                 with ThreadPoolExecutor(len(fault.nodes)) as pool:
                     troubles = [*pool.map(lambda node_id: control.fault(node_id, step.action, **options), fault.nodes)]
-            case "failing_disk" | "clock_skew":
+            case "failing_disk" | "clock_skew" | "delete_pod":
                 raise AssertionError(f"a node cannot inject {step.action} itself")
             case _:
                 assert_never(step.action)
@@ -96,8 +102,12 @@ class NodeFaults:
 
     def end(self, fault: Fault) -> Effect:
         """The nodes have confirmed the fault and clear it themselves. Only a holdable fault must be cleared early."""
-        is_held = fault.step.until and fault.step.action in RENEWABLE
-        problem = self._request(fault, AT_ONCE_S) if is_held else ""
+        self._active.remove(fault)
+        if not fault.step.until or fault.step.action not in RENEWABLE:
+            return Effect()
+
+        healed = fault.links.difference(*(other.links for other in self._active))
+        problem = self._request(replace(fault, links=healed), AT_ONCE_S)
         return Effect("unknown", f"it could not be cleared: {problem}") if problem else Effect()
 
     def _cut(self, fault: Fault, duration_s: float) -> list[str]:
@@ -135,6 +145,11 @@ class RaftNodes(LivePlatform):
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         super().prepare(experiment, seed, folder)
         self._term = 0  # of the leader found by the last step
+
+    def connect_control(self, command: Sequence[str], config: str) -> None:
+        """Start the control process, which ends with the current cluster."""
+        self.control = connect(command, config)
+        self.running.callback(self.control.close)
 
     def save_logs(self) -> None:
         """Copy the node logs and the client history to the run's directory, if they are not already there."""

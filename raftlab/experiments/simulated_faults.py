@@ -22,9 +22,24 @@ TRANSFER_S = 0.2  # time that a graceful shutdown allows for a leadership transf
 SNAPSHOT_S = 0.02
 RENEW_S = 0.05  # interval at which a held pause is extended
 LOST = ("lost_write", "torn_write")  # what can happen to an unsynced write in a crash
-COUNTS = {"partition": "message_cut", "drop": "message_lost", "duplicate": "message_duplicated"}  # keys of World.counts
+# Keys of World.counts
+COUNTS = {
+    "partition": "message_cut",
+    "drop": "message_lost",
+    "duplicate": "message_duplicated",
+    "drop_vote_requests": "message_lost",
+}
 NodeAction = Literal[
-    "kill", "restart", "lose_disk", "pause", "slow_disk", "full_disk", "failing_disk", "clock_skew", "snapshot"
+    "kill",
+    "restart",
+    "lose_disk",
+    "pause",
+    "slow_disk",
+    "full_disk",
+    "failing_disk",
+    "clock_skew",
+    "snapshot",
+    "delete_pod",
 ]
 
 
@@ -86,7 +101,7 @@ class SimulatedFaults:
                 return "" if world.transfer() else "there is no leader"
             case "add_member" | "remove_member":
                 return self._change_members(fault)
-            case "partition" | "delay" | "drop" | "duplicate":
+            case "partition" | "delay" | "drop" | "duplicate" | "drop_vote_requests":
                 self.set_network()
             case "power_failure":
                 self.set_network()
@@ -103,7 +118,7 @@ class SimulatedFaults:
         for node_id in fault.nodes:
             server = self._world.servers[node_id]
             match fault.step.action:
-                case "kill" | "restart" | "lose_disk" | "power_failure":
+                case "kill" | "restart" | "lose_disk" | "power_failure" | "delete_pod":
                     self._world.restart(node_id)
                 case "pause":
                     if fault.step.until:
@@ -115,7 +130,7 @@ class SimulatedFaults:
                 case "failing_disk":
                     server.disk.failing_sync = False
                     self._world.restart(node_id)
-                case "partition" | "delay" | "drop" | "duplicate":
+                case "partition" | "delay" | "drop" | "duplicate" | "drop_vote_requests":
                     pass  # `set_network` has cleared them
                 case "clock_skew" | "snapshot" | "transfer_leadership" | "add_member" | "remove_member":
                     pass  # nothing to undo
@@ -150,7 +165,7 @@ class SimulatedFaults:
         match action:
             case "kill":
                 server.crash("killed")
-            case "restart":
+            case "restart" | "delete_pod":
                 if world.leader() is server:
                     world.transfer()
                     world.run_for(TRANSFER_S)
@@ -210,6 +225,8 @@ def _conditions(step: Step) -> dict[str, float]:
             return {"delay_s_min": seconds(step.latency), "delay_s_max": seconds(step.latency)}
         case "drop":
             return {"loss": step.share}
+        case "drop_vote_requests":
+            return {"vote_request_loss": 1.0}
         case "duplicate":
             return {"duplication": step.share}
         case _:

@@ -17,9 +17,9 @@ SHARED = ("securityContext", "imagePullSecrets", "nodeSelector", "tolerations")
 Object = dict[str, Any]
 
 
-def find_nodes(release: Release) -> Object:
+def find_nodes(release: Release, selector: str = NODES) -> Object:
     """The nodes' StatefulSet. Raises RaftLabError."""
-    found = json.loads(release.kubectl("get", "statefulset", NODES, "--output=json"))["items"]
+    found = json.loads(release.kubectl("get", "statefulset", selector, "--output=json"))["items"]
     if not found:
         raise RaftLabError("This namespace has no release of the Helm chart. Choose another one with --namespace.")
     nodes: Object = found[0]

@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Sequence
 import msgspec
 
 from raft_zmq.core.inputs import Received
-from raft_zmq.core.messages import AppendEntries, PeerMessage
+from raft_zmq.core.messages import AppendEntries, PeerMessage, VoteRequest
 from raftlab.simulator.simulation import Simulation
 
 OnSend = Callable[[str, str, PeerMessage, float | None], None]  # sender, receiver, message, arrival; None: lost
@@ -29,6 +29,7 @@ class Conditions(msgspec.Struct, frozen=True):
     delay_s_max: float = 0.005
     straggler: float = 0.0  # probability of a delay of up to straggler_s, which also reorders messages
     straggler_s: float = 0.0
+    vote_request_loss: float = 0.0
 
 
 NORMAL = Conditions()
@@ -66,7 +67,10 @@ class Network:
             counts["message_cut"] += 1
             self.on_send(*link, message, None)
             return
-        if conditions.loss and rng.random() < conditions.loss:
+        loss = conditions.loss
+        if isinstance(message, VoteRequest):
+            loss = max(loss, conditions.vote_request_loss)
+        if loss and rng.random() < loss:
             counts["message_lost"] += 1
             self.on_send(*link, message, None)
             return

@@ -296,7 +296,11 @@ def digest(*steps):
 
 def test_simulator_can_do_every_action():
     without = digest()
-    assert [name for name in ACTIONS if digest(Step(action=name)) == without] == [], "these steps change nothing"
+    unchanged = [name for name in ACTIONS if digest(Step(action=name)) == without]
+    assert unchanged == ["drop_vote_requests"], "only this step needs an election to have an effect"
+
+    kill = Step(action="kill", at="0s")
+    assert digest(kill, Step(action="drop_vote_requests", target="all", at="0s")) != digest(kill)
 
 
 def test_document_lists_every_action():

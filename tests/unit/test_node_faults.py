@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_zmq.core.messages import TimeoutNow
+from raft_zmq.core.messages import TimeoutNow, VoteReply, VoteRequest
 from raft_zmq.errors import SettingsError
 from raft_zmq.node.faults import Faults
 from raft_zmq.wire.client_messages import InjectFault
@@ -47,6 +47,13 @@ def test_drop_affects_only_its_target(world):
     world.inject("drop")
     assert world.passing() == []
     assert world.hears_n2(), "a drop affects only one direction"
+
+
+def test_node_without_vote_requests_still_votes(world):
+    request = VoteRequest(term=2, last_log_index=1, last_log_term=1, pre_vote=False, transfer=False)
+    reply = VoteReply(term=2, granted=True, pre_vote=False)
+    world.inject("drop_vote_requests")
+    assert world.faults.outgoing("n2", [request, reply]) == [reply]
 
 
 def test_duplicate_sends_a_share_twice(world):

@@ -1,6 +1,9 @@
 """The poller finds every message, although the descriptors of ZeroMQ sockets are edge-triggered."""
 
+import signal
 import socket
+import threading
+import time
 
 import pytest
 import zmq
@@ -67,3 +70,21 @@ def test_plain_socket_is_found_and_unregistered_one_is_not(pair):
         other.send(b"")
         writing.send(b"x")
         assert poller.poll(0) == [reading]
+
+
+def test_message_that_arrives_during_a_pause_is_found_before_the_timeout_is_reported(pair):
+    own, other = pair
+    poller = polling(own)
+
+    def pause(*_):
+        other.send(b"read")
+        time.sleep(1)
+
+    previous = signal.signal(signal.SIGUSR1, pause)
+    interruption = threading.Timer(0.05, signal.pthread_kill, [threading.get_ident(), signal.SIGUSR1])
+    try:
+        interruption.start()
+        assert poller.poll(1000) == [own]
+    finally:
+        interruption.join()
+        signal.signal(signal.SIGUSR1, previous)

@@ -125,6 +125,7 @@ scenario_release: "{{ lab_release }}"
 scenario_chart: "{{ lab_root }}/chart"
 scenario_local_dir: "{{ lab_local_dir }}"
 scenario_source_dir: "{{ lab_root }}"
+scenario_new_cluster: "{{ raft_release_is_new | default(local_cluster_is_new) | default(false) }}"
 
 experiment_name: >-
   {{ experiment | default('all' if lab_server else undef('Choose an experiment with -e experiment=NAME')) }}

@@ -8,6 +8,10 @@
     state: absent
   when: not local_cluster_converge and local_cluster_dir is exists
 
+- name: Record whether the nodes start without data
+  ansible.builtin.set_fact:
+    local_cluster_is_new: "{{ not local_cluster_exists }}"
+
 - name: Start the nodes
   block:
     - name: Start the nodes and wait for a leader
@@ -23,6 +27,7 @@
           - --nodes={{ local_cluster_nodes }}
           - --names={{ range(local_cluster_nodes) | map('regex_replace', '^', 'raft-') | join(',') }}
           - --dir={{ local_cluster_dir }}
+          - --set=fault_injection=true
           - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
   rescue:
     - name: Stop all nodes

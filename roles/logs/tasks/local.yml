@@ -14,6 +14,7 @@
       mkdir -p {{ logs_to }}/cluster
       cp {{ logs_from }}/*.log {{ logs_to }}
       [ ! -e {{ logs_from }}/history.jsonl ] || cp {{ logs_from }}/history.jsonl {{ logs_to }}
+      [ ! -e {{ logs_from }}/faults ] || cp {{ logs_from }}/faults/* {{ logs_to }}
       cp {{ logs_from }}/cluster.yaml {{ logs_to }}/cluster/values.yaml
       {{ ansible_playbook_python | quote }} -m pip list > {{ logs_to }}/cluster/versions.txt 2>&1
   changed_when: true

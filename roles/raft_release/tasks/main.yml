@@ -20,6 +20,7 @@
 
 - name: Identify the deployment
   ansible.builtin.set_fact:
+    raft_release_is_new: "{{ raft_release_new_cluster or not raft_release_converge }}"
     raft_release_digest: >-
       {{ [raft_release_helm, raft_release_name, raft_release_label, raft_release_chart_values]
          | to_json(sort_keys=true) | hash('sha256') }}

@@ -20,7 +20,7 @@ raft_release_own:
     tag: "{{ raft_release_tag }}"
     pullPolicy: IfNotPresent  # the content of this tag never changes
   raft:
-    fault_injection: true  # for `raftlab kill` and for experiments
+    fault_injection: true  # for the fault scenario, `raftlab kill` and experiments
     log_level: debug  # so that students can follow a write in the logs
   client:
     args:

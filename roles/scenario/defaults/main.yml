@@ -10,3 +10,4 @@ scenario_source_dir: .
 scenario_timeout_s: 300
 scenario_lines_shown: 60
 scenario_fail_now: true
+scenario_new_cluster: false

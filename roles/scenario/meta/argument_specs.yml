@@ -1,7 +1,7 @@
 ---
 argument_specs:
   main:
-    short_description: Run the client and show its steps.
+    short_description: Run the client and the fault scenario, and show their steps.
     description:
       - Sets the fact C(scenario_failure) to the error, or to an empty string.
     options:
@@ -36,3 +36,6 @@ argument_specs:
       scenario_fail_now:
         type: bool
         description: Whether the role fails if the client fails. If not, check C(scenario_failure) later.
+      scenario_new_cluster:
+        type: bool
+        description: Whether this run has created the nodes. Only then does the role inject faults that could lose data.

@@ -25,11 +25,10 @@
       {% for title, duration in scenario_output | regex_findall('(?ms)^Step (\d+: [^\n]+)$.*?^    ok \(([^)]+)\)$') %}
       {{ '%-52s %8s' | format(title, duration) }}
       {% endfor %}
-      {% for killed in scenario_output | regex_findall('(?m)^Step \d+: kill the leader (\S+)')
-         if scenario_platform != 'local' %}
-      {{ killed }} restarted inside its container, so Kubernetes does not count a restart. See:
-      kubectl logs {{ killed }} -n {{ scenario_namespace }} | grep node_started
-      {% endfor %}
+
+- name: Run the fault scenario
+  ansible.builtin.import_tasks: faults.yml
+  when: scenario_failure == ""
 
 - name: Report the error
   ansible.builtin.fail:

@@ -1,0 +1,42 @@
+"""The program that the Ansible role `faults` runs."""
+
+from pathlib import Path
+
+import click
+
+from raft_zmq.client import command_line
+from raftlab.checker.facts import Reached
+from raftlab.checker.table import new_console, print_wrapped
+from raftlab.checker.words import capitalized
+from raftlab.fault_scenario.clusters import LabProcesses, LabRelease
+from raftlab.fault_scenario.run import run
+from raftlab.remote.release import release_options
+
+TITLE_COLUMNS = 34
+
+
+@click.command()
+@click.option("--dir", "directory", type=click.Path(path_type=Path), help="Directory of a local cluster.")
+@release_options
+@click.option("--release", default="raft", help="Name of the Helm release.")
+@click.option("--new-cluster", is_flag=True, help="Include the faults that could lose the cluster's data.")
+def inject_faults(directory: Path | None, context: str, namespace: str, release: str, new_cluster: bool) -> None:
+    """Run the lab's fault scenario on local nodes or on a Helm release.
+
+    Exit codes: 0 every possible situation was reached, 1 otherwise. `raftlab verify` decides the verdict.
+    """
+    console = new_console()
+
+    def say(reached: Reached) -> None:
+        print_wrapped(console, reached.proof, capitalized(reached.title).ljust(TITLE_COLUMNS))
+
+    cluster = LabProcesses(directory) if directory else LabRelease(context, namespace, release)
+    with cluster:
+        scenario = run(cluster, new_cluster, say)
+
+    if scenario.missed:
+        raise SystemExit(" ".join(scenario.missed))
+
+
+if __name__ == "__main__":
+    command_line.run(inject_faults, "faults")

@@ -1,0 +1,84 @@
+"""The lab's running cluster as a platform of the experiments: local processes, or a Helm release."""
+
+import sys
+import tempfile
+from abc import abstractmethod
+from pathlib import Path
+
+from raft_zmq.local import folder as files
+from raftlab.checker.gather import FAULTS_FOLDER
+from raftlab.experiments.describe import Experiment
+from raftlab.experiments.kubernetes import Kubernetes
+from raftlab.experiments.raft_nodes import NodeFaults, RaftNodes
+from raftlab.fault_scenario.control import ScriptedControl
+
+
+class LabCluster(RaftNodes):
+    """A cluster that is already running, and whose logs can be read at any time."""
+
+    control: ScriptedControl
+
+    @property
+    @abstractmethod
+    def evidence_folder(self) -> Path:
+        """Where the scenario's files wait until the logs of this cluster are collected."""
+
+    @abstractmethod
+    def log_of(self, node_id: str) -> str:
+        """Everything that the node has logged so far."""
+
+    def synchronize_clock(self) -> None:
+        self.control.now_s()  # the first call also waits for the process to start
+        self._set_clock(self.control.now_s)
+
+
+class LabProcesses(LabCluster):
+    """The nodes of `raftctl local up`."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory = directory
+        self._nodes = files.load(directory).nodes
+
+    @property
+    def evidence_folder(self) -> Path:
+        return self._directory / FAULTS_FOLDER
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        super().prepare(experiment, seed, folder)
+        workspace = self.running.enter_context(tempfile.TemporaryDirectory())
+        command = [sys.executable, "-P", "-m", ScriptedControl.__module__, workspace]
+        config = (self._directory / "client.yaml").read_text(encoding="utf-8")
+
+        self.connect_control(command, config)
+        self.injectors = (NodeFaults(self.control, self.add_node),)
+
+    def node_ids(self) -> list[str]:
+        return [node.node_id for node in self._nodes]
+
+    def add_node(self, node_id: str) -> str:
+        return f"cannot add {node_id}: lab_nodes sets the size of the lab"
+
+    def log_of(self, node_id: str) -> str:
+        return (self._directory / f"{node_id}.log").read_text(encoding="utf-8", errors="replace")
+
+
+class LabRelease(LabCluster, Kubernetes):
+    """The pods of the lab's release."""
+
+    control_module = ScriptedControl.__module__
+
+    def __init__(self, context: str, namespace: str, name: str) -> None:
+        super().__init__(context=context, namespace=namespace)
+        self._selector += f",app.kubernetes.io/instance={name}"  # the namespace may have other releases
+
+    @property
+    def evidence_folder(self) -> Path:
+        return self._removed / FAULTS_FOLDER
+
+    def log_of(self, node_id: str) -> str:
+        kept = self._removed / f"{node_id}.log"
+        of_deleted_pods = kept.read_text(encoding="utf-8", errors="replace") if kept.exists() else ""
+        return of_deleted_pods + self._release.kubectl("logs", node_id, "--container=raft", accept=1)
+
+    def _resize(self, nodes: int) -> None:
+        """The scenario uses the release as it is, so it never deletes a volume."""

@@ -1,0 +1,118 @@
+"""The experiments' control process, with the single reads and writes that the scenario needs.
+
+    python -m raftlab.fault_scenario.control FOLDER
+
+Every operation is recorded in the history. Methods return an error message, or "", unless they say otherwise.
+"""
+
+import asyncio
+import os
+import sys
+import threading
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq.client.config import ClientConfig
+from raft_zmq.client.engine import Engine
+from raft_zmq.client.session import SharedSession, opening
+from raft_zmq.errors import RaftLabError
+from raft_zmq.wire.client_messages import NodeStatus, Read, Status, Write
+from raft_zmq.wire.invocations import Invocation, to_wire
+from raftlab.experiments.control import OPERATION_S, Control, main
+from raftlab.experiments.situations import PROBE
+from raftlab.workload.history import to_history
+from raftlab.workload.loop import Loop, Steps, output_of_call
+
+
+class ScriptedControl(Control):
+    """Each write has its own key, so that no later write hides its loss."""
+
+    def __init__(self, config: ClientConfig, history: Path) -> None:
+        super().__init__(config, history)
+        self._name = f"faults-{os.urandom(3).hex()}"
+        self._keys: list[str] = []
+        self._direct = Engine(config)  # for requests that must not follow the leader
+        self._sending: threading.Thread | None = None
+
+    def close(self) -> None:
+        self._finish_sending()
+        self._direct.close()
+        super().close()
+
+    def write(self) -> str:
+        """Write a new key through the current leader."""
+        put = self._new_put()
+        try:
+            with self._writer.record(self._name, put):
+                self._client.put(put.key.encode(), str(put.value).encode())
+        except RaftLabError as error:
+            return str(error)
+        return ""
+
+    def read_back(self) -> str:
+        """Read every key through the current leader."""
+        self._finish_sending()
+        try:
+            for key in self._keys:
+                with self._writer.record(self._name, Invocation("get", key)) as record:
+                    record.output = to_history(self._client.get(key.encode()))
+        except RaftLabError as error:
+            return str(error)
+        return ""
+
+    def connect_to_leader(self) -> str:
+        """Prepare `write_to` and `read_from` while the leader can still accept a connection and open a session."""
+        self._finish_sending()
+        self._session = SharedSession(b"")
+        call = self._direct.write(opening(), OPERATION_S)
+        self._direct.wait(call)
+        if call.error:
+            return str(call.error)
+
+        self._session.session_id = output_of_call(call)
+        return ""
+
+    def write_to(self, node_id: str, count: int) -> None:
+        """Send this node several writes at once, in the background. They are never sent to another node."""
+        writers = [self._write_once(node_id, self._new_put()) for _ in range(count)]
+        self._sending = threading.Thread(target=Loop(self._direct, writers).run, daemon=True)
+        self._sending.start()
+
+    def _write_once(self, node_id: str, put: Invocation) -> Steps[None]:
+        command = self._session.command(self._session.begin(), msgspec.msgpack.encode(to_wire(put)))
+        request = partial(Write, command=command)
+        with suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", put):
+            call = yield partial(self._direct.ask, request, OPERATION_S, address=self._addresses[node_id], retry=False)
+            output_of_call(call)
+
+    def read_from(self, node_id: str, timeout_s: float) -> str:
+        """Read the newest key from this node. Returns the node's role when it received the read; "" if unknown."""
+        get = Invocation("get", self._keys[-1])
+        request = partial(Read, query=msgspec.msgpack.encode(to_wire(get)))
+        ask = partial(self._direct.ask, timeout_s=timeout_s, address=self._addresses[node_id], retry=False)
+
+        # Both requests travel in one message, so the node handles them before its next timer.
+        read = ask(request)
+        status = ask(Status)
+        with suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", get) as record:
+            self._direct.wait(read)
+            record.output = to_history(output_of_call(read))
+
+        self._direct.wait(status)
+        return "" if status.error else msgspec.msgpack.decode(status.body, type=NodeStatus).role
+
+    def _new_put(self) -> Invocation:
+        number = len(self._keys) + 1
+        self._keys.append(f"{self._name}/k{number}")
+        return Invocation("put", self._keys[-1], f"{self._name}-value-{number}")
+
+    def _finish_sending(self) -> None:
+        if self._sending:
+            self._sending.join()
+
+
+if __name__ == "__main__":
+    asyncio.run(main(Path(sys.argv[1]), ScriptedControl))

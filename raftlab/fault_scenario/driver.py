@@ -1,0 +1,185 @@
+"""The operations of which the scenario consists: inject a fault, write, and wait for a situation."""
+
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
+from typing import Any, TypeVar
+
+from raft_zmq.wire.client_messages import NodeStatus
+from raftlab.actions import ActionName
+from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.verdict import Violation, of
+from raftlab.checker.words import listed, utc
+from raftlab.experiments.describe import Step, seconds
+from raftlab.experiments.raft_nodes import leader_of
+from raftlab.experiments.situations import Seen, proof
+from raftlab.experiments.targets import Fault, links
+from raftlab.fault_scenario import proofs
+from raftlab.fault_scenario.clusters import LabCluster
+from raftlab.fault_scenario.situations import Situation
+from raftlab.fault_scenario.watch import BrokenError, checked_logs
+from raftlab.rules import Rule
+
+T = TypeVar("T")
+
+POLL_S = 0.2
+SITUATION_S = 5.0  # timeout for a situation in the first attempt
+RECOVERY_S = 60.0  # timeout for what a correct cluster always does; DNS may keep a deleted pod's address for 30 s
+RESTART_S = 300.0  # a new pod may have to wait for its volume and its image
+
+
+class MissedError(Exception):
+    """A situation did not occur, as can happen with a correct cluster. Another attempt may reach it."""
+
+
+class Driver:
+    """Acts on the cluster, and records the outcome in `scenario`.
+
+    `slowdown` grows with each attempt of a phase, for slow machines and long election timeouts.
+    """
+
+    def __init__(self, cluster: LabCluster, scenario: FaultScenario, say: Callable[[Reached], None]) -> None:
+        self.cluster = cluster
+        self.control = cluster.control
+        self.nodes = cluster.node_ids()
+        self.scenario = scenario
+        self.slowdown = 1
+        self._say = say
+
+    def others(self, *nodes: str) -> list[str]:
+        return [node for node in self.nodes if node not in nodes]
+
+    def minority_with(self, leader: str) -> list[str]:
+        """The largest group that cannot commit anything."""
+        return [leader, *self.others(leader)][: (len(self.nodes) - 1) // 2]
+
+    # -- faults --------------------------------------------------------------------------------------------------------
+
+    def inject(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
+        """Start a step on these nodes. `options` are the other fields of the step."""
+        step = Step(action=action, target=self._target(nodes), **options)
+        fault = Fault(step, tuple(nodes), links(step, nodes, self.nodes), at_s=self.cluster.now_s())
+        self.cluster.begin(fault)
+        if fault.effect.state == "skipped":
+            raise MissedError(f"{action} had no effect: {fault.effect.what}")
+        return fault
+
+    def _target(self, nodes: Sequence[str]) -> str:
+        return "all" if len(nodes) == len(self.nodes) else ",".join(nodes)
+
+    def hold(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
+        """Start a fault that lasts until `end`. If the lab is interrupted, the nodes clear it after its duration."""
+        return self.inject(action, nodes, duration=f"{RECOVERY_S:g}s", until="the scenario ends it", **options)
+
+    def end(self, *faults: Fault) -> None:
+        for fault in faults:
+            self.cluster.end(fault)
+
+    def wait_for_restart(self, fault: Fault) -> str:
+        """End a fault that has stopped processes. Returns the proof that they have restarted."""
+        self.cluster.wait_until(fault.at_s + seconds(fault.step.duration))
+        self.end(fault)
+
+        try:
+            restarted = self._poll(lambda: proofs.restarts(self.logs(), fault.nodes, fault.at_s), RESTART_S)
+        finally:
+            fault.end_s = self.cluster.now_s()
+        if not restarted:
+            raise BrokenError(f"{listed(fault.nodes)} did not all restart within {RESTART_S:g} s.")
+        return restarted
+
+    # -- clients -------------------------------------------------------------------------------------------------------
+
+    def write(self) -> None:
+        """Write until a write is acknowledged, which may take a failover."""
+        self._insist("No write was acknowledged", self.control.write)
+
+    def connect_to_leader(self) -> None:
+        self._insist("No session was opened", self.control.connect_to_leader)
+
+    @contextmanager
+    def load(self) -> Iterator[None]:
+        """Run concurrent clients during the body."""
+        began_s = self.cluster.now_s()
+        self.cluster.start_clients()
+        try:
+            self.wait_for("the clients wrote nothing", lambda: any(self._seen().acknowledged(began_s)))
+            yield
+        finally:
+            self.cluster.stop_clients()
+
+    def settle(self) -> None:
+        """Wait until all nodes have the same log, and read back everything that the scenario has written."""
+        self.write()
+        self._insist("The nodes did not agree", self._disagreement)
+        self._insist("The keys could not be read", self.control.read_back)
+
+    def _disagreement(self) -> str:
+        statuses = self.control.statuses()
+        if silent := self.others(*statuses):
+            return f"{listed(silent)} did not respond."
+
+        states = {node: _state(status) for node, status in statuses.items()}
+        if len(set(states.values())) == 1:
+            return ""
+        return " ".join(f"{node} {state}." for node, state in states.items())
+
+    # -- evidence ------------------------------------------------------------------------------------------------------
+
+    def leader(self) -> NodeStatus:
+        return self.wait_for("there was no leader", lambda: leader_of(self.control.statuses()))
+
+    def status(self, node: str) -> NodeStatus:
+        return self.wait_for(f"{node} did not respond", lambda: self.control.statuses().get(node))
+
+    def logs(self) -> proofs.Logs:
+        return checked_logs(self.cluster, self.scenario)
+
+    def in_history(self, situation: str, fault: Fault) -> str:
+        """The proof of one of the experiments' situations; "" if it has not occurred."""
+        return proof(situation, self._seen(), [fault])
+
+    def _seen(self) -> Seen:
+        return Seen(self.cluster.recent_operations(), None)
+
+    def has_reached(self, situation: Situation) -> bool:
+        return any(reached.title == situation.title for reached in self.scenario.reached)
+
+    def reached(self, situation: Situation, evidence: str) -> None:
+        if not self.has_reached(situation):
+            reached = Reached(situation.title, evidence, tuple(rule.id for rule in situation.tests))
+            self.scenario.reached.append(reached)
+            self._say(reached)
+
+    def violated(self, rule: Rule, node: str, what: str) -> None:
+        """Record a violation that the logs do not show. The phase continues, so that its consequences appear too."""
+        violation = Violation(ts=utc(self.cluster.now_s()), node=node, what=what)
+        self.scenario.violations.append(of(rule, violation))
+
+    # -- waiting -------------------------------------------------------------------------------------------------------
+
+    def wait_for(self, otherwise: str, condition: Callable[[], T | None]) -> T:
+        """Return the first true value of the condition. Raises MissedError with `otherwise` as the reason."""
+        found = self._poll(condition, SITUATION_S * self.slowdown)
+        if not found:
+            raise MissedError(otherwise)
+        return found
+
+    def _poll(self, condition: Callable[[], T], timeout_s: float) -> T:
+        until_s = self.cluster.now_s() + timeout_s
+        while not (found := condition()) and self.cluster.now_s() < until_s:
+            self.cluster.wait_until(self.cluster.now_s() + POLL_S)
+        return found
+
+    def _insist(self, otherwise: str, attempt: Callable[[], str]) -> None:
+        """Repeat the attempt until it returns no problem. Raises BrokenError."""
+        until_s = self.cluster.now_s() + RECOVERY_S
+        while problem := attempt():
+            retry_s = self.cluster.now_s() + POLL_S / 2
+            self.logs()  # they may already show the cause
+            if retry_s > until_s:
+                raise BrokenError(f"{otherwise} within {RECOVERY_S:g} s: {problem}")
+            self.cluster.wait_until(retry_s)
+
+
+def _state(status: NodeStatus) -> str:
+    return f"is in term {status.term} and has applied {status.last_applied} of {status.last_log_index} entries"

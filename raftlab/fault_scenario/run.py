@@ -1,0 +1,110 @@
+"""Run the phases that are possible on a cluster, and save the evidence for `raftlab verify`."""
+
+import shutil
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+
+from raft_zmq.errors import RaftLabError
+from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.gather import SITUATIONS_FILE
+from raftlab.checker.lines import write_lines
+from raftlab.checker.words import capitalized, utc
+from raftlab.experiments.describe import Expectations, Experiment
+from raftlab.experiments.run_folder import write_faults
+from raftlab.fault_scenario.clusters import LabCluster
+from raftlab.fault_scenario.driver import Driver, MissedError
+from raftlab.fault_scenario.phases import PHASES, Phase
+from raftlab.fault_scenario.situations import Situation
+from raftlab.fault_scenario.watch import BrokenError
+
+HISTORY_FILE = "history-faults.jsonl"
+SLOWDOWNS = (1, 1, 2, 2, 4, 8)  # one for each attempt of a phase
+FAILOVER_NODES_MIN = 3
+LEFT_TO_EXPERIMENTS = (
+    "Figure 8, membership changes and sending snapshots. `raftlab simulate` and `raftlab experiment run all` test them."
+)
+
+
+def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> FaultScenario:
+    """`is_new`: this run of the lab has created the cluster, so it holds no data that anyone needs."""
+    nodes = len(cluster.node_ids())
+    phases, not_tested = plan(nodes, has_pods="delete_pod" in cluster.actions, is_new=is_new)
+    scenario = FaultScenario(not_tested=not_tested)
+
+    folder = cluster.evidence_folder
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
+    write_lines(folder / SITUATIONS_FILE, [FaultScenario(missed=["The scenario did not run to its end."])])
+
+    cluster.prepare(Experiment(name="lab", lesson="", nodes=nodes, steps=(), expect=Expectations()), 0, folder)
+    cluster.synchronize_clock()
+    scenario.begin = utc(cluster.now_s())
+    run_phases(Driver(cluster, scenario, say), phases)
+    scenario.end = utc(cluster.now_s())
+
+    (folder / HISTORY_FILE).write_text(cluster.history_since(0), encoding="utf-8")
+    write_faults(folder, cluster.faults, 0.0)
+    write_lines(folder / SITUATIONS_FILE, [scenario])
+    return scenario
+
+
+def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[str]]:
+    """The phases to run, and a sentence for each reason why others cannot."""
+    possible = []
+    impossible: dict[str, list[Situation]] = defaultdict(list)
+    for phase in PHASES:
+        if phase.needs_pods and not has_pods:
+            impossible["the nodes are local processes"] += phase.situations
+        elif phase.needs_failover and nodes < FAILOVER_NODES_MIN:
+            impossible["a failover needs at least three nodes"] += phase.situations
+        elif phase.may_lose_data and not is_new:
+            impossible["the nodes may hold data from before this run"] += phase.situations
+        else:
+            possible.append(phase)
+
+    not_tested = [f"{capitalized(_titles(skipped))}, because {why}." for why, skipped in impossible.items()]
+    return possible, [*not_tested, LEFT_TO_EXPERIMENTS]
+
+
+def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
+    """Stop at the first violation, because whatever follows may only be its consequence."""
+    current = "the start"
+    try:
+        lab.settle()
+        for phase in phases:
+            current = _titles(phase.situations)
+            _attempt(lab, phase)
+    except (BrokenError, RaftLabError) as error:
+        lab.scenario.missed.append(f"The scenario stopped early (at: {current}). {error}")
+
+
+def _attempt(lab: Driver, phase: Phase) -> None:
+    for slowdown in SLOWDOWNS:
+        lab.slowdown = slowdown
+        problem = _run_once(lab, phase)
+        if not problem:
+            return
+
+    missed = [situation for situation in phase.situations if not lab.has_reached(situation)]
+    attempts = f"Not reached in {len(SLOWDOWNS)} attempts: {_titles(missed)}"
+    lab.scenario.missed.append(f"{attempts}; {problem}.")
+
+
+def _run_once(lab: Driver, phase: Phase) -> str:
+    """Returns why a situation did not occur, or "". Raises BrokenError."""
+    problem = ""
+    try:
+        phase.run(lab)
+    except MissedError as error:
+        problem = str(error)
+    finally:
+        lab.end(*lab.cluster.active)
+
+    lab.settle()
+    if lab.scenario.violations:
+        raise BrokenError(lab.scenario.violations[0].what)
+    return problem
+
+
+def _titles(situations: Iterable[Situation]) -> str:
+    return ", ".join(situation.title for situation in situations)
