@@ -24,7 +24,7 @@ def faults_of(run: Run) -> list[Fault]:
     injected = _without_repeats(list(_injected(run)))
     faults = [_with_logged_start(fault, injected) for fault in run.faults]
     # A single experiment records all its faults. Its logs may also cover earlier runs on the same cluster.
-    if not (run.faults and run.repeat):
+    if not (run.faults and run.zero_ts):
         for logged in (*injected, *_killed(run)):
             if not any(_explains(recorded, logged) for recorded in run.faults):
                 faults.append(logged)

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from raft_zmq.events import NodeStarted
-from raftlab.checker.facts import Run
+from raftlab.checker.facts import NodeLog, Run
 from raftlab.checker.words import counted, in_order, listed
 
 # The file also holds kubectl's warnings, so it is not always valid YAML.
@@ -13,17 +13,26 @@ _SERVER_VERSION = re.compile(r"^serverVersion:\n(?: .*\n)*? +gitVersion: (\S+)",
 
 def describe_deployment(folder: Path, run: Run) -> str:
     """Return a few sentences, or "" if the run has no real nodes that logged events."""
-    nodes = in_order(log.node for log in run.logs if log.events)
+    nodes = in_order(log.node for log in run.logs if log.events or log.earlier_events)
     if run.simulated or not nodes:
         return ""
 
-    starts = [line.event for line in run.of(NodeStarted)]
+    starts = [start for log in run.logs for start in _starts(log)]
     sentences = [f"{counted(len(nodes), 'node')} ({listed(nodes)}){_platform(folder / 'cluster')}."]
+    if run.manifest:
+        sentences.append(f"Helm release: {run.manifest.release}, in namespace {run.manifest.namespace}.")
     if versions := {start.version for start in starts}:
         sentences.append(f"Version: raft-zmq {listed(sorted(versions))}.")
     if implementations := {start.implementation for start in starts} - {""}:
         sentences.append(f"Raft implementation: {listed(sorted(implementations))}.")
     return " ".join(sentences)
+
+
+def _starts(log: NodeLog) -> list[NodeStarted]:
+    """The starts of the processes that ran during the period that is judged."""
+    earlier = [line.event for line in log.earlier_events if isinstance(line.event, NodeStarted)]
+    during = [line.event for line in log.events if isinstance(line.event, NodeStarted)]
+    return earlier[-1:] + during
 
 
 def _platform(cluster: Path) -> str:

@@ -10,8 +10,9 @@ from raft_zmq.sentences import sentence
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.fault_words import describe, faults_of
-from raftlab.checker.node_events import Line
+from raftlab.checker.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s, with_run_times
+from raftlab.checker.verdict import Gap
 from raftlab.checker.words import clock
 
 ELECTION_S = 0.5  # an election that starts during a fault may finish this long after it
@@ -26,7 +27,7 @@ class Failover(msgspec.Struct, frozen=True):
 
 
 class Row(msgspec.Struct, frozen=True):
-    """What happened at `ts`, and the election that followed. `failover_s` is None if its start is unknown."""
+    """What happened at `ts`, and the election that followed. `failover_s` is None if the logs do not show it."""
 
     ts: str
     text: str
@@ -35,7 +36,7 @@ class Row(msgspec.Struct, frozen=True):
     failover_s: float | None = None
 
 
-def rows_of(run: Run, zero_s: float) -> list[Row]:
+def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[Row]:
     """Return the rows in chronological order. The Unix time `zero_s` is displayed as 0 s."""
     faults = faults_of(run)
     failovers = list(failovers_of(run, faults))
@@ -46,6 +47,7 @@ def rows_of(run: Run, zero_s: float) -> list[Row]:
         failover_s = unix_s(elected) - to_unix_s(fault.ts) if elected else None
         rows.append(Row(fault.ts, describe(fault), fault.effect, elected, failover_s))
     rows += [_without_fault(failover) for failover in failovers if failover.fault is None]
+    rows = [_unless_hidden(row, gaps) for row in rows]
 
     return [
         msgspec.structs.replace(row, text=with_run_times(row.text, row.ts, to_unix_s(row.ts) - zero_s))
@@ -55,7 +57,11 @@ def rows_of(run: Run, zero_s: float) -> list[Row]:
 
 def failovers_of(run: Run, faults: Sequence[Fault]) -> Iterator[Failover]:
     resignations = [line for line in run.of(Event) if isinstance(line.event, SteppedDown | NodeStopped)]
-    for old, new in pairwise(sorted(run.of(BecameLeader), key=lambda line: line.ts)):
+    earlier = [line for log in run.logs for line in log.earlier_events if has(line, BecameLeader)]
+    earlier.sort(key=lambda line: line.ts)
+    leaders = sorted([*earlier[-1:], *run.of(BecameLeader)], key=lambda line: line.ts)
+
+    for old, new in pairwise(leaders):
         resigned = next((line for line in resignations if line.node == old.node and old.ts <= line.ts <= new.ts), None)
         yield Failover(new, _cause(faults, old, resigned or new), resigned)
 
@@ -74,6 +80,14 @@ def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Ev
         if unix_s(deposed) <= to_unix_s(fault.end_ts) + ELECTION_S:
             just_ended = fault
     return just_ended
+
+
+def _unless_hidden(row: Row, gaps: Sequence[Gap]) -> Row:
+    """A node whose log has a gap may have won an earlier election."""
+    for gap in gaps:
+        if row.elected and gap.begin < row.elected.ts and (not gap.end or row.ts < gap.end):
+            return msgspec.structs.replace(row, failover_s=None)
+    return row
 
 
 def _without_fault(failover: Failover) -> Row:

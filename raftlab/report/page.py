@@ -13,10 +13,11 @@ import msgspec
 
 from raftlab.checker.facts import Run
 from raftlab.checker.finding_text import by_severity
+from raftlab.checker.gaps import describe_gap
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import seconds
 from raftlab.checker.verdict import Verdict
-from raftlab.checker.words import counted
+from raftlab.checker.words import clock, counted
 from raftlab.report import experiment, failovers, foreign, latency, logs, reported_logs
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.timeline import begin_s, build_timeline
@@ -39,6 +40,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
     """Render the page of the run in `folder` as HTML."""
     tried = experiment.read(folder)
     timeline = build_timeline(folder, run, verdict, tried.zero_ts)
+    gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
     script = join_scripts()
     simulated_logs = logs.side_by_side(run.simulated.logs if run.simulated else ())
     return fill(
@@ -46,7 +48,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         title=folder.resolve().name,
         tried=tried,
         deployment=describe_deployment(folder, run),
-        fault_rows=failovers.rows_of(run, begin_s(verdict) + timeline.zero),
+        fault_rows=failovers.rows_of(run, begin_s(verdict) + timeline.zero, gaps),
         verdict=verdict,
         raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
         headline=headline(verdict, counts_losses=run.primary is not None),
@@ -61,6 +63,8 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         style=(SOURCES / "style.css").read_text(encoding="utf-8"),
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
+        clock=clock,
+        describe_gap=describe_gap,
         client_log=run.client,
         duration=latency.duration,
         latencies=latency.latencies(run.histories.operations),

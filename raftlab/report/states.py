@@ -49,7 +49,8 @@ def states_of(log: NodeLog, faults: Sequence[Fault], begin_s: float) -> list[Nod
     ends = [to_unix_s(fault.ts) - begin_s for fault in kills]
     states = [NodeState()]
     started = -math.inf
-    for line, following in zip_longest(log.events, log.events[1:]):
+    lines = [*log.earlier_events, *log.events]  # a role may date from before the period that is judged
+    for line, following in zip_longest(lines, lines[1:]):
         states.append(_next(states[-1], log.node, line, unix_s(line) - begin_s))
         if following and following.process == line.process:
             continue

@@ -30,6 +30,7 @@ def inject(sample, node, seconds, kind, peers=()):
 
 def read(sample, folder, *recorded):
     (sample.write(folder) / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines(recorded))
+    (folder / "repeat.txt").write_text("make lab")
     return gather(folder)
 
 
@@ -108,3 +109,24 @@ def test_report_says_what_tested_a_check_and_what_was_not_tested(tmp_path):
     header, _, body = page.partition("</header>")
     assert "No pod was deleted." in header
     assert "Tested by: a failover; a restart" in body
+
+
+def test_gap_in_a_log_is_shown_and_makes_the_failover_time_unknown(tmp_path):
+    sample = Sample()
+    sample.logs["raft-2"] = [line for line in sample.logs["raft-2"] if line["ts"] >= ts(7)]
+    run = read(sample, tmp_path)
+
+    page = render(tmp_path, run, check_run(run))
+    assert "raft-2: no log before 12:00:07.000" in page
+    assert "unknown; raft-1 won term 2" in page
+
+
+def test_leader_from_before_the_judged_period_is_known(tmp_path):
+    run = read(Sample(), tmp_path)
+    for log in run.logs:
+        log.earlier_events = [line for line in log.events if line.ts < ts(2)]
+        log.events = log.events[len(log.earlier_events) :]
+
+    states = build_timeline(tmp_path, run, check_run(run)).nodes[0].states
+    assert "leader" in [state.role for state in states]
+    assert [failover.elected.node for failover in failovers_of(run, faults_of(run))] == ["raft-1"]
