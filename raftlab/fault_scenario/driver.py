@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any, TypeVar
 
+from raft_zmq.node.process_faults import RESPONSE_S
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.actions import ActionName
 from raftlab.checker.facts import FaultScenario, Reached
@@ -55,12 +56,15 @@ class Driver:
     # -- faults --------------------------------------------------------------------------------------------------------
 
     def inject(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
-        """Start a step on these nodes. `options` are the other fields of the step."""
+        """Start a step on these nodes, and wait until it acts. `options` are the other fields of the step."""
         step = Step(action=action, target=self._target(nodes), **options)
         fault = Fault(step, tuple(nodes), links(step, nodes, self.nodes), at_s=self.cluster.now_s())
         self.cluster.begin(fault)
         if fault.effect.state == "skipped":
             raise MissedError(f"{action} had no effect: {fault.effect.what}")
+
+        response_s = RESPONSE_S if step.kind.stops else 0.0  # a node responds before it stops
+        self.cluster.wait_until(fault.acted_s[0] + response_s)
         return fault
 
     def _target(self, nodes: Sequence[str]) -> str:

@@ -68,14 +68,13 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
 
 def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
     """Stop at the first violation, because whatever follows may only be its consequence."""
-    current = "the start"
     try:
         lab.settle()
         for phase in phases:
-            current = _titles(phase.situations)
             _attempt(lab, phase)
     except (BrokenError, RaftLabError) as error:
-        lab.scenario.missed.append(f"The scenario stopped early (at: {current}). {error}")
+        lab.scenario.missed.append(f"The scenario stopped early: {error}")
+        lab.control.read_back()  # shows the damage, if the cluster still responds
 
 
 def _attempt(lab: Driver, phase: Phase) -> None:
