@@ -390,6 +390,7 @@ class FaultInjected(NodeEvent, frozen=True, kw_only=True):
     share: float  # fraction of messages affected, from 0 to 1
     seconds: float  # the delay
     duration_s: float = 0.0  # maximum duration of the fault
+    direction: str = "both"  # messages that a partition blocks: from this node, to it, or both
 
 
 class FaultCleared(NodeEvent, frozen=True, kw_only=True):

@@ -64,6 +64,10 @@ def _partition(fault: Fault) -> str:
     if fault.target in SHAPES:
         return SHAPES[fault.target]
     nodes = listed(fault.nodes)
+    if fault.peers and fault.direction == "from":
+        return f"Messages from {nodes} to {listed(fault.peers)} were lost"
+    if fault.peers and fault.direction == "to":
+        return f"Messages from {listed(fault.peers)} to {nodes} were lost"
     if fault.direction in ("from", "to"):
         return f"Messages {fault.direction} {nodes} were lost"
     return f"{nodes} could not reach {listed(fault.peers) if fault.peers else 'the other nodes'}"

@@ -11,9 +11,10 @@ from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s
-from raftlab.checker.words import utc
+from raftlab.checker.words import in_order, utc
 
 LOGGED_S = 1.0  # the lab ends a fault by renewing it for a moment, which nodes may log this long after its end
+MOMENT_S = 0.05  # a shorter fault is such a renewal, and requests this close together belong to one fault
 
 
 def faults_of(run: Run) -> list[Fault]:
@@ -25,17 +26,21 @@ def faults_of(run: Run) -> list[Fault]:
     faults = [_with_logged_start(fault, injected) for fault in run.faults]
     # A single experiment records all its faults. Its logs may also cover earlier runs on the same cluster.
     if not (run.faults and run.zero_ts):
-        for logged in (*injected, *_killed(run)):
-            if not any(_explains(recorded, logged) for recorded in run.faults):
-                faults.append(logged)
+        logged = [*injected, *_killed(run)]
+        unrecorded = [fault for fault in logged if not any(_explains(recorded, fault) for recorded in run.faults)]
+        faults += _joined(unrecorded)
     return sorted(faults, key=lambda fault: fault.ts)
 
 
 def _injected(run: Run) -> Iterator[Fault]:
     for log in run.logs:
         for number, line in enumerate(log.events):
-            if has(line, FaultInjected):
+            if has(line, FaultInjected) and not _only_ends_a_fault(line.event):
                 yield _requested(log.node, line, log.events[number:])
+
+
+def _only_ends_a_fault(request: FaultInjected) -> bool:
+    return 0 < request.duration_s < MOMENT_S and not action_named(request.kind).stops
 
 
 def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Event]]) -> Fault:
@@ -46,7 +51,42 @@ def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Eve
 
     ending = NodeStarted if action.ends_process else (NodeStarted, FaultCleared)
     ends = [line.ts for line in later if isinstance(line.event, ending)]
-    return Fault(utc(begin_s), event.kind, nodes=(node,), end_ts=min(ends, default=""), peers=event.peers)
+    if event.duration_s and not action.stops:  # `fault_cleared` appears only after the node's last fault
+        ends.append(utc(_expiry_s(request, later)))
+
+    end_ts = min(ends, default="")
+    return Fault(utc(begin_s), event.kind, nodes=(node,), direction=event.direction, end_ts=end_ts, peers=event.peers)
+
+
+def _expiry_s(request: Line[FaultInjected], later: Sequence[Line[Event]]) -> float:
+    """When the fault first expires for one of its peers. Each renewal replaces the duration for the peers it names."""
+    until_s = dict.fromkeys(request.event.peers or ("",), unix_s(request) + request.event.duration_s)
+    for line in later:
+        if unix_s(line) > min(until_s.values()):
+            break
+        if has(line, FaultInjected) and line.event.kind == request.event.kind:
+            for peer in until_s.keys() & (line.event.peers or ("",)):
+                until_s[peer] = unix_s(line) + line.event.duration_s
+    return min(until_s.values())
+
+
+def _joined(faults: Sequence[Fault]) -> list[Fault]:
+    """Combine what several nodes logged about the same fault, such as a power failure of all of them."""
+    joined: list[Fault] = []
+    for fault in sorted(faults, key=lambda fault: fault.ts):
+        if joined and _are_simultaneous(joined[-1], fault):
+            nodes = tuple(in_order({*joined[-1].nodes, *fault.nodes}))
+            joined[-1] = replace(joined[-1], nodes=nodes, end_ts=max(joined[-1].end_ts, fault.end_ts))
+        else:
+            joined.append(fault)
+    return joined
+
+
+def _are_simultaneous(first: Fault, second: Fault) -> bool:
+    is_alike = (first.action, first.peers, first.direction) == (second.action, second.peers, second.direction)
+    begin_together = to_unix_s(second.ts) - to_unix_s(first.ts) < MOMENT_S
+    end_together = abs(to_unix_s(second.end_ts) - to_unix_s(first.end_ts)) < LOGGED_S
+    return is_alike and begin_together and end_together
 
 
 def _without_repeats(faults: Sequence[Fault]) -> list[Fault]:
@@ -54,7 +94,7 @@ def _without_repeats(faults: Sequence[Fault]) -> list[Fault]:
     kept: list[Fault] = []
     for fault in sorted(faults, key=lambda fault: (-len(fault.peers), fault.ts)):
         similar = [other for other in kept if other.action == fault.action and _overlap(other, fault)]
-        is_renewal = any((other.nodes, other.peers) == (fault.nodes, fault.peers) for other in similar)
+        is_renewal = any(other.nodes == fault.nodes and set(other.peers) >= set(fault.peers) for other in similar)
         other_ends = {other.nodes[0] for other in similar if fault.nodes[0] in other.peers}
         is_mirror = action_named(fault.action).cuts_links and fault.peers and other_ends.issuperset(fault.peers)
         if not (is_renewal or is_mirror):

@@ -24,6 +24,7 @@ class Failover(msgspec.Struct, frozen=True):
     elected: Line[BecameLeader]
     fault: Fault | None
     resigned: Line[Event] | None
+    stopped_later: bool = False  # the old leader shut down between that line and the election
 
 
 class Row(msgspec.Struct, frozen=True):
@@ -62,8 +63,12 @@ def failovers_of(run: Run, faults: Sequence[Fault]) -> Iterator[Failover]:
     leaders = sorted([*earlier[-1:], *run.of(BecameLeader)], key=lambda line: line.ts)
 
     for old, new in pairwise(leaders):
-        resigned = next((line for line in resignations if line.node == old.node and old.ts <= line.ts <= new.ts), None)
-        yield Failover(new, _cause(faults, old, resigned or new), resigned)
+        own = [line for line in resignations if line.node == old.node and old.ts <= line.ts <= new.ts]
+        if own:
+            stopped = any(isinstance(line.event, NodeStopped) for line in own[1:])
+            yield Failover(new, _cause(faults, old, own[0]), own[0], stopped)
+        else:
+            yield Failover(new, _cause(faults, old, new), None)
 
 
 def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Event]) -> Fault | None:
@@ -97,4 +102,6 @@ def _without_fault(failover: Failover) -> Row:
         return Row(elected.ts, f"An election ended at {clock(elected.ts)}.", elected=elected)
 
     text = f"At {clock(resigned.ts)}, {resigned.node} {sentence(resigned.raw)}."
+    if failover.stopped_later:
+        text += " It then shut down."
     return Row(resigned.ts, text, elected=elected, failover_s=unix_s(elected) - unix_s(resigned))

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Fault
-from raftlab.checker.fault_words import faults_of
+from raftlab.checker.fault_words import describe, faults_of
 from raftlab.checker.gather import gather
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.failovers import failovers_of
@@ -24,8 +24,8 @@ def add(sample, node, seconds, event, /, **fields):
     sample.logs[node].sort(key=lambda line: line["ts"])
 
 
-def inject(sample, node, seconds, kind, peers=()):
-    add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0)
+def inject(sample, node, seconds, kind, peers=(), **fields):
+    add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0, **fields)
 
 
 def read(sample, folder, *recorded):
@@ -130,3 +130,21 @@ def test_leader_from_before_the_judged_period_is_known(tmp_path):
     states = build_timeline(tmp_path, run, check_run(run)).nodes[0].states
     assert "leader" in [state.role for state in states]
     assert [failover.elected.node for failover in failovers_of(run, faults_of(run))] == ["raft-1"]
+
+
+def test_logged_partition_has_its_direction_and_ends_with_its_last_renewal(tmp_path):
+    sample = Sample()
+    inject(sample, "raft-1", 7.2, "partition", ["raft-0"], duration_s=30.0, direction="to")
+    inject(sample, "raft-1", 7.5, "partition", ["raft-0", "raft-2"], duration_s=0.001)
+
+    _, _, partition = faults_of(read(sample, tmp_path))
+    assert describe(partition) == "Messages from raft-0 to raft-1 were lost from 12:00:07.200 to 12:00:07.501."
+
+
+def test_fault_that_all_nodes_log_at_once_is_one_fault(tmp_path):
+    sample = Sample()
+    for number, node in enumerate(MEMBERS):
+        inject(sample, node, 7.2 + number / 1000, "slow_disk", duration_s=1.0)
+
+    _, _, slow_disk = faults_of(read(sample, tmp_path))
+    assert slow_disk.nodes == MEMBERS
