@@ -18,8 +18,10 @@ from raftlab.checker.verdict import Violation
 from raftlab.report.command import report
 from raftlab.report.latency import duration, percentile
 from raftlab.report.logs import side_by_side
-from raftlab.rules import EXPECTATION, SIMULATOR
+from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARIO, SIMULATOR, STATE_SURVIVES_RESTARTS
 from tests.unit.verify_samples import Sample
+
+OF_OTHER_RUNS = (SIMULATOR, EXPECTATION, FAULT_SCENARIO, STATE_SURVIVES_RESTARTS, ACKNOWLEDGED_BY_A_MAJORITY)
 
 
 def page_of(folder: Path) -> str:
@@ -40,7 +42,7 @@ def test_page_of_a_complete_run(tmp_path: Path) -> None:
     page = page_of(Sample().write(tmp_path))
     assert "All 12 checks passed." in page
     for rule in CHECKS:
-        assert (f"<strong>{rule.title}</strong>" in page) == (rule not in (SIMULATOR, EXPECTATION))
+        assert (f"<strong>{rule.title}</strong>" in page) == (rule not in OF_OTHER_RUNS)
     assert "Step 2: write ten keys" in page
     data = data_of(page)
     texts = [event[4] for event in data["events"]]
@@ -157,9 +159,7 @@ def test_run_time_over_midnight() -> None:
 
 def test_empty_run_lists_missing_files(tmp_path: Path) -> None:
     page = page_of(tmp_path)
-    assert (
-        page.count('class="inconclusive"><strong>') == len(CHECKS) - 3
-    )  # no client scenario, no simulator, no experiment
+    assert page.count('class="inconclusive"><strong>') == len(CHECKS) - len(OF_OTHER_RUNS) - 1  # no client scenario
     assert "history.jsonl is missing. Run the client with --history." in page
 
 
