@@ -22,7 +22,7 @@ from raftlab.experiments.raft_nodes import CHANGE_S, CONTROL, NodeFaults, RaftNo
 from raftlab.experiments.run_folder import RUNS
 from raftlab.experiments.targets import Fault
 from raftlab.remote.pod_states import PLACE_S, START_S, PodsError, why_not_ready
-from raftlab.remote.pods import NODES, container_of, find_nodes, start_beside
+from raftlab.remote.pods import NODES, find_nodes, start_beside
 from raftlab.remote.release import NAMESPACE, Release, explain
 
 POD = "experiment"
@@ -177,10 +177,9 @@ class Kubernetes(RaftNodes):
         self._replicas = nodes
 
     def _start_pod(self) -> None:
-        """Start the client pod, with the client image and no Secret."""
+        """Start the client pod, without a Secret. It uses the nodes' image, which also contains this package."""
         container = {
             "name": POD,
-            "image": container_of(self._set)["image"].replace("raft-zmq-server", "raft-zmq-client"),
             "command": ["python", "-m", self.control_module, POD_FOLDER],
             "stdin": True,
             "stdinOnce": True,  # its input closes when this process exits
