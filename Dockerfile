@@ -23,8 +23,8 @@ RUN python -m compileall -q -j0 --invalidation-mode unchecked-hash \
  && install -d -o 10001 -g 10001 /var/lib/raft
 
 # ---------------------------------------------------------------------------------------------------------------------
-# The virtual environment of both images, without pip. Nothing in a container reads Excel files or highlights source
-# code. A checkout made under umask 027 has files that only their owner may read.
+# The virtual environment of both images, without pip. Nothing in a container reads Excel files, highlights source
+# code or runs playbooks. A checkout made under umask 027 has files that only their owner may read.
 FROM base AS build
 # The classic builder keeps an image of this stage. `playbooks/destroy.yml` finds it by the label.
 LABEL org.opencontainers.image.title="raft-zmq-build"
@@ -33,7 +33,8 @@ COPY client /app/client
 RUN python -m venv --without-pip /opt/raft \
  && python -m pip --python /opt/raft/bin/python install --no-cache-dir --no-compile --no-index \
       --find-links /wheelhouse --disable-pip-version-check --root-user-action=ignore /wheelhouse/raft_zmq-*.whl \
- && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments*) \
+ && (cd /opt/raft/lib/python*/site-packages && rm -r openpyxl* et_xmlfile* pygments* \
+      raftlab/lab_files raftlab/site/docs) \
  && find /opt/raft -type d \( -name tests -o -name test \) -prune -exec rm -rf {} + \
  && find /opt/raft -type f \( -name '*.pyi' -o -name '*.pyx' -o -name '*.pxd' -o -name '*.h' \) -delete \
  && chmod -R a+rX /app \

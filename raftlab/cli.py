@@ -13,7 +13,7 @@ COMMANDS = {  # title: {name: module}
         "simulate": "raftlab.node_simulator.command",
         "kill": "raftlab.remote.release",
     },
-    "Deploy": {"chart": "raftlab.remote.chart"},
+    "Deploy": {"init": "raftlab.lab_folder", "chart": "raftlab.remote.chart"},
     "See what happened": {
         "verify": "raftlab.checker.command",
         "report": "raftlab.report.command",

@@ -20,12 +20,12 @@ from raft_zmq.settings import Settings
 from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
 from raftlab.drills.situation import POLL_S, DrillState, Situation
-from raftlab.remote import programs
+from raftlab.remote import chart, programs
 from raftlab.remote.pod_states import named, wait_until_ready
 from raftlab.remote.pods import NODES, container_of, find_nodes, forwarded, start_beside
 from raftlab.remote.release import KILLED, Release, lab_context
 
-CHART = Path(__file__).parents[2] / "chart"
+CHART = chart.FOLDER
 RELEASE = "raft"
 CUSTOMER = "customer"
 EXPORT = "nightly-export"
@@ -62,8 +62,6 @@ class KubernetesSituation(Situation):
         """Create the namespace. Raises SettingsError if it exists, because the drill must not delete its contents."""
         if not self.state.context:
             raise SettingsError("This checkout has no lab on kind. Create one with: make lab LAB_PLATFORM=kind")
-        if not CHART.exists():
-            raise SettingsError(f"No chart in {CHART}. Run the drill from a checkout of the project.")
         namespace = f"namespace/{self.state.namespace}"
         phase = self.kubectl("get", namespace, "--ignore-not-found", "--output=jsonpath={.status.phase}")
         if phase == "Active":

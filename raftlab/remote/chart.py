@@ -15,6 +15,7 @@ def chart() -> None:
     \b
     helm install raft "$(raftlab chart)" --set image.registry=REGISTRY
 
-    REGISTRY must contain the images for this version. To push them, run `make publish` in a checkout.
+    REGISTRY must contain the images for this version. To push them, run `make publish` in a checkout, or in a
+    directory from `raftlab init`.
     """
     click.echo(FOLDER)

@@ -15,7 +15,9 @@ from raftlab.remote import programs
 NAMESPACE = "raft"  # of the lab
 TIMEOUT_S = 60.0
 KILLED = 137  # exit code of a command whose container was killed
-KIND = Path(__file__).parents[2] / "build" / "kind.yaml"  # `make lab` writes it, and `make destroy` deletes it
+_CHECKOUT = Path(__file__).parents[2]
+_LAB = _CHECKOUT if (_CHECKOUT / "site.yml").exists() else Path()  # an installed package runs in the lab's directory
+KIND = _LAB / "build" / "kind.yaml"  # `make lab` writes it, and `make destroy` deletes it
 
 
 def lab_context() -> str:

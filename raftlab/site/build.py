@@ -125,6 +125,8 @@ def _unpack_wheels(scratch: Path, target: Path) -> None:
 def _copy_sources(target: Path) -> None:
     """Copy the modules of this package and the engine, and the report's files."""
     for place, path in sources().items():
+        if place.startswith("raftlab/lab_files/"):
+            continue
         if path.suffix == ".py" or place.startswith("raftlab/report/page/"):
             (target / place).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(path, target / place)

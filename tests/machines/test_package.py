@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import sys
 import zipfile
 from collections.abc import Callable
 from pathlib import Path
@@ -9,12 +10,25 @@ from pathlib import Path
 import pytest
 import uv
 
-from tests.infra.named_tests import ROOT
+from tests.infra.named_tests import ROOT, tracked
 from tests.machines.conftest import installed_pythons
 from tests.machines.readme import Terminal, section
 from tests.sampling import slow
 
 SECTIONS = ("For students", "For Python developers")
+FOR_CONTRIBUTORS = (  # everything else is part of the lab
+    ".ansible-lint",
+    ".ci",
+    ".editorconfig",
+    ".gitattributes",
+    ".github",
+    ".yamllint",
+    "CONTRIBUTING.md",
+    "SECURITY.md",
+    "requirements-dev.txt",
+    "tests",
+    "tools",
+)
 EXPERIMENT = """name: mine
 lesson: A cluster accepts writes.
 workload: {clients: 1, keys: 1}
@@ -77,3 +91,33 @@ def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], 
         terminal.stop_cluster()
     assert "PASSED  mine" in terminal.run("raftlab experiment run mine.yaml --on local")
     terminal.run(f'diff --recursive --exclude=__pycache__ "$(raftlab chart)" {ROOT}/chart')
+
+
+def test_wheel_contains_the_whole_lab(wheel: Path, tmp_path: Path) -> None:
+    lab = tmp_path / "lab"
+    with zipfile.ZipFile(wheel) as archive:
+        archive.extractall(tmp_path / "installed")
+
+    run(sys.executable, "-m", "raftlab", "init", lab, folder=tmp_path / "installed")
+
+    expected = tracked(".", *(f":!{name}" for name in FOR_CONTRIBUTORS))
+    written = {path.relative_to(lab) for path in lab.rglob("*") if path.is_file()}
+    assert {path.relative_to(ROOT) for path in expected} <= written
+    assert [name for name in written if (lab / name).read_bytes() != (ROOT / name).read_bytes()] == []
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(900)
+def test_lab_from_a_wheel_passes_with_the_code_in_its_directory(wheel: Path, tmp_path: Path) -> None:
+    installed = tmp_path / "installed"
+    run(uv.find_uv_bin(), "venv", "--python", sys.executable, installed)
+    run(uv.find_uv_bin(), "pip", "install", "--python", installed, f"{wheel}[lab]")
+    terminal = Terminal(tmp_path, tmp_path, PATH=f"{installed / 'bin'}:{os.defpath}", LAB_PLATFORM="local")
+    assert "  cd lab\n  ansible-playbook site.yml" in terminal.run("raftlab init lab")
+
+    terminal.run("echo '# edited' >> lab/raft_zmq/core/raft.py")
+    edited_version = terminal.run("cd lab && python -m raft_zmq.cli.node --version").split()[-1]
+
+    assert "VERDICT: passed" in terminal.run("cd lab && ansible-playbook site.yml")
+    logs = (tmp_path / "lab" / "artifacts" / "latest").glob("*.log")
+    assert any(edited_version in log.read_text() for log in logs)

@@ -9,7 +9,7 @@ from raft_zmq.errors import RaftLabError
 from raftlab.experiments import catalog, kubernetes
 from raftlab.experiments.kubernetes import Kubernetes
 
-POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1"}]}
+POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
 NODES = {"metadata": {"name": "raft", "uid": "1"}, "spec": {"replicas": 3, "template": {"spec": POD}}}
 
 
@@ -69,3 +69,15 @@ def test_only_the_first_experiment_waits_for_a_machine(cluster, tmp_path, capsys
         platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)
     assert capsys.readouterr().out.count("Waiting up to") == 1
     assert cluster.replicas == 3
+
+
+def test_client_pod_inherits_a_pinned_image(cluster, monkeypatch, tmp_path):
+    """No other repository has an image with the nodes' digest."""
+    started = []
+    monkeypatch.setattr(kubernetes, "start_beside", lambda _release, _nodes, container, **_: started.append(container))
+
+    with Kubernetes() as platform:
+        platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)
+
+    (container,) = started
+    assert "image" not in container

@@ -19,6 +19,8 @@ lab_owner: >-
   {{ lookup('ansible.builtin.pipe', 'id -un') }}@{{ lookup('ansible.builtin.pipe', 'uname -n') }}:{{ lab_root }}
 lab_environment:
   PATH: "{{ lab_tools_dir }}:{{ lookup('ansible.builtin.env', 'PATH') }}"
+  # Local nodes must run the code in this directory, as the images do, even if another copy is installed.
+  PYTHONPATH: "{{ [lab_root, lookup('ansible.builtin.env', 'PYTHONPATH')] | select | join(':') }}"
   no_proxy: "{{ lab_no_proxy }}"
   NO_PROXY: "{{ lab_no_proxy }}"
   DOCKER_DEFAULT_PLATFORM: ""  # the wheels in the images are for the platform of the engine
