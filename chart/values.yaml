@@ -4,6 +4,9 @@
 nameOverride: ""
 fullnameOverride: ""
 
+# Labels for all objects and pods, except the nodes' volume claims. They cannot override the chart's own labels.
+commonLabels: {}
+
 # Number of nodes. Three nodes tolerate one failure, and five nodes tolerate two.
 replicas: 3
 
@@ -64,7 +67,21 @@ backup:
 # Service for clients
 service:
   type: ClusterIP
+  # Port on each machine, for the types NodePort and LoadBalancer (default: chosen by Kubernetes)
+  nodePort: null
   annotations: {}
+
+# ServiceAccount of the pods. It needs no permissions, and its token is not mounted.
+serviceAccount:
+  create: true
+  # Name (default: the name of the StatefulSet, or `default` if `create` is false)
+  name: ""
+  annotations: {}
+
+podDisruptionBudget:
+  enabled: true
+  # Number of nodes that may be evicted at the same time. More than 1 is accepted only if a quorum remains.
+  maxUnavailable: 1
 
 # CPU and memory for each node. A ResourceQuota may require all four values. A node uses less than two CPUs. With a
 # lower limit, throttling can delay heartbeats and cost the leader its leadership, even with only a few clients.
@@ -102,6 +119,10 @@ extraVolumeMounts: []
 extraInitContainers: []
 extraContainers: []  # a node's memory limit counts only its own container
 
+# Constraints for the node pods (default: spread over machines and zones where possible). A constraint without a
+# labelSelector selects the nodes of this release.
+topologySpreadConstraints: []
+
 # Timing of the nodes' probes, for example `livenessProbe: {failureThreshold: 12}`. By default, a node has 10 minutes to
 # start, is restarted after 30 s without a response, and is removed from the Service after being unready for 4 s.
 startupProbe: {}
@@ -115,6 +136,10 @@ networkPolicy:
   clients: []
   # NetworkPolicy peers that may connect to the HTTP port (default: all)
   http: []
+  # Additional NetworkPolicy rules: ingress for the nodes, and egress for the nodes and the chart's clients. Istio's
+  # ambient mode needs `[{ports: [{port: 15008}]}]` in both.
+  extraIngress: []
+  extraEgress: []
 
 # For the Prometheus Operator: a ServiceMonitor, alerting rules, and a Grafana dashboard
 monitoring:

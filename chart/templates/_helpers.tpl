@@ -25,6 +25,13 @@ The limit of 40 characters leaves room for "-headless" and the pod ordinal in a 
 {{- default (printf "%s-secret" (include "raft.fullname" .)) .Values.auth.existingSecret -}}
 {{- end -}}
 
+{{/* Name of the pods' ServiceAccount. Older releases' values lack this setting. */}}
+{{- define "raft.serviceAccount" -}}
+{{- $account := .Values.serviceAccount | default dict -}}
+{{- $fallback := ternary (include "raft.fullname" .) "default" (dig "create" true $account) -}}
+{{- $account.name | default $fallback -}}
+{{- end -}}
+
 {{/* Name of the client pod and its Service, different for each release in a namespace. */}}
 {{- define "raft.clientName" -}}
 {{- $name := include "raft.fullname" . -}}
@@ -48,14 +55,26 @@ app.kubernetes.io/instance: {{ quote $root.Release.Name }}
 app.kubernetes.io/component: {{ index . 1 }}
 {{- end -}}
 
-{{/* Labels of a resource. Takes (list root component). */}}
-{{- define "raft.labels" -}}
+{{/* The chart's own labels of a resource. Takes (list root component). */}}
+{{- define "raft.ownLabels" -}}
 {{- $root := index . 0 -}}
 {{ include "raft.selectorLabels" . }}
 app.kubernetes.io/part-of: {{ quote $root.Chart.Name }}
 app.kubernetes.io/version: {{ $root.Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ quote $root.Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" | quote }}
+{{- end -}}
+
+{{/* All labels of a resource. Takes (list root component). */}}
+{{- define "raft.labels" -}}
+{{- $common := (index . 0).Values.commonLabels | default dict -}}
+{{- merge (include "raft.ownLabels" . | fromYaml) $common | toYaml -}}
+{{- end -}}
+
+{{/* Labels of the objects that Prometheus selects. */}}
+{{- define "raft.monitoringLabels" -}}
+{{- $labels := include "raft.labels" (list . "monitoring") | fromYaml -}}
+{{- mergeOverwrite $labels (.Values.monitoring.labels | default dict) | toYaml -}}
 {{- end -}}
 
 {{/* Namespace and labels of a resource. Takes (list root component). */}}

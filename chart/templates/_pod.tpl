@@ -7,18 +7,18 @@ name (of a pod that is not a template).
 {{- $root := .root -}}
 {{- $values := $root.Values -}}
 {{- /* Pod templates omit the chart version label, which would otherwise replace the pods on every upgrade. */ -}}
-{{- $labels := include (ternary "raft.labels" "raft.selectorLabels" (hasKey . "name")) (list $root .component) | fromYaml -}}
+{{- $labels := include (ternary "raft.ownLabels" "raft.selectorLabels" (hasKey . "name")) (list $root .component) | fromYaml -}}
 metadata:
   {{- with .name }}
   name: {{ quote . }}
   namespace: {{ quote $root.Release.Namespace }}
   {{- end }}
-  labels: {{- merge $labels (.labels | default dict) $values.podLabels | toYaml | nindent 4 }}
+  labels: {{- merge $labels (.labels | default dict) $values.podLabels ($values.commonLabels | default dict) | toYaml | nindent 4 }}
   {{- with merge dict (.annotations | default dict) $values.podAnnotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  serviceAccountName: {{ include (ternary "raft.keygen" "raft.fullname" (hasKey . "token")) $root | quote }}
+  serviceAccountName: {{ include (ternary "raft.keygen" "raft.serviceAccount" (hasKey . "token")) $root | quote }}
   automountServiceAccountToken: {{ hasKey . "token" }}
   enableServiceLinks: false
   # Meets the `restricted` Pod Security Standard. int64 avoids scientific notation in large IDs.

@@ -23,11 +23,7 @@ kind: PrometheusRule
 metadata:
   name: {{ include "raft.fullname" $ | quote }}
   namespace: {{ quote $.Release.Namespace }}
-  labels:
-    {{- include "raft.labels" (list $ "monitoring") | nindent 4 }}
-    {{- with .labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  labels: {{- include "raft.monitoringLabels" $ | nindent 4 }}
 spec:
   groups:
     - name: raft

@@ -18,8 +18,11 @@ spec:
     - to:
         - podSelector:
             matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 14 }}
-      ports:
-        - {port: client, protocol: TCP}
-        - {port: http, protocol: TCP}
+      ports:  # numbers, because older versions of Cilium skip a port name that other pods define differently
+        - {port: 6000, protocol: TCP}
+        - {port: 8080, protocol: TCP}
     {{- include "raft.dnsRule" . | nindent 4 }}
+    {{- with .Values.networkPolicy.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

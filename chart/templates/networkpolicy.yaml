@@ -33,12 +33,18 @@ spec:
       {{- with .Values.networkPolicy.http }}
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- with .Values.networkPolicy.extraIngress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
   egress:
     - to:
         - podSelector:
             matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 14 }}
-      ports:
-        - {port: peer, protocol: TCP}
-        - {port: client, protocol: TCP}
+      ports:  # numbers, because older versions of Cilium skip a port name that other pods define differently
+        - {port: 6001, protocol: TCP}
+        - {port: 6000, protocol: TCP}
     {{- include "raft.dnsRule" . | nindent 4 }}
+    {{- with .Values.networkPolicy.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 {{- end }}

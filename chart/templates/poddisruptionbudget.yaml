@@ -1,9 +1,19 @@
+{{- /* The defaults are repeated here, because older releases' values lack them. */ -}}
+{{- $budget := .Values.podDisruptionBudget | default dict }}
+{{- if dig "enabled" true $budget }}
+{{- $unavailable := dig "maxUnavailable" 1 $budget | int }}
+{{- $nodes := include "raft.replicas" . | int | default .Values.replicas | int }}
+{{- $limit := div (sub $nodes 1) 2 | max 1 }}
+{{- if gt $unavailable $limit }}
+{{- fail (printf "podDisruptionBudget.maxUnavailable: expected at most %d for %d nodes, found %d, so evictions could break the quorum. Lower it, or add nodes." $limit $nodes $unavailable) }}
+{{- end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "raft.fullname" . | quote }}
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
 spec:
-  maxUnavailable: 1
+  maxUnavailable: {{ $unavailable }}
   selector:
     matchLabels: {{- include "raft.selectorLabels" (list . "server") | nindent 6 }}
+{{- end }}

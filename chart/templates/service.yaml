@@ -13,3 +13,6 @@ spec:
     - name: client
       port: 6000
       targetPort: client
+      {{- with .Values.service.nodePort }}
+      nodePort: {{ int . }}
+      {{- end }}

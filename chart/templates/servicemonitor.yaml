@@ -5,11 +5,7 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "raft.fullname" $ | quote }}
   namespace: {{ quote $.Release.Namespace }}
-  labels:
-    {{- include "raft.labels" (list $ "monitoring") | nindent 4 }}
-    {{- with .labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  labels: {{- include "raft.monitoringLabels" $ | nindent 4 }}
 spec:
   selector:
     matchLabels: {{- include "raft.selectorLabels" (list $ "server") | nindent 6 }}

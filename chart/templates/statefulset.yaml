@@ -40,14 +40,22 @@ spec:
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}
-      # Spreads the nodes over machines and zones if there are several.
       topologySpreadConstraints:
+        {{- range .Values.topologySpreadConstraints }}
+        - {{- toYaml . | nindent 10 }}
+          {{- if not (hasKey . "labelSelector") }}
+          labelSelector:
+            matchLabels: {{- include "raft.selectorLabels" (list $ "server") | nindent 14 }}
+          {{- end }}
+        {{- else }}
+        # Spreads the nodes over machines and zones if there are several.
         {{- range $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - maxSkew: 1
           topologyKey: {{ $key }}
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- include "raft.selectorLabels" (list $ "server") | nindent 14 }}
+        {{- end }}
         {{- end }}
       {{- with .Values.extraInitContainers }}
       initContainers: {{- toYaml . | nindent 8 }}

@@ -43,6 +43,9 @@
 {{- fail (printf "raft.%s: expected %d, the port that the chart's Services and addresses use, found %s. Remove the value, or set it to %d." $name $port $found $port) -}}
 {{- end -}}
 {{- end -}}
+{{- if and .Values.service.nodePort (eq .Values.service.type "ClusterIP") -}}
+{{- fail "service.nodePort: expected service.type NodePort or LoadBalancer, found ClusterIP. Change the type, or remove the port." -}}
+{{- end -}}
 {{- if and .Values.auth.existingSecret (ne .Values.auth.mode "curve") -}}
 {{- fail (printf "auth.existingSecret: expected auth.mode=curve, found %s. Remove one of the two values." .Values.auth.mode) -}}
 {{- end -}}

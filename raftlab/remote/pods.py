@@ -12,7 +12,7 @@ from raftlab.remote.pod_states import named, wait_until_ready
 from raftlab.remote.release import Release
 
 NODES = "--selector=app.kubernetes.io/component=server"  # of the chart
-SHARED = ("securityContext", "imagePullSecrets", "nodeSelector", "tolerations")
+SHARED = ("securityContext", "serviceAccountName", "imagePullSecrets", "nodeSelector", "tolerations")
 
 Object = dict[str, Any]
 

@@ -10,7 +10,8 @@ from typing import Any
 KINDS = {
     "/api/v1": ["ConfigMap", "PersistentVolumeClaim", "Pod", "Secret", "ServiceAccount", "Service"],
     "/apis/apps/v1": ["StatefulSet"],
-    "/apis/batch/v1": ["Job"],
+    "/apis/batch/v1": ["CronJob", "Job"],
+    "/apis/monitoring.coreos.com/v1": ["PrometheusRule", "ServiceMonitor"],
     "/apis/networking.k8s.io/v1": ["NetworkPolicy"],
     "/apis/policy/v1": ["PodDisruptionBudget"],
 }

@@ -13,7 +13,7 @@ from tests.chart.conftest import CHART, template
 # Users, the nodes or Kubernetes check the keys of these objects.
 OPEN = {"global", "raft", "clients", "nodeAffinity", "podAffinity", "podAntiAffinity"}
 REMOVED = {"admin", "clusterDomain", "initialMembers", "maxNodes", "ports"}  # of older releases, for --reuse-values
-TEXT_MAPS = {"labels", "annotations", "podAnnotations", "podLabels", "nodeSelector", "matchLabels"}
+TEXT_MAPS = {"labels", "commonLabels", "annotations", "podAnnotations", "podLabels", "nodeSelector", "matchLabels"}
 
 
 def rejection(helm, values):

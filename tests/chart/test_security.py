@@ -99,6 +99,7 @@ def test_node_connects_only_to_peers_and_dns(policy):
     to_peers, to_dns = policy["egress"]
     assert set(policy["policyTypes"]) == {"Ingress", "Egress"}
     assert to_peers["to"] == [{"podSelector": policy["podSelector"]}]
+    assert [port["port"] for port in to_peers["ports"]] == [6001, 6000], "older versions of Cilium need numbers"
     assert {(port["port"], port["protocol"]) for port in to_dns["ports"]} == {
         *((53, "UDP"), (53, "TCP")),
         *((5353, "UDP"), (5353, "TCP")),  # the DNS pods of OpenShift
@@ -120,7 +121,7 @@ def test_every_pod_reaches_the_nodes_in_a_closed_namespace(render):
     nodes = manifests["NetworkPolicy", "raft"]["spec"]
     to_nodes, to_dns = rule["egress"]
     assert to_nodes["to"] == [{"podSelector": nodes["podSelector"]}]
-    assert [port["port"] for port in to_nodes["ports"]] == ["client", "http"]
+    assert [port["port"] for port in to_nodes["ports"]] == [6000, 8080]
     assert to_dns == nodes["egress"][1]
 
 

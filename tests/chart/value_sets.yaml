@@ -12,8 +12,11 @@ all optional values:
   image: {registry: "localhost:5001", tag: 0.1.0-test, pullSecrets: [registry-password]}
   storage: {size: 10Gi, className: fast}
   backup: {schedule: "0 3 * * *", keep: 3, size: 20Gi}
-  service: {type: LoadBalancer, annotations: {example.org/internal: "true"}}
+  service: {type: LoadBalancer, nodePort: 30600, annotations: {example.org/internal: "true"}}
   podAnnotations: {example.org/team: storage}
+  commonLabels: {cost-center: "42"}
+  serviceAccount: {annotations: {example.org/role: storage}}
+  topologySpreadConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: DoNotSchedule}]
   podLabels: {team: storage}
   nodeSelector: {disk: ssd}
   tolerations: [{key: dedicated, operator: Equal, value: raft, effect: NoSchedule}]
@@ -30,6 +33,8 @@ all optional values:
   livenessProbe: {failureThreshold: 12}
   monitoring: {enabled: true, labels: {release: prometheus}}
   networkPolicy:
+    extraIngress: [{ports: [{port: 15008}]}]
+    extraEgress: [{ports: [{port: 15008}]}]
     clients: [{namespaceSelector: {matchLabels: {team: shop}}}]
     http: [{ipBlock: {cidr: 10.0.0.0/8, except: [10.1.0.0/16]}}]
   raft: {fault_injection: true, log_level: debug}
