@@ -109,7 +109,8 @@ def test_typescript_with_a_timer_is_built():
 def test_typescript_with_an_enum_in_an_npm_project():
     Path("package.json").write_text('{"type": "commonjs"}', encoding="utf-8")
     text = (TEMPLATES / "my_raft.ts").read_text(encoding="utf-8")
-    Path("my_raft.ts").write_text(f"enum Role {{ Follower }}\n{text}", encoding="utf-8")
+    needs_transform = "enum Role { Follower }\nclass Peer { constructor(private role: Role) {} }\n"
+    Path("my_raft.ts").write_text(needs_transform + text, encoding="utf-8")
     (result,) = results_of(Path("my_raft.ts"), LESSONS[0])
     assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
     Path("my_raft.ts").write_text("let x: = 1;\n", encoding="utf-8")

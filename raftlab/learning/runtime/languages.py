@@ -104,8 +104,8 @@ LANGUAGES = {
         "node",
         "Node.js 22.18",
         re.compile(rb"\bstdin\b"),
-        lambda source, _: ["node", "--no-warnings", TYPESCRIPT, "check", source],
-        lambda source, _: ["node", "--no-warnings", TYPESCRIPT, "run", source],
+        lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "check", source],
+        lambda source, _: ["node", "--no-warnings", "--expose-internals", TYPESCRIPT, "run", source],
     ),
 }
 

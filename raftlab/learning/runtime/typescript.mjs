@@ -1,9 +1,9 @@
-// Run a student's TypeScript, or only check its syntax: node typescript.mjs run|check FILE
+// Run a student's TypeScript, or only check its syntax: node --expose-internals typescript.mjs run|check FILE
 //
 // On its own, Node.js rejects `enum`, and rejects `import` under the package.json that `npm init` generates.
 
 import { readFileSync } from "node:fs";
-import { registerHooks, stripTypeScriptTypes } from "node:module";
+import { createRequire, registerHooks, stripTypeScriptTypes } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
 function toJavaScript(path) {
@@ -15,8 +15,20 @@ function toJavaScript(path) {
     try {
       return stripTypeScriptTypes(source, { mode: "transform" });
     } catch (second) {
-      throw second.code === "ERR_INVALID_ARG_VALUE" ? error : second; // not every version has this mode
+      if (second.code !== "ERR_INVALID_ARG_VALUE") throw second;
+      return transformWithAmaro(source, error);
     }
+  }
+}
+
+// Node.js 26 removed the "transform" mode from its API, but not from Amaro, the compiler that it bundles. That module is
+// internal, so if it changes, the student gets the original error, which shows the unsupported syntax.
+function transformWithAmaro(source, unsupportedSyntax) {
+  try {
+    const amaro = createRequire(import.meta.url)("internal/deps/amaro/dist/index");
+    return amaro.transformSync(source, { mode: "transform" }).code;
+  } catch {
+    throw unsupportedSyntax;
   }
 }
 
