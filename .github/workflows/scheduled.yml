@@ -48,6 +48,8 @@ jobs:
           path: build/fuzz
           key: fuzz-${{ github.run_id }}
           restore-keys: fuzz-
+      - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
+        run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
       - run: make dev
       - run: ${{ matrix.command }}
       - uses: actions/upload-artifact@v6

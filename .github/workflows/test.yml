@@ -40,6 +40,9 @@ jobs:
           cache: false  # it needs a go.mod at the root
       - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server prometheus redis-server python3-venv
         if: runner.os == 'Linux'
+      - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
+        run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+        if: runner.os == 'Linux'
       - run: make ${{ matrix.target }}
       - uses: actions/upload-artifact@v6
         if: always()

@@ -16,6 +16,9 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
+      - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
+        run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0
+        if: runner.environment == 'github-hosted'
       - run: pip install "@PACKAGE@"
       # Build or install the server and its client program here. If it takes over a minute, raise timeout-minutes.
       # - run: go build -o srvraft srvraft.go

@@ -11,6 +11,7 @@ import yaml
 from raft_zmq.errors import RaftLabError
 from raftlab.experiments.show import NOT_RUN, Row, json_output
 from raftlab.foreign.workflow import TEMPLATE
+from tests.infra.named_tests import ROOT
 
 WARNING = "::warning title=Not checked::"
 
@@ -38,3 +39,9 @@ def test_lack_of_time_is_only_a_warning(tmp_path, capsys, statuses, error, code,
     environment = {**os.environ, "GITHUB_STEP_SUMMARY": "page.md"}
     done = subprocess.run([sys.executable, "-c", script], cwd=tmp_path, env=environment, capture_output=True, text=True)
     assert (done.returncode, done.stdout.strip(), done.stderr) == (code, printed, "")
+
+
+@pytest.mark.parametrize("file", [TEMPLATE, ".github/workflows/test.yml", ".github/workflows/scheduled.yml"])
+def test_workflow_allows_user_namespaces(file):
+    for job in yaml.safe_load((ROOT / file).read_text())["jobs"].values():
+        assert any("apparmor_restrict_unprivileged_userns=0" in step.get("run", "") for step in job["steps"])
