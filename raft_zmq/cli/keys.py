@@ -1,6 +1,9 @@
 """The `raftctl keys` commands."""
 
+import contextlib
 import os
+import stat
+import sys
 from pathlib import Path
 
 import click
@@ -90,7 +93,17 @@ def client(name: str, settings_file: Path | None, endpoint: str | None) -> None:
     found = config_beside_node(settings_file, name)
     if endpoint is not None:
         found = msgspec.structs.replace(found, endpoints=(config.parse_endpoint(endpoint),))
+    if found.keys:
+        _hide_output_from_others()
     click.echo(config.to_yaml(found), nl=False)
+
+
+def _hide_output_from_others() -> None:
+    """The shell creates the file for `> client.yaml`, usually with read permission for everyone."""
+    with contextlib.suppress(OSError):  # the file may belong to another user
+        mode = os.fstat(sys.stdout.fileno()).st_mode
+        if stat.S_ISREG(mode) and mode & stat.S_IROTH:
+            os.fchmod(sys.stdout.fileno(), 0o600)
 
 
 def config_beside_node(settings_file: Path | None, name: str = "") -> ClientConfig:
