@@ -4,10 +4,11 @@ In comments, "§5.2" is a section of the Raft paper, "thesis 3.10" is a section 
 is a row of the last table in docs/raft.md.
 """
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from raft_zmq import old_modules
+from raft_zmq import old_modules, windows
 
 old_modules.install(__path__)
 
@@ -70,8 +71,16 @@ else:
     def __dir__():
         return [*globals(), *__all__]
 
+    def _import(module):
+        try:
+            return import_module(f"raft_zmq.{module}")
+        except (ImportError, AttributeError) as error:
+            if sys.platform == "win32":
+                raise ImportError(windows.USE_WSL) from error
+            raise
+
     def __getattr__(name):
         for module, names in _MODULES.items():
             if name in names:
-                return getattr(import_module(f"raft_zmq.{module}"), name)
+                return getattr(_import(module), name)
         raise AttributeError(f"module 'raft_zmq' has no attribute {name!r}")

@@ -2,6 +2,7 @@
 
 import click
 
+from raft_zmq import windows
 from raft_zmq.client import command_line
 from raft_zmq.client.command_line import CommandGroup
 from raftlab.texts import for_terminal, said
@@ -39,7 +40,11 @@ def raftlab() -> None:
 
 
 def main() -> None:
-    command_line.run(raftlab, "raftlab", describe=lambda error: for_terminal(said(error)))
+    try:
+        command_line.run(raftlab, "raftlab", describe=lambda error: for_terminal(said(error)))
+    except (ImportError, AttributeError):  # not checked up front, because some commands need nothing from Unix
+        windows.exit_on_windows()
+        raise
 
 
 if __name__ == "__main__":

@@ -1,0 +1,30 @@
+"""On Windows, each command and the library point to WSL."""
+
+import subprocess
+import sys
+
+import pytest
+
+LIKE_WINDOWS = """
+import asyncio, signal, sys, click, zmq  # first, because they select their code by platform
+sys.platform = "win32"
+sys.modules.update(fcntl=None, resource=None)
+del signal.SIGKILL
+"""
+
+
+def run(code):
+    return subprocess.run([sys.executable, "-c", LIKE_WINDOWS + code, "--help"], capture_output=True, text=True)
+
+
+@pytest.mark.parametrize("module", ["raftlab.cli", "raft_zmq.cli.ctl", "raft_zmq.cli.node"])
+def test_command_prints_one_line(module):
+    done = run(f"from {module} import main; main()")
+
+    (line,) = done.stderr.splitlines()
+    assert "use WSL" in line
+    assert done.returncode == 2
+
+
+def test_import_error_of_the_library_names_wsl():
+    assert "use WSL" in run("from raft_zmq import RaftClient").stderr.splitlines()[-1]
