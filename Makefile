@@ -144,7 +144,7 @@ test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	  pytest -m "kind and not slow" tests/infra/test_experiments.py && passed=yes || passed=; \
 	  $(NAME_LAB); [ "$$passed" ]; \
 	else \
-	  echo 'test-kind: skipped, because Docker is not running (`docker version` fails)'; \
+	  echo 'test-kind: skipped, because `docker version` failed:'; docker version 2>&1 >/dev/null || true; \
 	fi
 
 test-slow: $(DEV) tools ## run the long variants that `make test` leaves out

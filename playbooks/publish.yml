@@ -28,12 +28,19 @@
         name: "{{ lab_roles }}/images"
       vars: &registry
         images_registry: "{{ lab_registry }}"
+        images_platform: "{{ lab_remote_platform }}"
 
     - name: Push the images
       ansible.builtin.include_role:
         name: "{{ lab_roles }}/images"
         tasks_from: push
       vars: *registry
+
+    - name: Show the platform
+      ansible.builtin.debug:
+        msg: >-
+          The images are for {{ lab_remote_platform or 'linux/' ~ lab_platform_architecture }}.
+          DOCKER_DEFAULT_PLATFORM selects another platform.
 
     - name: Package the chart
       ansible.builtin.include_role:

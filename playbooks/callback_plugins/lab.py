@@ -9,7 +9,7 @@ import re
 import textwrap
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -39,6 +39,9 @@ OUTPUT = Path("build/output.log")  # what a long task writes here is streamed to
 POLL_S = 0.2
 COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
+# It names no command, because `make lab` without this run's options would delete the data.
+INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
+DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")
 EVIDENCE_LINES = 20  # lines shown from the end of a failed command's output
 
 
@@ -77,9 +80,22 @@ class CallbackModule(AnsibleOutput):
             self._ran_a_task = True
             if self._screen:
                 self._screen.has_work = True
-                if result.task.action == "ansible.builtin.debug":
-                    self._screen.messages.append(str(result.result["msg"]))
+                if result.task.action in DEBUG_ACTIONS:
+                    self._screen.messages.extend(self._debug_messages(result))
         super().v2_runner_on_ok(result)
+
+    def _debug_messages(self, result: CallbackTaskResult) -> Iterator[str]:
+        """Yield the `msg` or the `var` of a debug task, for each item if it has a loop."""
+        is_loop = result.task.loop or result.task.loop_with
+        for item in result.result.get("results", []) if is_loop else [result.result]:
+            if item.get("skipped"):
+                continue
+            if "msg" in item:
+                yield str(item["msg"])
+            else:
+                variable = dict(item)
+                self._clean_results(variable, result.task.action)
+                yield textwrap.dedent(self._dump_results(variable)).strip()
 
     def v2_runner_on_failed(self, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
         """Keep the error. A rescue section may handle it, or replace it with a better one."""
@@ -180,7 +196,7 @@ class Screen:
     def interrupt(self) -> None:
         """Report a step that did not finish."""
         if self._progress:
-            self.end_step("Interrupted. Run `make lab` to start over, or `make destroy` to remove the lab.")
+            self.end_step(INTERRUPTED)
 
     def print(self, text: str, style: str = "", indent: str = "  ") -> None:
         """Print text within the width of the terminal."""

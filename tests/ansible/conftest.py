@@ -32,6 +32,14 @@ class Play(NamedTuple):
         return errors[0]
 
 
+def fake_docker(folder: Path, script: str) -> dict[str, str]:
+    """Return an environment in which `docker` runs this shell script."""
+    program = folder / "docker"
+    program.write_text(f"#!/bin/sh\n{script}\n")
+    program.chmod(0o755)
+    return {"PATH": f"{folder}:{os.environ['PATH']}"}
+
+
 def write_playbook(folder: Path, tasks: Sequence[Mapping[str, object]]) -> str:
     """Write a playbook with these tasks, and return its path."""
     playbook = folder / "playbook.yml"

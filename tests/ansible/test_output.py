@@ -1,6 +1,7 @@
 """What a person sees of a playbook: steps, messages and errors. The rest goes to build/ansible.log."""
 
 import re
+import signal
 import subprocess
 import sys
 from pathlib import Path
@@ -95,6 +96,35 @@ def test_lines_of_a_long_task_appear_at_once(tmp_path: Path, monkeypatch: pytest
         assert playbook.stdout.readline() == "  begun\n"
         (tmp_path / "seen").touch()
         assert playbook.stdout.readline() == "  done\n"
+
+
+def test_every_form_of_debug_is_shown(tmp_path: Path) -> None:
+    tasks = [
+        {"ansible.builtin.debug": {"var": "color"}, "vars": {"color": "turquoise"}},
+        {"debug": {"msg": "node {{ item }}"}, "loop": [1, 2, 3], "when": "item != 2"},
+        {"debug": {"msg": "password"}, "no_log": True},
+    ]
+
+    shown = run(playbook=write_playbook(tmp_path, tasks))
+
+    assert "\n  color: turquoise\n  node 1\n  node 3\n" in shown
+    assert "password" not in shown
+
+
+def test_advice_after_an_interrupt_keeps_the_data(tmp_path: Path) -> None:
+    task = {"ansible.builtin.shell": {"cmd": f"echo begun >{LIVE}; sleep 30", "chdir": str(tmp_path)}}
+    command = [PLAYBOOK_COMMAND, write_playbook(tmp_path, [task]), "-elab_converge=true"]
+
+    def accept_interrupts() -> None:  # a background job ignores them
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, preexec_fn=accept_interrupts) as playbook:
+        assert playbook.stdout.readline() == "  begun\n"
+        playbook.send_signal(signal.SIGINT)
+        shown = playbook.stdout.read()
+
+    assert "run the same command with the same options" in shown
+    assert "make" not in shown
 
 
 def test_a_missing_program_is_named(tmp_path: Path) -> None:

@@ -11,7 +11,7 @@ import jinja2
 import pytest
 import yaml
 
-from tests.ansible.conftest import PLAYBOOKS_AND_SITE, ROOT, Play, write_playbook
+from tests.ansible.conftest import PLAYBOOKS_AND_SITE, ROOT, Play, fake_docker, write_playbook
 from tests.sampling import sample
 
 Run = Callable[..., Play]
@@ -108,7 +108,16 @@ def test_auto_without_an_engine_uses_local_processes(play: Run, no_engine: dict[
     done = play(PREFLIGHT, environment={**no_engine, "LAB_PLATFORM": "auto"})
     assert done.returncode == 0
     said = " ".join(done.output.split())
-    assert "Docker is not running, so the lab uses local processes instead of kind." in said
+    assert "The lab uses local processes instead of kind, because `docker version` failed" in said
+
+
+@pytest.mark.parametrize("platform", ["auto", "kind"])
+def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str) -> None:
+    environment = fake_docker(tmp_path, "echo 'permission denied for {{.Server.Arch}}' >&2; exit 1")
+
+    done = play(PREFLIGHT, environment=environment, lab_platform=platform)
+
+    assert '`docker version` failed: "permission denied for {{.Server.Arch}}"' in " ".join(done.output.split())
 
 
 def test_kubernetes_needs_a_context_and_a_registry(play: Run) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.ansible.conftest import ROOT, Play
+from tests.ansible.conftest import ROOT, Play, fake_docker
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 from tests.conftest import LAB_CONTEXT
 
@@ -71,3 +71,22 @@ def test_a_published_chart_can_be_installed(play: Callable[..., Play], helm: str
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:
     done = play("playbooks/publish.yml", lab_platform="local")
     assert "publish: expected the address of a registry, found ''" in " ".join(done.output.split())
+
+
+ARM_ENGINE = """case $1 in
+  version) echo arm64 ;;
+  image) exit 1 ;;
+  build) echo "$DOCKER_DEFAULT_PLATFORM" >> "$0.builds" ;;
+esac"""
+
+
+def test_images_are_published_for_the_requested_platform(play: Callable[..., Play], tmp_path: Path) -> None:
+    environment = {**fake_docker(tmp_path, ARM_ENGINE), "DOCKER_DEFAULT_PLATFORM": "linux/amd64"}
+    settings = {"lab_platform": "auto", "lab_registry": "registry.example.org", "lab_build_dir": str(tmp_path)}
+
+    done = play("playbooks/publish.yml", environment=environment, **settings)
+
+    assert done.returncode == 0, done.output
+    assert (tmp_path / "docker.builds").read_text().split() == ["linux/amd64", "linux/amd64"]
+    (wheel,) = (tmp_path / "wheelhouse").glob("pyzmq-*")
+    assert "x86_64" in wheel.name

@@ -48,7 +48,7 @@ def terminal(tmp_path: Path, programs: Path) -> Iterator[Terminal]:
 def test_readme_without_docker(terminal: Terminal, programs: Path) -> None:
     (programs / "docker").symlink_to(str(shutil.which("false")))
     printed = {command: terminal.follow(command) for command in COMMANDS if not STEPS[command].needs_docker}
-    assert "Docker is not running" in printed["make lab"]
+    assert "The lab uses local processes" in printed["make lab"]
     assert "raftctl local up" in printed["make lab"]
     assert "helm" not in printed["make lab"]
 

@@ -23,7 +23,7 @@ lab_environment:
   PYTHONPATH: "{{ [lab_root, lookup('ansible.builtin.env', 'PYTHONPATH')] | select | join(':') }}"
   no_proxy: "{{ lab_no_proxy }}"
   NO_PROXY: "{{ lab_no_proxy }}"
-  DOCKER_DEFAULT_PLATFORM: ""  # the wheels in the images are for the platform of the engine
+  DOCKER_DEFAULT_PLATFORM: ""  # kind runs on the platform of the engine; see images_platform
   # The user's pip settings decide where packages come from, but not how they are built or installed.
   PIP_USER: "false"
   PIP_NO_DEPS: "false"
@@ -35,6 +35,8 @@ lab_environment:
   PIP_PYTHON: ""
   PIP_CONSTRAINT: ""
   PIP_NO_BINARY: ""
+# Platform of the images for other machines
+lab_remote_platform: "{{ lookup('ansible.builtin.env', 'DOCKER_DEFAULT_PLATFORM') }}"
 # An internet proxy cannot reach the local cluster and its registry.
 lab_no_proxy: >-
   {{ [lookup('ansible.builtin.env', 'no_proxy') or lookup('ansible.builtin.env', 'NO_PROXY'),
@@ -79,6 +81,7 @@ images_source_dir: "{{ lab_root }}"
 images_wheelhouse_dir: "{{ lab_build_dir }}/wheelhouse"
 images_registry: "{{ lab_platform_registry }}"
 images_architecture: "{{ lab_platform_architecture }}"
+images_platform: "{{ lab_remote_platform if lab_platform == 'kubernetes' else '' }}"
 images_raft: "{{ lab_raft }}"
 images_base: "{{ lab_base_image }}"
 images_base_python: "{{ lab_base_python }}"

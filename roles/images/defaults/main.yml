@@ -7,5 +7,6 @@ images_name_prefix: raft-zmq-
 images_base: python:3.13-slim
 images_base_python: "3.13"
 images_architecture: amd64
+images_platform: ""
 images_raft: ""
 images_wheelhouse_dir: build/wheelhouse

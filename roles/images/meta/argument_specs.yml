@@ -29,6 +29,9 @@ argument_specs:
         type: str
         choices: [amd64, arm64]
         description: Processor architecture of the container engine.
+      images_platform:
+        type: str
+        description: Platform of the images, such as linux/amd64. If it is empty, they are for the container engine.
       images_raft:
         type: str
         description: File with your own Raft implementation, which the `server` image runs.

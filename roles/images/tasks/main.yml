@@ -31,6 +31,7 @@
     argv:
       - env
       - -uBUILDX_BUILDER  # another builder would not load the images into Docker
+      - DOCKER_DEFAULT_PLATFORM={{ images_platform }}
       - docker
       - build
       - --tag={{ item.1[1] }}:{{ item.0 }}

@@ -1,4 +1,11 @@
 ---
+- name: Check the platform of the images
+  ansible.builtin.assert:
+    that: images_platform is match('linux/(amd64|arm64)(/v[0-9]+)?$')
+    fail_msg: "DOCKER_DEFAULT_PLATFORM: expected linux/amd64 or linux/arm64, found '{{ images_platform }}'."
+    quiet: true
+  when: images_platform != ""
+
 - name: Hash the source files
   ansible.builtin.find:
     paths: "{{ ['raft_zmq', 'raftlab', 'experiments', 'client'] | map('regex_replace', '^', images_source_dir ~ '/') }}"
@@ -32,7 +39,7 @@
     images_chart: "{{ lookup('ansible.builtin.file', images_source_dir ~ '/chart/Chart.yaml') | from_yaml }}"
     images_files: "{{ (images_code.files + images_build_files.files) | sort(attribute='path') }}"
     images_inputs: >-
-      {{ [images_chart.version, images_base, images_base_python, images_architecture]
+      {{ [images_chart.version, images_base, images_base_python, images_target_architecture]
          + images_files | map(attribute='path') | map('relpath', images_source_dir) | list
          + images_files | map(attribute='checksum') | list }}
 

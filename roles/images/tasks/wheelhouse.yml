@@ -22,4 +22,4 @@
     images_made_from: >-
       {{ lookup('ansible.builtin.file', images_stamp) if images_stamp is exists else '' }}
     images_stamp: "{{ images_wheelhouse_dir }}/made-from"
-    images_machine: "{{ {'amd64': 'x86_64', 'arm64': 'aarch64'}[images_architecture] }}"
+    images_machine: "{{ {'amd64': 'x86_64', 'arm64': 'aarch64'}[images_target_architecture] }}"

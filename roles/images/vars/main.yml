@@ -4,3 +4,5 @@ images_names: "{{ images_targets | map('regex_replace', '^', images_registry ~ '
 
 # The images without the user's Raft are always built too.
 images_tags: "{{ [images_source_tag, images_tag] | unique }}"
+
+images_target_architecture: "{{ images_platform.split('/')[1] if images_platform else images_architecture }}"

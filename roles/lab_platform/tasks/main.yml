@@ -73,12 +73,22 @@
   check_mode: false
   when: lab_platform_asked != "local"
 
+- name: Keep the error of the container engine
+  ansible.builtin.set_fact:
+    lab_platform_engine_error: >-
+      `docker version` failed: "{{ lab_platform_engine.stderr | default(lab_platform_silent_error, true) | trim }}"
+  when: lab_platform_asked != "local" and lab_platform_engine.rc != 0
+  vars:
+    lab_platform_silent_error: >-
+      {{ 'no executable docker on PATH' if lab_platform_engine.msg == 'Error executing command.'
+         else 'exit code ' ~ lab_platform_engine.rc }}
+
 - name: Check that the container engine is available
   ansible.builtin.assert:
     that: lab_platform_engine.rc == 0
     fail_msg: >-
-      lab_platform {{ lab_platform_asked }}: expected a container engine, but `docker version` failed. Install and start
-      Docker, or use LAB_PLATFORM=local.
+      lab_platform {{ lab_platform_asked }}: expected a container engine, but
+      {{ lab_platform_engine_error | default('') }}. Make that command work, or use LAB_PLATFORM=local.
     quiet: true
   when: lab_platform_asked in ["kind", "kubernetes"]
 
@@ -152,5 +162,5 @@
 
 - name: Explain the platform
   ansible.builtin.debug:
-    msg: Docker is not running, so the lab uses local processes instead of kind.
+    msg: The lab uses local processes instead of kind, because {{ lab_platform_engine_error }}.
   when: lab_platform_asked == "auto" and lab_platform_used == "local"

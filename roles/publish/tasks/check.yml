@@ -11,6 +11,5 @@
   ansible.builtin.assert:
     that: publish_platform != "local"
     fail_msg: >-
-      publish: expected a running container engine to build images, but `docker version` failed. Install and start
-      Docker.
+      publish: expected a container engine to build images. Make `docker version` work, then try again.
     quiet: true
