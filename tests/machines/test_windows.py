@@ -6,7 +6,8 @@ import sys
 import pytest
 
 LIKE_WINDOWS = """
-import asyncio, signal, sys, click, zmq  # first, because they select their code by platform
+# These select their code by platform, so they are imported first.
+import asyncio, concurrent.futures.process, ctypes, multiprocessing.pool, shutil, signal, sys, uuid, click, zmq
 sys.platform = "win32"
 sys.modules.update(fcntl=None, resource=None)
 del signal.SIGKILL

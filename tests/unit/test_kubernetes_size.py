@@ -47,8 +47,9 @@ class Cluster:
 @pytest.fixture
 def cluster(monkeypatch, tmp_path):
     cluster = Cluster()
-    for name in ("Release", "connect", "start_beside"):
+    for name in ("Release", "start_beside"):
         monkeypatch.setattr(kubernetes, name, lambda *_, **__: cluster)
+    monkeypatch.setattr("raftlab.experiments.raft_nodes.connect", lambda *_, **__: cluster)
     monkeypatch.setattr(Kubernetes, "_admin", lambda _: "lab")
     for name, value in {"RUNS": tmp_path, "PLACE_S": 0.0, "START_S": 0.01}.items():
         monkeypatch.setattr(kubernetes, name, value)
