@@ -4,7 +4,6 @@ import json
 import os
 import signal
 import sys
-import time
 from collections.abc import Mapping
 from contextlib import closing
 from functools import partial
@@ -31,8 +30,6 @@ from raft_zmq.wire.commands import VALUE_BYTES_MAX
 from raftlab.workload import clients as random_clients
 from raftlab.workload.history import HistoryWriter
 from raftlab.workload.history import follow as follow_history
-
-STAY_S = 8.0  # `helm install --wait` rejects a finished pod, so outlast the nodes' becoming ready
 
 PATH = click.Path(path_type=Path)
 POSITIVE = click.FloatRange(0, min_open=True)
@@ -131,8 +128,6 @@ def run(
         click.echo(f"history    {history or 'not recorded'}")
         click.echo(f"keys       {tag}/…")
         passed = Scenario(raft_client, Plan(tag=tag, **plan), log, writer).run()
-        if "KUBERNETES_SERVICE_HOST" in os.environ and not plan["kill_leader"]:
-            time.sleep(STAY_S)
     if not passed:
         raise RaftLabError("Some steps failed. The output above lists them.")
 

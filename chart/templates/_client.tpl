@@ -1,22 +1,25 @@
 {{/*
-Whether the release contains the client pod. Kubernetes cannot change or restart a finished pod, and `helm upgrade --wait`
-would wait forever for it to become ready. An upgrade therefore removes a pod that has finished or would change. It creates
-the pod only together with its Service, so that the client does not run again on every other upgrade. A release that is
-installed to restore a backup gets only the Service, because the client would write its own keys to the restored data.
+Whether this installation or upgrade runs the client. Its pod and its Service record that it has run, so an upgrade runs it
+only if neither exists. A release that is installed to restore a backup gets only the Service, because the client would
+write its own keys to the restored data.
 */}}
 {{- define "raft.clientRuns" -}}
-{{- $live := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) | default dict -}}
+{{- $pod := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace (include "raft.clientName" .) -}}
-{{- $same := eq (dig "metadata" "annotations" "raft-zmq/checksum" "" $live) (include "raft.clientChecksum" .) -}}
-{{- $active := has (dig "status" "phase" "" $live) (list "Pending" "Running") -}}
-{{- $first := ternary (include "raft.startsCluster" .) (not $service) .Release.IsInstall -}}
-{{- if and .Values.client.enabled (or $first (and $same $active)) }}yes{{ end -}}
+{{- $first := ternary (include "raft.startsCluster" .) (not (or $pod $service)) .Release.IsInstall -}}
+{{- if and .Values.client.enabled $first }}yes{{ end -}}
 {{- end -}}
 
-{{/* Changes whenever the client pod's spec does. Its labels and annotations can be updated in place. */}}
-{{- define "raft.clientChecksum" -}}
-{{- $shared := include "raft.pod" (dict "root" . "component" "client") | fromYaml -}}
-{{- print (toJson $shared.spec) (include "raft.clientSpec" .) | sha256sum -}}
+{{/*
+The pod is a hook, because `helm rollback` recreates ordinary resources, and Helm 3's `--wait` never accepts a finished
+pod. Argo CD, which has no `lookup`, would run a hook on every sync, so there it is an ordinary pod.
+*/}}
+{{- define "raft.clientAnnotations" -}}
+kubectl.kubernetes.io/default-container: client
+{{- if include "raft.seesCluster" . }}
+helm.sh/hook: post-install,post-upgrade
+helm.sh/hook-delete-policy: before-hook-creation
+{{- end }}
 {{- end -}}
 
 {{/* The part of the client pod's spec that it does not share with other pods. */}}

@@ -1,5 +1,5 @@
 {{- if include "raft.clientRuns" . }}
-{{- $annotations := dict "kubectl.kubernetes.io/default-container" "client" "raft-zmq/checksum" (include "raft.clientChecksum" .) }}
+{{- $annotations := include "raft.clientAnnotations" . | fromYaml }}
 # `kubectl logs client` shows the run, and `kubectl logs client -c history` shows the recorded history.
 apiVersion: v1
 kind: Pod

@@ -21,6 +21,9 @@ def elections(run: Run) -> list[Line[BecameLeader]]:
 def cover(run: Run) -> Coverage:
     """Describe the time that the logs and histories cover."""
     logged = [line.ts for line in run.of(Event)]
+    if run.manifest and run.period:  # stable nodes may log nothing at all
+        logged += [run.period.begin, run.manifest.collected]
+
     operations = run.histories.operations
     utc = to_utc(run)
     clients_end = utc(max(operation.return_ or operation.call for operation in operations)) if operations else ""

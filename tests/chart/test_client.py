@@ -2,6 +2,8 @@
 
 import pytest
 
+from tests.chart.conftest import read_manifests, template_once
+
 
 def containers(pod):
     return {container["name"]: container for container in pod["spec"]["containers"]}
@@ -32,3 +34,12 @@ def test_client_that_records_has_a_history_container(render, args, names):
     pod = render({"client": {"args": args}})["Pod", "client"]
     assert list(containers(pod)) == names
     assert containers(pod)["client"]["args"] == args
+
+
+def test_client_is_neither_restored_by_a_rollback_nor_awaited_as_ready(render):
+    assert render()["Pod", "client"]["metadata"]["annotations"]["helm.sh/hook"] == "post-install,post-upgrade"
+
+
+def test_client_is_not_a_hook_that_every_sync_would_run(helm):
+    pod = read_manifests(template_once(helm))["Pod", "client"]
+    assert "helm.sh/hook" not in pod["metadata"]["annotations"]

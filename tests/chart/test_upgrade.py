@@ -79,8 +79,8 @@ def test_stopped_nodes_can_start_after_an_upgrade(live, upgrade):
 
 
 def test_client_runs_once_per_service(live, upgrade):
-    assert ("Pod", "client") in upgrade(live)
-    assert ("Pod", "client") not in upgrade(live, "--set=client.port=9000")
+    assert ("Pod", "client") not in upgrade(live)
+    assert ("Pod", "client") not in upgrade([m for m in live if m["kind"] != "Service"])
     one(live, "Pod")["status"]["phase"] = "Succeeded"
     assert ("Pod", "client") not in upgrade(live)
     without_pod = [manifest for manifest in live if manifest["kind"] != "Pod"]

@@ -221,7 +221,7 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
 )
 def test_what_stops_an_install_is_visible(releases: Releases, option: str, reason: str) -> None:
     name = f"stopped-{secrets.token_hex(2)}"
-    notes = releases.helm("install", name, CHART, f"--set={option}")
+    notes = releases.helm("install", name, CHART, "--no-hooks", f"--set={option}")
     assert f"kubectl events -n {releases.namespace}" in notes
     wait_for(lambda: reason in releases.kubectl("events"), VISIBLE_WITHIN_S, reason)
     releases.helm("uninstall", name)
@@ -264,7 +264,7 @@ def wait_for_a_crash(releases: Releases, pod: str) -> None:
 def test_upgrade_repairs_an_install_whose_nodes_never_started(releases: Releases) -> None:
     """A node needs 23 MiB. A rolling update would wait for the first new pod, which needs the others."""
     requests = "resources.requests.memory=16Mi,resources.requests.cpu=10m"  # all releases must fit on two CPUs
-    releases.helm("install", "small-raft", CHART, f"{MEMORY_LIMIT}=16Mi,{requests}")
+    releases.helm("install", "small-raft", CHART, "--no-hooks", f"{MEMORY_LIMIT}=16Mi,{requests}")
     wait_for_a_crash(releases, "small-raft-0")
     releases.upgrade("small-raft", f"{MEMORY_LIMIT}=256Mi")
     releases.wait_until_ready("small-raft")

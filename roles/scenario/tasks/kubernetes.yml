@@ -1,16 +1,26 @@
 ---
-- name: Remove the previous run's client  # the chart creates a new pod if the Service does not exist
+- name: Remove the previous run's client  # the chart creates a new pod if neither exists
   ansible.builtin.command:
     argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
   register: scenario_removed
   changed_when: scenario_removed.stdout != ""
 
-- name: Start the client  # with the current values of the release
+- name: Enable the client  # with the current values of the release
   ansible.builtin.command:
     argv: "{{ scenario_helm + ['upgrade', scenario_release, scenario_chart] + scenario_options }}"
   changed_when: true
   vars:
-    scenario_options: [--reset-then-reuse-values, --set=client.enabled=true]
+    scenario_options: [--reset-then-reuse-values, --set=client.enabled=true, --no-hooks]
+
+- name: Start the client  # Helm would wait for this hook until its timeout, even if the image is missing
+  ansible.builtin.shell:
+    cmd: |
+      set -o pipefail
+      {{ scenario_helm | map('quote') | join(' ') }} get hooks {{ scenario_release | quote }} |
+        {{ scenario_kubectl | map('quote') | join(' ') }} create --filename=- \
+          --selector=app.kubernetes.io/component=client
+    executable: bash
+  changed_when: true
 
 - name: Wait until the client exits or fails to start
   ansible.builtin.command:

@@ -1,0 +1,56 @@
+"""The pod of playbooks/check.yml, which is derived from the chart's StatefulSet."""
+
+import json
+
+import pytest
+
+from raft_zmq.errors import RaftLabError, SettingsError
+from raftlab.evidence.probe_pod import describe_pod, run_probe
+from raftlab.remote.release import Release
+
+
+class FullNamespace(Release):
+    """Serves rendered manifests, and rejects new pods."""
+
+    def __init__(self, manifests):
+        super().__init__()
+        self._manifests = manifests
+
+    def kubectl(self, *arguments, **_):
+        match arguments[:2]:
+            case "get", "statefulsets":
+                return json.dumps({"items": [self._manifests["StatefulSet", "raft"]]})
+            case "get", "configmap":
+                return self._manifests["ConfigMap", "raft"]["data"]["raft.yaml"]
+            case "create", _:
+                raise RaftLabError("exceeded quota")
+        return json.dumps({"items": []})
+
+
+def test_pod_is_admitted_like_the_test_pod_and_is_not_a_node(render):
+    manifests = render(release="demo")
+    pod = describe_pod(manifests["StatefulSet", "demo-raft"], [])
+    test_pod = manifests["Pod", "demo-raft-test"]
+    assert pod["metadata"]["labels"].items() <= test_pod["metadata"]["labels"].items()
+    assert pod["metadata"]["labels"]["demo-raft-client"] == "true"
+    assert pod["spec"]["securityContext"] == test_pod["spec"]["securityContext"]
+    assert [volume["name"] for volume in pod["spec"]["volumes"]] == ["config", "history"]
+
+
+def test_pod_uses_the_image_of_a_ready_node_after_a_failed_upgrade(render):
+    ready = render()["StatefulSet", "raft"]["spec"]["template"]
+    ready["status"] = {"containerStatuses": [{"name": "raft", "ready": True}]}
+    pod = describe_pod(render({"image": {"tag": "missing"}})["StatefulSet", "raft"], [ready])
+    assert pod["spec"]["containers"][0]["image"] == ready["spec"]["containers"][0]["image"]
+
+
+@pytest.mark.parametrize(
+    ("settings", "fix"), [({"state_machine": "a.py:A"}, "helm test raft"), ({"log_level": "error"}, "log_level=info")]
+)
+def test_release_that_cannot_be_checked_is_rejected(render, settings, fix):
+    with pytest.raises(SettingsError, match=fix):
+        run_probe(FullNamespace(render({"raft": settings, "client": {"enabled": False}})), "raft")
+
+
+def test_rejected_pod_does_not_prevent_collection(render):
+    assert run_probe(FullNamespace(render()), "raft").period.problems == ("The client did not finish: exceeded quota",)
