@@ -11,6 +11,7 @@ _PACING = (
 )
 
 REMOVED = {
+    "Helm no longer waits for the client pod to be ready": ("client.cli:STAY_S",),
     "ElectionTimer repeats a request for ELECTION_S": ("raftlab.learning.lessons.scenarios.election:TURNS",),
     "old names are found per directory, not in sys.meta_path": ("raft_zmq.old_modules:OldModules.find_spec",),
     "a follower no longer paces the clients; the leader keeps its log on disk instead": (
