@@ -42,7 +42,11 @@ class PodDeletion:
     @contextmanager
     def _keeping_log(self, pod: str) -> Iterator[None]:
         """Follow the log while the body deletes the pod, because nodes still vote while they shut down."""
-        command = [*self._release.command, "logs", pod, "--container=raft", "--follow"]
+        read = ["logs", pod, "--container=raft"]
+        before_crash = self._release.kubectl(*read, "--previous", accept=1)
+
+        command = [*self._release.command, *read, "--follow"]
+        is_deleted = False
         with (
             tempfile.TemporaryFile() as log,
             subprocess.Popen(command, stdout=log, stderr=subprocess.PIPE, text=True) as kubectl,
@@ -52,12 +56,18 @@ class PodDeletion:
                 if kubectl.poll():
                     raise RaftLabError(f"Cannot save the log of {pod}: {kubectl.communicate()[1].strip()}")
                 yield
+                is_deleted = True
                 with suppress(subprocess.TimeoutExpired):
                     kubectl.wait(LAST_LINES_S)
             finally:
+                has_stopped = kubectl.poll() == 0  # a deletion that reports an error may still take effect
                 kubectl.kill()
+                if is_deleted or has_stopped:
+                    log.seek(0)
+                    self._keep(pod, before_crash.encode(), log.read())
 
-            log.seek(0)
-            complete_lines, line_end, _ = log.read().rpartition(b"\n")
-            with (self._folder / f"{pod}.log").open("ab") as kept:
+    def _keep(self, pod: str, *logs: bytes) -> None:
+        with (self._folder / f"{pod}.log").open("ab") as kept:
+            for log in dict.fromkeys(logs):  # while a container waits to restart, both are its last run
+                complete_lines, line_end, _ = log.rpartition(b"\n")
                 kept.write(complete_lines + line_end)

@@ -23,6 +23,7 @@ from raftlab.rules import Rule
 T = TypeVar("T")
 
 POLL_S = 0.2
+LOGS_S = 3.0  # pause between reading the logs during a recovery, from which kubectl would take CPU time
 SITUATION_S = 5.0  # timeout for a situation in the first attempt
 RECOVERY_S = 60.0  # timeout for what a correct cluster always does; DNS may keep a deleted pod's address for 30 s
 RESTART_S = 300.0  # a new pod may have to wait for its volume and its image
@@ -84,12 +85,16 @@ class Driver:
         self.end(fault)
 
         try:
-            restarted = self._poll(lambda: proofs.restarts(self.logs(), fault.nodes, fault.at_s), RESTART_S)
+            self._insist("The nodes did not restart", lambda: self._not_restarted(fault), RESTART_S)
         finally:
             fault.end_s = self.cluster.now_s()
-        if not restarted:
-            raise BrokenError(f"{listed(fault.nodes)} did not all restart within {RESTART_S:g} s.")
-        return restarted
+        return self.wait_for("no restart was logged", lambda: proofs.restarts(self.logs(), fault.nodes, fault.at_s))
+
+    def _not_restarted(self, fault: Fault) -> str:
+        statuses = self.control.statuses()
+        since_s = self.cluster.now_s() - fault.at_s
+        missing = [node for node in fault.nodes if node not in statuses or statuses[node].uptime_s > since_s]
+        return f"no new process of {listed(missing)} responded." if missing else ""
 
     # -- clients -------------------------------------------------------------------------------------------------------
 
@@ -163,26 +168,24 @@ class Driver:
 
     def wait_for(self, otherwise: str, condition: Callable[[], T | None]) -> T:
         """Return the first true value of the condition. Raises MissedError with `otherwise` as the reason."""
-        found = self._poll(condition, SITUATION_S * self.slowdown)
-        if not found:
-            raise MissedError(otherwise)
-        return found
-
-    def _poll(self, condition: Callable[[], T], timeout_s: float) -> T:
-        until_s = self.cluster.now_s() + timeout_s
-        while not (found := condition()) and self.cluster.now_s() < until_s:
+        until_s = self.cluster.now_s() + SITUATION_S * self.slowdown
+        while not (found := condition()):
+            if self.cluster.now_s() > until_s:
+                raise MissedError(otherwise)
             self.cluster.wait_until(self.cluster.now_s() + POLL_S)
         return found
 
-    def _insist(self, otherwise: str, attempt: Callable[[], str]) -> None:
+    def _insist(self, otherwise: str, attempt: Callable[[], str], timeout_s: float = RECOVERY_S) -> None:
         """Repeat the attempt until it returns no problem. Raises BrokenError."""
-        until_s = self.cluster.now_s() + RECOVERY_S
+        until_s = self.cluster.now_s() + timeout_s
+        read_logs_s = self.cluster.now_s() + LOGS_S
         while problem := attempt():
-            retry_s = self.cluster.now_s() + POLL_S / 2
-            self.logs()  # they may already show the cause
-            if retry_s > until_s:
-                raise BrokenError(f"{otherwise} within {RECOVERY_S:g} s: {problem}")
-            self.cluster.wait_until(retry_s)
+            if self.cluster.now_s() > read_logs_s:
+                self.logs()  # they may already show the cause
+                read_logs_s = self.cluster.now_s() + LOGS_S
+            if self.cluster.now_s() > until_s:
+                raise BrokenError(f"{otherwise} within {timeout_s:g} s: {problem}")
+            self.cluster.wait_until(self.cluster.now_s() + POLL_S / 2)
 
 
 def _state(status: NodeStatus) -> str:
