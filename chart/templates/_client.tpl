@@ -7,18 +7,44 @@ write its own keys to the restored data.
 {{- $pod := lookup "v1" "Pod" .Release.Namespace (include "raft.clientName" .) -}}
 {{- $service := lookup "v1" "Service" .Release.Namespace (include "raft.clientName" .) -}}
 {{- $first := ternary (include "raft.startsCluster" .) (not (or $pod $service)) .Release.IsInstall -}}
-{{- if and .Values.client.enabled $first }}yes{{ end -}}
+{{- if and .Values.client.enabled $first -}}
+{{- /* Helm deletes whatever has the name of a hook, without checking its owner. */ -}}
+{{- if and $pod (ne (dig "metadata" "labels" "app.kubernetes.io/instance" "" $pod) .Release.Name) -}}
+{{- fail (printf "The pod %s already exists and does not belong to this release. Set client.name, or client.enabled=false." $pod.metadata.name) -}}
+{{- end -}}
+yes
+{{- else if and .Values.client.enabled (not (include "raft.clientIsHook" .)) -}}
+{{- /* An upgrade keeps an ordinary pod while it runs. Kubernetes cannot change it, and `--wait` never accepts its end. */ -}}
+{{- $live := $pod | default dict -}}
+{{- $same := eq (dig "metadata" "annotations" "raft-zmq/checksum" "" $live) (include "raft.clientChecksum" .) -}}
+{{- $active := has (dig "status" "phase" "" $live) (list "Pending" "Running") -}}
+{{- if and $same $active }}yes{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* Changes whenever the client pod's spec does. Its labels and annotations can be updated in place. */}}
+{{- define "raft.clientChecksum" -}}
+{{- $shared := include "raft.pod" (dict "root" . "component" "client") | fromYaml -}}
+{{- print (toJson $shared.spec) (include "raft.clientSpec" .) | sha256sum -}}
 {{- end -}}
 
 {{/*
 The pod is a hook, because `helm rollback` recreates ordinary resources, and Helm 3's `--wait` never accepts a finished
-pod. Argo CD, which has no `lookup`, would run a hook on every sync, so there it is an ordinary pod.
+pod. Argo CD, which has no `lookup`, would run a hook on every sync, so there it is an ordinary pod. So is a workload or a
+benchmark, for which `helm install` must not wait.
 */}}
+{{- define "raft.clientIsHook" -}}
+{{- $background := or (has "workload" .Values.client.args) (has "bench" .Values.client.args) -}}
+{{- if and (include "raft.seesCluster" .) (not $background) }}yes{{ end -}}
+{{- end -}}
+
 {{- define "raft.clientAnnotations" -}}
 kubectl.kubernetes.io/default-container: client
-{{- if include "raft.seesCluster" . }}
+{{- if include "raft.clientIsHook" . }}
 helm.sh/hook: post-install,post-upgrade
 helm.sh/hook-delete-policy: before-hook-creation
+{{- else }}
+raft-zmq/checksum: {{ include "raft.clientChecksum" . | quote }}
 {{- end }}
 {{- end -}}
 

@@ -43,3 +43,9 @@ def test_client_is_neither_restored_by_a_rollback_nor_awaited_as_ready(render):
 def test_client_is_not_a_hook_that_every_sync_would_run(helm):
     pod = read_manifests(template_once(helm))["Pod", "client"]
     assert "helm.sh/hook" not in pod["metadata"]["annotations"]
+
+
+@pytest.mark.parametrize("command", ["workload", "bench"])
+def test_install_does_not_wait_for_a_client_that_runs_in_the_background(render, command):
+    pod = render({"client": {"args": [command, "--seconds", "900"]}})["Pod", "client"]
+    assert "helm.sh/hook" not in pod["metadata"]["annotations"]

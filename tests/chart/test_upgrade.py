@@ -88,6 +88,20 @@ def test_client_runs_once_per_service(live, upgrade):
     assert ("Pod", "client") in upgrade([m for m in without_pod if m["metadata"]["name"] != "client"])
 
 
+def test_upgrade_keeps_a_running_client_workload(live, upgrade, render):
+    workload = "--set=client.args={workload}"
+    one(live, "Pod")["metadata"] = render({"client": {"args": ["workload"]}})["Pod", "client"]["metadata"]
+    assert ("Pod", "client") in upgrade(live, workload)
+    assert ("Pod", "client") not in upgrade(live, workload, "--set=client.port=9000")
+
+
+def test_install_never_replaces_another_pod_named_client(helm):
+    other = {"kind": "Pod", "metadata": {"name": "client", "namespace": NAMESPACE}}
+    with serving([other]) as server:
+        done = template(helm, "--dry-run=server", f"--kube-apiserver={server}")
+    assert "The pod client already exists" in done.stderr
+
+
 def test_a_formed_cluster_is_never_started_again(live, upgrade):
     def jobs(manifests):
         return [name for kind, name in manifests if kind == "Job"]

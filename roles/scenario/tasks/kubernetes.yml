@@ -20,6 +20,9 @@
         {{ scenario_kubectl | map('quote') | join(' ') }} create --filename=- \
           --selector=app.kubernetes.io/component=client
     executable: bash
+  register: scenario_started
+  # A workload or benchmark in client.args is not a hook, so the upgrade has already started it.
+  failed_when: scenario_started.rc != 0 and "no objects passed" not in scenario_started.stderr
   changed_when: true
 
 - name: Wait until the client exits or fails to start
