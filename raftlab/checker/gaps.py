@@ -82,7 +82,9 @@ def _lost_between(before: ContainerRun, after: ContainerRun, events: list[Line[E
 
     # Kubernetes does not count pods, so another one may have served the clients in between.
     misses_clients = before.end < clients_end < after.begin
-    return REPLACED if after.restart or misses_clients else ""
+    last_term = max((line.term for line in events if before.begin <= line.ts <= before.end), default=0)
+    misses_terms = first is not None and first.term > last_term
+    return REPLACED if after.restart or misses_clients or misses_terms else ""
 
 
 def _after_last_line(file: LogFile, end: str) -> Iterator[Gap]:

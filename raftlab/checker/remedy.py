@@ -17,7 +17,8 @@ def check_command(context: str, namespace: str, release: str) -> str:
 
 
 def remedies(run: Run) -> tuple[Remedy, ...]:
-    if run.manifest:
+    misses_situations = run.fault_scenario and run.fault_scenario.missed  # check.yml would not test them
+    if run.manifest and not (misses_situations and run.repeat):
         return _for_release(run.manifest, run.repeat)
     if run.repeat:
         return (Remedy("Repeat the run", run.repeat),)
@@ -44,7 +45,7 @@ def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
     check = check_command(manifest.context, manifest.namespace, manifest.release)
     found.append(Remedy("Check the release with new evidence", check))
     if repeat and not manifest.period:
-        found.append(Remedy("Or repeat the whole run, which deletes the lab's data", repeat))
+        found.append(Remedy("Or repeat the whole run, which deletes the lab's data unless it converges", repeat))
     return tuple(found)
 
 

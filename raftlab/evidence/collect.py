@@ -11,7 +11,14 @@ from raftlab.checker.gather import FAULTS_FOLDER
 from raftlab.checker.manifest import LogFile, Manifest, Period, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence.container_log import capture, save_log
-from raftlab.evidence.containers import CLUSTER_FOLDER, NODE_CONTAINER, Container, list_containers, runs_node
+from raftlab.evidence.containers import (
+    CLUSTER_FOLDER,
+    NODE_CONTAINER,
+    Container,
+    is_client_hook,
+    list_containers,
+    runs_node,
+)
 from raftlab.remote.pods import Object
 from raftlab.remote.release import Release
 
@@ -36,7 +43,8 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
 
     kept = [] if period else _kept_folders(pods, removed)
     saved = {path.name: path for source in kept for path in source.glob("*.log")}
-    containers = list(list_containers(pods, with_client=period is None))
+    with_client = period is None and not _has_earlier_client(release, name, pods)
+    containers = list(list_containers(pods, with_client))
     for path in sorted(saved.keys() - {container.path for container in containers}):
         containers.append(Container(saved[path].stem, NODE_CONTAINER, "node", path, "deleted"))
 
@@ -64,6 +72,17 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
     )
     write_manifest(folder, manifest)
     return manifest
+
+
+def _has_earlier_client(release: Release, name: str, pods: list[Object]) -> bool:
+    """Whether the client pod tested an earlier installation. As a hook, it survives `helm uninstall`."""
+    clients = [pod for pod in pods if is_client_hook(pod)]
+    if not clients:
+        return False
+
+    ran = clients[0]["metadata"]["creationTimestamp"]
+    sets = (found for found in list_objects(release, name, "statefulsets") if runs_node(found["spec"]["template"]))
+    return any(ran < found["metadata"]["creationTimestamp"] for found in sets)
 
 
 def _kept_folders(pods: list[Object], removed: Path) -> list[Path]:

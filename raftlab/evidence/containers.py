@@ -29,6 +29,10 @@ def runs_node(pod: Object) -> bool:
     return _label(pod, "component") == "server" and NODE_CONTAINER in names
 
 
+def is_client_hook(pod: Object) -> bool:
+    return _label(pod, "component") == "client" and "helm.sh/hook" in pod["metadata"].get("annotations", {})
+
+
 def list_containers(pods: list[Object], with_client: bool) -> Iterator[Container]:
     """Yield all containers. Unless `with_client` is set, the chart's client does not count as evidence."""
     chart = next((_label(pod, "name") for pod in pods if runs_node(pod)), "")

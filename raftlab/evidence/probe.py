@@ -123,6 +123,9 @@ def _now() -> str:
 
 
 def main(prefix: str, history: Path) -> None:
+    if os.environ.get("RAFT_STATE_MACHINE"):  # from `envFrom` or the image, which the playbook cannot see
+        sys.exit("A custom state machine must not receive key-value operations. Use `helm test`.")
+
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that deleting the pod also removes the keys
     history.touch()
 

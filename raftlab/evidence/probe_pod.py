@@ -47,9 +47,20 @@ def run_probe(release: Release, name: str) -> Report:
         release.kubectl(*rollout, timeout_s=ROLLOUT_S + TIMEOUT_S, accept=1)
 
         pod = describe_pod(nodes, list_objects(release, name, "pods"))
-        return read_report(_run_pod(release, pod))
+        return with_missing_members(read_report(_run_pod(release, pod)), nodes)
     except RaftLabError as error:
         return Report(Period(begin=begin, problems=(f"The client did not finish: {error}",)))
+
+
+def with_missing_members(report: Report, nodes: Object) -> Report:
+    """Add a problem for each pod that should run but has not joined, because the client knows only the members."""
+    period = report.period
+    if not period.members:
+        return report
+
+    wanted = (f"{nodes['metadata']['name']}-{number}" for number in range(nodes["spec"]["replicas"]))
+    missing = [f"{pod} should run, but is not a member of the cluster." for pod in wanted if pod not in period.members]
+    return Report(msgspec.structs.replace(period, problems=(*period.problems, *missing)), report.history)
 
 
 def _find_nodes(release: Release, name: str) -> Object:

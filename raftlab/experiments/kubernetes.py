@@ -7,6 +7,7 @@ this process, so a crash leaves no fault behind.
 import contextlib
 import shutil
 from collections.abc import Callable
+from functools import cached_property
 from pathlib import Path
 from typing import Self
 
@@ -35,6 +36,7 @@ class Kubernetes(RaftNodes):
 
     actions = NodeFaults.actions | PodDeletion.actions
     control_module = CONTROL
+    control_pod = POD
 
     def __init__(self, *, context: str = "", namespace: str = NAMESPACE) -> None:
         self._release = Release(context, namespace)
@@ -53,8 +55,11 @@ class Kubernetes(RaftNodes):
         self._replicas = self._replicas_before = int(self._set["spec"]["replicas"])
         self._removed: Path = RUNS / "removed-pods" / self._set["metadata"]["uid"]
         self._removed.mkdir(parents=True, exist_ok=True)
-        self._config = self._release.raftctl(f"{self._name}-0", "keys", "client", self._admin())
         return self
+
+    @cached_property
+    def _config(self) -> str:
+        return self._release.raftctl(f"{self._name}-0", "keys", "client", self._admin())
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start the client pod, and scale the cluster to the size that the experiment needs."""
@@ -63,7 +68,7 @@ class Kubernetes(RaftNodes):
         self.running.callback(self._delete_pod)
         self._delete_pod()  # left over from an interrupted run
         self._start_pod()
-        self.connect_control([*self._release.command, "attach", POD, "--stdin", "--quiet"], self._config)
+        self.connect_control([*self._release.command, "attach", self.control_pod, "--stdin", "--quiet"], self._config)
         self.injectors = (NodeFaults(self.control, self.add_node), PodDeletion(self._release, self._removed))
         self.running.push(self._restore)
         self._end_earlier_faults()
@@ -75,7 +80,7 @@ class Kubernetes(RaftNodes):
             self._resize(self._replicas_before)
 
     def _delete_pod(self) -> None:
-        self._release.kubectl("delete", "pod", POD, "--ignore-not-found", "--grace-period=1")
+        self._release.kubectl("delete", "pod", self.control_pod, "--ignore-not-found", "--grace-period=1")
 
     def _admin(self) -> str:
         """The name of a client that is allowed to inject faults."""
@@ -110,7 +115,7 @@ class Kubernetes(RaftNodes):
             shutil.copy(path, self.folder)
         for node_id in self.node_ids():
             self._append_log(node_id, self.folder)
-        history = self._release.kubectl("exec", POD, "--", "cat", f"{POD_FOLDER}/{HISTORY}")
+        history = self._release.kubectl("exec", self.control_pod, "--", "cat", f"{POD_FOLDER}/{HISTORY}")
         (self.folder / HISTORY).write_text(history, encoding="utf-8")
 
     def _append_log(self, node_id: str, folder: Path) -> None:
@@ -179,7 +184,7 @@ class Kubernetes(RaftNodes):
     def _start_pod(self) -> None:
         """Start the client pod, without a Secret. It uses the nodes' image, which also contains this package."""
         container = {
-            "name": POD,
+            "name": self.control_pod,
             "command": ["python", "-m", self.control_module, POD_FOLDER],
             "stdin": True,
             "stdinOnce": True,  # its input closes when this process exits

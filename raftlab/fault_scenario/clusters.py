@@ -69,6 +69,7 @@ class LabRelease(LabCluster, Kubernetes):
 
     def __init__(self, context: str, namespace: str, name: str) -> None:
         super().__init__(context=context, namespace=namespace)
+        self.control_pod = f"{name}-lab-faults"
         self._selector += f",app.kubernetes.io/instance={name}"  # the namespace may have other releases
 
     @property

@@ -117,20 +117,22 @@ class Driver:
             self.cluster.stop_clients()
 
     def settle(self) -> None:
-        """Wait until all nodes have the same log, and read back everything that the scenario has written."""
+        """Wait until all nodes have applied a new write, and read back everything that the scenario has written."""
         self.write()
-        self._insist("The nodes did not agree", self._disagreement)
+        committed = max((status.commit_index for status in self.control.statuses().values()), default=0)
+        self._insist("The nodes did not agree", lambda: self._disagreement(committed))
         self._insist("The keys could not be read", self.control.read_back)
 
-    def _disagreement(self) -> str:
+    def _disagreement(self, committed: int) -> str:
+        """The logs need not be equal, because other clients may keep writing."""
         statuses = self.control.statuses()
         if silent := self.others(*statuses):
             return f"{listed(silent)} did not respond."
 
-        states = {node: _state(status) for node, status in statuses.items()}
-        if len(set(states.values())) == 1:
+        terms = {status.term for status in statuses.values()}
+        if len(terms) == 1 and all(status.last_applied >= committed for status in statuses.values()):
             return ""
-        return " ".join(f"{node} {state}." for node, state in states.items())
+        return " ".join(f"{node} {_state(status)}." for node, status in statuses.items())
 
     # -- evidence ------------------------------------------------------------------------------------------------------
 

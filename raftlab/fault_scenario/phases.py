@@ -61,7 +61,7 @@ def diverge_and_repair(lab: Driver) -> None:
     _check_acknowledgments(lab, isolation)
 
     last_index = lab.status(old_leader).last_log_index
-    if last_index <= lab.leader().last_log_index:
+    if last_index < before.last_log_index + UNCOMMITTED_WRITES:
         raise MissedError(f"{old_leader} did not append the writes")
     appended = f"{old_leader} appended entries {before.last_log_index + 1} to {last_index} without a majority"
     lab.reached(situations.ISOLATED_LEADER_WRITES, appended)

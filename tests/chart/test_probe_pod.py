@@ -5,7 +5,8 @@ import json
 import pytest
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.evidence.probe_pod import describe_pod, run_probe
+from raftlab.checker.manifest import Period
+from raftlab.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
 from raftlab.remote.release import Release
 
 
@@ -54,3 +55,9 @@ def test_release_that_cannot_be_checked_is_rejected(render, settings, fix):
 
 def test_rejected_pod_does_not_prevent_collection(render):
     assert run_probe(FullNamespace(render()), "raft").period.problems == ("The client did not finish: exceeded quota",)
+
+
+def test_pod_that_has_not_joined_is_a_problem(render):
+    report = Report(Period(begin="", members=("raft-0", "raft-1")))
+    problems = with_missing_members(report, render()["StatefulSet", "raft"]).period.problems
+    assert problems == ("raft-2 should run, but is not a member of the cluster.",)

@@ -13,6 +13,7 @@ from raftlab.evidence.collect import collect
 from raftlab.remote.release import Release
 from tests.unit.verify_samples import Sample, Writer, history_lines
 
+INSTALLED = "2026-05-04T12:00:00Z"
 CLIENTS_BEGIN_NS = int(to_unix_s("2026-05-04T12:00:02Z")) * 10**9  # they run for about 4 s
 
 
@@ -70,6 +71,9 @@ class FakeRelease:
         match [word for word in command[3:] if word != "--timestamps"]:
             case ["get", "pods", *_]:
                 return CompletedProcess(command, 0, json.dumps({"items": list(self.pods.values())}), "")
+            case ["get", "statefulsets", *_]:
+                nodes = {"metadata": {"creationTimestamp": INSTALLED}, "spec": {"template": self.pods["raft-0"]}}
+                return CompletedProcess(command, 0, json.dumps({"items": [nodes]}), "")
             case ["logs", pod, container, *options]:
                 text = self.logs.get((pod, container.removeprefix("--container="), *options))
                 if text is not None:

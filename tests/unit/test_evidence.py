@@ -81,6 +81,21 @@ def test_pod_that_also_lost_its_volume_leaves_a_gap(release):
     assert "raft-2 has no log before 12:00:30.000" in missing(release.verdict())[0]
 
 
+def test_pod_between_a_saved_one_and_the_current_one_leaves_a_gap(release):
+    release.save_removed("raft-0", release.sample.logs["raft-0"])
+    later = Writer("raft-0").at(30)
+    later.started(7, last_log_index=700, last_log_term=7)
+    release.set_node("raft-0", later.lines)
+    assert "raft-0 has no log from" in missing(release.verdict())[0]
+
+
+@pytest.mark.parametrize(("created", "counts"), [("2026-05-04T11:00:00Z", False), ("2026-05-04T12:00:01Z", True)])
+def test_client_counts_only_for_its_own_installation(release, created, counts):
+    metadata = release.pods["demo-raft-client"]["metadata"]
+    metadata.update(creationTimestamp=created, annotations={"helm.sh/hook": "post-install"})
+    assert release.verdict().ok == counts
+
+
 def test_pods_that_the_lab_deleted_leave_no_gap(release):
     for node, lines in release.sample.logs.items():
         release.save_removed(node, lines[:9])

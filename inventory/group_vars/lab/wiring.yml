@@ -60,6 +60,12 @@ lab_path_command: >-
      'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}
 lab_destroy_command: >-
   {{ 'make destroy' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook playbooks/destroy.yml' }}
+# The command that a verdict suggests to repeat the run. Without the run's own settings, it could delete data.
+lab_repeat_words:
+  - "{{ 'LAB_CONVERGE=true' if lab_converge | bool else '' }}"
+  - "{{ 'LAB_PLATFORM=' ~ lab_platform if lab_platform != 'auto' else '' }}"
+  - "{{ 'RAFT=' ~ lab_raft | quote if lab_raft else '' }}"
+  - "{{ 'make lab' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook site.yml' }}"
 
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
@@ -164,7 +170,7 @@ logs_local_dir: "{{ lab_local_dir }}"
 logs_artifacts_dir: "{{ lab_artifacts_dir }}"
 logs_removed_dir: "{{ lab_root }}/artifacts/experiments/removed-pods"
 logs_run_id: "{{ lab_run_id }}"
-logs_repeat: "{{ 'make lab' if scenario_failure is defined else '' }}"
+logs_repeat: "{{ lab_repeat_words | select | join(' ') if scenario_failure is defined else '' }}"
 
 validate_source_dir: "{{ lab_root }}"
 validate_path_command: "{{ lab_path_command }}"

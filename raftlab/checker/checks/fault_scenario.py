@@ -92,7 +92,7 @@ def _loss(before: Lines, start: Line[NodeStarted]) -> Violation | None:
 
 def _lost_identity(before: Lines, start: Line[NodeStarted]) -> Violation | None:
     last = before[-1]
-    if last.incarnation in ("", start.incarnation):
+    if not last.process or last.incarnation == start.incarnation:  # without its start, its identity is unknown
         return None
     return violation(
         start,
