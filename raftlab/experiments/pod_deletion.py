@@ -2,6 +2,7 @@
 
 import subprocess
 import tempfile
+import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -26,10 +27,12 @@ class PodDeletion:
 
     def begin(self, fault: Fault) -> str:
         """Return once the pods are gone."""
+        began_s = time.monotonic()
         try:
             with ExitStack() as logs:
                 for pod in fault.nodes:
                     logs.enter_context(self._keeping_log(pod))
+                fault.at_s += time.monotonic() - began_s  # until now, the pods were undisturbed
                 self._release.kubectl("delete", "pod", *fault.nodes)
         except RaftLabError as error:
             return str(error)

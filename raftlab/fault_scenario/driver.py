@@ -8,6 +8,7 @@ from raft_zmq.node.process_faults import RESPONSE_S
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.actions import ActionName
 from raftlab.checker.facts import FaultScenario, Reached
+from raftlab.checker.times import unix_s
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import listed, utc
 from raftlab.experiments.describe import Step, seconds
@@ -88,7 +89,10 @@ class Driver:
             self._insist("The nodes did not restart", lambda: self._not_restarted(fault), RESTART_S)
         finally:
             fault.end_s = self.cluster.now_s()
-        return self.wait_for("no restart was logged", lambda: proofs.restarts(self.logs(), fault.nodes, fault.at_s))
+
+        starts = self.wait_for("no restart was logged", lambda: proofs.restarts(self.logs(), fault.nodes, fault.at_s))
+        fault.end_s = max(map(unix_s, starts))  # clients take longer to notice
+        return f"{listed(fault.nodes)} restarted with {listed(start.event.last_log_index for start in starts)} entries"
 
     def _not_restarted(self, fault: Fault) -> str:
         statuses = self.control.statuses()

@@ -109,14 +109,7 @@ def truncation(lines: Lines, since_s: float) -> str:
     return ""
 
 
-def restarts(logs: Logs, nodes: Sequence[str], since_s: float) -> str:
-    """Each of the nodes has loaded its data again."""
-    loaded = {
-        line.node: line.event.last_log_index
-        for node in nodes
-        for line in logs[node]
-        if has(line, NodeStarted) and unix_s(line) > since_s
-    }
-    if len(loaded) < len(nodes):
-        return ""
-    return f"{listed(loaded)} restarted with {listed(loaded.values())} entries"
+def restarts(logs: Logs, nodes: Sequence[str], since_s: float) -> list[Line[NodeStarted]]:
+    """The latest start of each node; empty until all of them have restarted."""
+    starts = {node: line for node in nodes for line in logs[node] if has(line, NodeStarted) and unix_s(line) > since_s}
+    return list(starts.values()) if len(starts) == len(nodes) else []
