@@ -38,6 +38,17 @@ def test_released_data_opens_whole(folder):
             check_whole(client, folder)
 
 
+@pytest.mark.parametrize("folder", ["a5a3668f-cluster", "a5a3668f-cluster/restored"], indirect=True)
+def test_released_watch_resumes_and_tokens_grow(folder):
+    stored = json.loads((folder / "locks.json").read_text())
+    with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
+        watch = client.watch(b"tx/", after=stored["watch"]["after"])
+        for wanted, change in zip(stored["watch"]["changes"], watch, strict=False):
+            assert [change.revision, change.key.decode(), change.value.decode()] == wanted
+        with client.lock(b"released") as lock:
+            assert lock.token > stored["released_token"]
+
+
 def check_whole(client: RaftClient, folder: Path) -> None:
     session = json.loads((folder / "session.json").read_text())
     for each in (session, *session.get("more", ())):
@@ -54,6 +65,7 @@ def check_whole(client: RaftClient, folder: Path) -> None:
     [
         ("23e9ff46-files", "310 keys and 4 client sessions, up to entry 389"),
         ("a38d18e7-files", "312 keys and 5 client sessions, up to entry 395"),
+        ("a5a3668f-files", "client sessions, up to entry 374"),
     ],
 )
 def test_released_backup_is_restored(tmp_path, archive, contents):
@@ -97,8 +109,9 @@ def test_released_run_is_shown(tmp_path):
     assert [event["node"] for event in events if event["event"] == "became_leader"] == ["raft-0", "raft-1"]
 
 
-def test_released_experiment_and_server_run(tmp_path):
-    files = extract("23e9ff46-files", tmp_path)
+@pytest.mark.parametrize("archive", ["23e9ff46-files", pytest.param("a5a3668f-files", marks=pytest.mark.slow)])
+def test_released_experiment_and_server_run(tmp_path, archive):
+    files = extract(archive, tmp_path)
     for arguments in (("experiment", "run", "experiment.yaml"), ("server", "check", "server/server.yaml")):
         code, output = raftlab(files, *arguments)
         assert code == 0, output
@@ -116,6 +129,20 @@ def test_released_marks_keep_their_corrections(tmp_path):
             ("team-1.py", "83", "Clear code, very good"),
             ("team-2.py", "2", 'ñ; not "finished", extended'),
         ]
+
+
+@pytest.mark.slow
+def test_released_course_file_and_marks_are_read(tmp_path):
+    files = extract("a5a3668f-files", tmp_path)
+
+    def corrections():
+        rows = list(csv.DictReader((files / "marks.csv").read_text(encoding="utf-8-sig").splitlines()))
+        return [row["remark"] for row in rows], rows[1]["points"]
+
+    before = corrections()
+    options = ("--course=course/raft-course.yaml", "--secret=any", "--table=marks.csv")
+    code, output = raftlab(files, "grade", "submissions", *options)
+    assert (code, corrections()) == (0, before), output
 
 
 def test_released_course_is_graded(tmp_path):

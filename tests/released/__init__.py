@@ -36,7 +36,7 @@ from raft_zmq.wire.commands import Get
 
 HERE = Path(__file__).parent
 CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
-CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster")
+CLUSTERS += ("ab6bd159-cluster", "a38d18e7-cluster", "a5a3668f-cluster", "a5a3668f-cluster/restored")
 
 
 class OldVersion:
@@ -55,7 +55,8 @@ class OldVersion:
 
 
 def extract(name: str, directory: Path) -> Path:
-    with tarfile.open(HERE / f"{name}.tar.xz") as archive:
+    """`name` is an archive, or a directory in one."""
+    with tarfile.open(HERE / f"{Path(name).parts[0]}.tar.xz") as archive:
         archive.extractall(directory, filter="data")
     return directory / name
 
