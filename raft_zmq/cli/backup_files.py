@@ -6,25 +6,27 @@ import itertools
 import os
 import shutil
 import time
-from collections.abc import Callable, Iterator
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 import click
 
+from raft_zmq.cli.backup_source import SNAPSHOT_S as SNAPSHOT_S
+from raft_zmq.cli.backup_source import receive, verified_parts
 from raft_zmq.client.client import RaftClient
-from raft_zmq.errors import NotDoneError, RejectedError, SettingsError, StorageError
+from raft_zmq.errors import SettingsError, StorageError
 from raft_zmq.own_files import check_target, replacing
+from raft_zmq.storage.backup import explained_damage
 from raft_zmq.storage.disk import Disk, is_out_of_space
 from raft_zmq.storage.snapshot_file import META, SnapshotMeta, SnapshotReader, meta_in, verify
-from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart
+from raft_zmq.wire.client_messages import SnapshotPart
 
-SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
 MODE = 0o600  # a backup contains all data and session IDs
 MakeSpace = Callable[[SnapshotMeta, int], bool]
 NAMES = "????????T??????Z.backup"  # file names in a rotated backup directory
-_WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
 
 
 def save(
@@ -42,9 +44,9 @@ def save(
     check_target(file, META, "a backup")
     try:
         with replacing(Path(os.path.realpath(file)), MODE, claimed) as new:  # preserve a symlink
-            while not _write(client, new, node, make_space):
-                pass
-            return verify(new)
+            receive(client, node, partial(_write, new, make_space))
+            with explained_damage(new, f"The new copy of {file}"):
+                return verify(new)
     except OSError as error:
         fix = "Free up some space, or choose another disk." if is_out_of_space(error) else "Choose another file."
         raise SettingsError(f"Cannot write {file}: {str(error.strerror).lower()}. {fix}") from error
@@ -59,7 +61,9 @@ def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") 
     _delete_interrupted(folder)
     with _new_name(folder) as (file, claimed):
         meta = save(client, file, node, partial(_delete_oldest, folder), claimed)
-    for old in _backups(folder, meta)[:-keep]:
+
+    earlier = [other for other in _backups(folder, meta) if other != file]
+    for old in [*earlier, file][:-keep]:
         old.unlink()
         click.echo(f"Deleted {old}.")
     return file, meta
@@ -68,69 +72,21 @@ def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") 
 def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
     """Yield the parts of a backup with all acknowledged writes, or of a single `node`'s data.
 
-    A follower writes the snapshot, to keep the load off the leader. Backing up a single node needs no leader.
+    A stream cannot start again with another node's copy, so the copy is first read once to verify it.
     """
-    if not node:
-        try:
-            leader = _confirmed_leader(client)
-        except NotDoneError as error:
-            if not (node := _newest_in_memory(client)):
-                raise NotDoneError(f"{error} {_WITHOUT_LEADER}") from error
-        except RejectedError as error:  # a leader that cannot write its log rejects all requests
-            if error.kind != "disk_full" or not (node := _newest_in_memory(client)):
-                raise
-        else:
-            node = leader.node_id if leader.disk == "deleted" else ""  # it cannot write a snapshot, only a copy
-    if node:
-        address = client.address_of(node)
-        index = _written(address, partial(client.ask, CopyData, int, address, SNAPSHOT_S, retry=False))
-        yield from _parts(client, address, index)
-        return
-    acknowledged = leader.commit_index
-    for attempt in itertools.count():
-        address = _follower(client, acknowledged) if attempt < 5 else client.find_leader()
-        index = _written(address, partial(client.snapshot, address, timeout_s=SNAPSHOT_S))
-        if index >= acknowledged:  # otherwise, the node was writing an older one
-            yield from _parts(client, address, index)
-            return
+    copy = receive(client, node, lambda parts: deque(parts, maxlen=0))
+    yield from verified_parts(client, copy)
 
 
-def _confirmed_leader(client: RaftClient) -> NodeStatus:
-    """Return a status whose commit index covers all acknowledged writes.
-
-    A node may restart between the read that confirms its leadership and its status, so it must lead in the same term
-    both before and after that read.
-    """
-    before = client.status()
-    while True:
-        after = client.status()
-        if (before.role, after.role, before.term) == ("leader", "leader", after.term):
-            return after
-        before = after
-
-
-def _newest_in_memory(client: RaftClient) -> str:
-    """Return the node with all acknowledged writes if a majority lost their directories (§5.4.1), else ""."""
-    deleted = [node.status for node in client.survey() if node.status and node.status.disk == "deleted"]
-    newest = max(deleted, key=lambda status: (status.last_log_term, status.last_log_index), default=None)
-    return newest.node_id if newest and newest.spare_voters({status.node_id for status in deleted}) >= 0 else ""
-
-
-def _write(client: RaftClient, file: Path, node: str, make_space: MakeSpace) -> bool:
-    """Write the parts to a file and sync it. Returns False if a newer snapshot replaced this one midway."""
+def _write(file: Path, make_space: MakeSpace, parts: Iterable[SnapshotPart]) -> None:
+    """Replace the file's contents with the parts, and sync it."""
     with file.open("w+b") as output:
-        try:
-            for part in download(client, node):
-                if not output.tell():
-                    _allocate(output, part.total_bytes, partial(make_space, meta_in(part.data)))
-                output.write(part.data)
-        except RejectedError as error:
-            if error.kind != "not_ready":
-                raise
-            return False
+        for part in parts:
+            if not output.tell():
+                _allocate(output, part.total_bytes, partial(make_space, meta_in(part.data)))
+            output.write(part.data)
         output.flush()
         os.fsync(output.fileno())
-    return True
 
 
 def _allocate(output: BinaryIO, size_bytes: int, make_space: Callable[[int], bool]) -> None:
@@ -176,11 +132,17 @@ def _is_at(path: Path, file: BinaryIO) -> bool:
 
 
 def _backups(folder: Path, of: SnapshotMeta) -> list[Path]:
-    """Return this cluster's complete backups, oldest first. Another cluster may share the directory."""
-    same = {of.membership.bootstrap_id, *of.membership.predecessors}
-    return [
-        file for file in sorted(folder.glob(NAMES)) if (meta := _meta(file)) and meta.membership.bootstrap_id in same
-    ]
+    """Return this cluster's complete backups, oldest first. Another cluster may share the directory.
+
+    Their contents decide the order, because a wrong clock may have named them.
+    """
+    current = of.membership.bootstrap_id
+    ages = {}
+    for file in sorted(folder.glob(NAMES)):
+        meta = _meta(file)
+        if meta and meta.membership.bootstrap_id in (current, *of.membership.predecessors):
+            ages[file] = (meta.membership.bootstrap_id == current, meta.index)
+    return sorted(ages, key=lambda file: ages[file])
 
 
 def _delete_oldest(folder: Path, of: SnapshotMeta, needed_bytes: int) -> bool:
@@ -209,35 +171,3 @@ def _delete_interrupted(folder: Path) -> None:
         with contextlib.suppress(OSError), part.open("rb") as file:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             part.unlink()
-
-
-def _written(address: str, ask: Callable[[], int]) -> int:
-    """Have a node write a snapshot, and return its index. Raises NotDoneError if the node is out of space."""
-    try:
-        return ask()
-    except RejectedError as error:
-        if error.kind != "not_ready":
-            raise
-        raise NotDoneError(f"The node at {address} cannot write a snapshot: {error}") from error
-
-
-def _parts(client: RaftClient, address: str, index: int) -> Iterator[SnapshotPart]:
-    offset = 0
-    while True:
-        part = client.ask(partial(ReadSnapshot, index=index, offset=offset), SnapshotPart, address)
-        yield part
-        offset += len(part.data)
-        if offset >= part.total_bytes:
-            return
-
-
-def _follower(client: RaftClient, acknowledged: int) -> str:
-    """The address of a follower that has applied all acknowledged writes, or of the leader."""
-    found = [(node.address, node.status) for node in client.survey() if node.status]
-    followers = [
-        address
-        for address, status in found
-        if status.role == "follower" and status.leader_id and status.last_applied >= acknowledged
-        if status.disk == "usable"
-    ]
-    return followers[0] if followers else client.find_leader()

@@ -15,15 +15,16 @@ from unittest.mock import Mock
 
 import pytest
 
-from raft_zmq.cli import backup_files
+from raft_zmq.cli import backup_files, backup_source
 from raft_zmq.cli.ctl import raftctl
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, EntryKind
-from raft_zmq.errors import NotDoneError, RejectedError, StorageError
+from raft_zmq.errors import NotDoneError, PeerError, RejectedError, StorageError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.backup import InvalidBackupError, accept
 from raft_zmq.storage.disk import Disk
+from raft_zmq.storage.snapshot_stream import StreamCheck
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import NodeStatus, SnapshotPart
 from raft_zmq.wire.codec import encode
@@ -159,10 +160,10 @@ def without_leader(error: Exception, disk: str, **logs: tuple[int, int]) -> Mock
 
 
 @pytest.mark.parametrize("error", [RejectedError("disk_full", "Cannot write."), NotDoneError("No leader.")])
-def test_deleted_data_is_saved_without_a_leader(error: Exception, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_deleted_data_is_saved_without_a_leader(error: Exception) -> None:
     """Nodes that need a new segment wait forever. Only a majority certainly has all acknowledged writes (§5.4.1)."""
-    monkeypatch.setattr(backup_files, "_parts", lambda _client, address, _index: [address])
-    assert [*backup_files.download(without_leader(error, "deleted", n1=(1, 9), n2=(2, 8), n3=(2, 7)))] == ["n2"]
+    (source,), _ = backup_source._sources(without_leader(error, "deleted", n1=(1, 9), n2=(2, 8), n3=(2, 7)), "")
+    assert source.address == "n2"
     for client in (without_leader(error, "deleted", n1=(1, 9)), without_leader(error, "full", n1=(1, 9), n2=(1, 9))):
         with pytest.raises(type(error), match=str(error)):
             next(backup_files.download(client))
@@ -196,10 +197,25 @@ def test_terminal_is_no_way_for_a_backup(command: str, tmp_path: Path) -> None:
     assert (done.returncode, b"A terminal would corrupt the data" in done.stderr) == (2, True), done
 
 
+def send(monkeypatch: pytest.MonkeyPatch, content: bytes) -> None:
+    parts = [SnapshotPart(len(content), content)]
+    monkeypatch.setattr(backup_files, "receive", lambda _client, _node, consume: consume(parts))
+
+
+def test_each_changed_or_missing_byte_of_a_stream_is_detected(backup: Path) -> None:
+    content = backup.read_bytes()
+    StreamCheck().add(content, is_last=True)
+    for offset, byte in enumerate(content):
+        changed = content[:offset] + bytes([byte ^ 1]) + content[offset + 1 :]
+        for damaged in (changed, content[:offset]):
+            with pytest.raises(PeerError):
+                StreamCheck().add(damaged, is_last=True)
+
+
 def test_backup_is_saved_through_a_link(backup: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """The link can lead to a larger or safer disk."""
     content = backup.read_bytes()
-    monkeypatch.setattr(backup_files, "download", lambda *_: [SnapshotPart(len(content), content)])
+    send(monkeypatch, content)
     link = tmp_path / "latest.backup"
     link.symlink_to(backup.with_name("tuesday.backup"))
     backup_files.save(Mock(), link)
@@ -212,7 +228,7 @@ def test_other_incomplete_file_stays(is_complete: bool, backup: Path, monkeypatc
     """For example of a download. The earlier backup stays until the new one is complete."""
     content = backup.read_bytes()
     sent = content if is_complete else content[:-40]
-    monkeypatch.setattr(backup_files, "download", lambda *_: [SnapshotPart(len(sent), sent)])
+    send(monkeypatch, sent)
     other = backup.with_name(f"{backup.name}.part")
     other.write_text("mine")
     with nullcontext() if is_complete else pytest.raises(StorageError):
@@ -222,7 +238,7 @@ def test_other_incomplete_file_stays(is_complete: bool, backup: Path, monkeypatc
 
 def test_only_the_owner_reads_a_backup(backup: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     content = backup.read_bytes()
-    monkeypatch.setattr(backup_files, "download", lambda *_: [SnapshotPart(len(content), content)])
+    send(monkeypatch, content)
     backup_files.save(Mock(), backup)
     backup_files.save_to_folder(Mock(), backup.parent, keep=7)
     assert [file.stat().st_mode & 0o777 for file in backup.parent.iterdir()] == [0o600, 0o600]

@@ -1,0 +1,168 @@
+"""Get an intact snapshot for a backup from whichever node can provide one."""
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing
+from functools import partial
+from typing import NamedTuple
+
+import msgspec
+
+from raft_zmq.client.calls import Call
+from raft_zmq.client.client import RaftClient
+from raft_zmq.client.engine import Engine
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RejectedError
+from raft_zmq.storage.snapshot_stream import StreamCheck
+from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, TakeSnapshot
+
+SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
+# A hung disk looks like a large snapshot, so the next node is also asked after this time:
+NEXT_FOLLOWER_S = 10.0
+LEADER_S = 60.0
+CATCH_UP_S = 1.0  # for the followers to learn the commit index
+POLL_S = 0.05
+ROUNDS = 5  # a node may be finishing an older snapshot, or repairing a damaged one
+ROUND_PAUSE_S = 0.5
+_WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
+
+
+class Copy(NamedTuple):
+    """A snapshot that is ready to be read from a node."""
+
+    address: str
+    last_index: int
+
+
+class _Source(NamedTuple):
+    """A node to ask, and for how long an earlier one may be busy before that."""
+
+    address: str
+    request: type[TakeSnapshot | CopyData]
+    after_s: float = 0.0
+
+
+def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotPart]], object]) -> Copy:
+    """Pass one node's copy after another to `consume`, until one arrives intact. Raises NotDoneError if none does.
+
+    The copy has all acknowledged writes. With `node`, it has that node's data, and needs no leader.
+    """
+    problems: dict[str, str] = {}
+    for number in range(ROUNDS):
+        client.host.sleep(number * ROUND_PAUSE_S)
+        sources, acknowledged = _sources(client, node)
+
+        with closing(Engine(client.config, client.host)) as engine:
+            for call in _ask_in_turn(engine, sources):
+                try:
+                    copy = _copy_of(call, acknowledged)
+                    consume(verified_parts(client, copy))
+                except (NotDoneError, OutcomeUnknownError, PeerError, RejectedError) as error:
+                    if isinstance(error, RejectedError) and error.kind in ("invalid", "not_allowed"):
+                        raise
+                    problems[call.address] = str(error).rstrip(".")
+                else:
+                    return copy
+
+    reasons = (f"The node at {address} cannot provide a snapshot: {why}." for address, why in problems.items())
+    raise NotDoneError(" ".join(reasons))
+
+
+def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
+    """Yield the parts of the file. Raises PeerError before the last one if the file is damaged."""
+    check = StreamCheck()
+    offset = 0
+    is_last = False
+    while not is_last:
+        part = client.ask(partial(ReadSnapshot, index=copy.last_index, offset=offset), SnapshotPart, copy.address)
+        offset += len(part.data)
+        is_last = offset >= part.total_bytes or not part.data
+        check.add(part.data, is_last)
+        yield part
+
+
+def _copy_of(call: Call, acknowledged: int) -> Copy:
+    if call.error:
+        raise call.error
+
+    index = msgspec.msgpack.decode(call.body, type=int)
+    if index < acknowledged:
+        raise NotDoneError("it was still writing an older one")
+    return Copy(call.address, index)
+
+
+def _ask_in_turn(engine: Engine, sources: Sequence[_Source]) -> Iterator[Call]:
+    """Yield each request as it ends. The next node is asked once the others have failed, or are taking long."""
+    waiting = list(sources)
+    running = 0
+    ended: list[Call] = []
+    asked_s = 0.0
+    while waiting or running:
+        now_s = engine.host.now_s()
+        next_s = asked_s + waiting[0].after_s if waiting else math.inf
+        if ended:
+            running -= 1
+            yield ended.pop(0)
+        elif running and now_s < next_s:
+            engine.turn(next_s - now_s)
+        else:
+            source = waiting.pop(0)
+            engine.ask(source.request, SNAPSHOT_S, ended.append, address=source.address, retry=False)
+            running += 1
+            asked_s = now_s
+
+
+def _sources(client: RaftClient, node: str) -> tuple[list[_Source], int]:
+    """The nodes to ask, and the index that their snapshot must include. The leader is last, to keep load off it."""
+    if node:
+        return [_Source(client.address_of(node), CopyData)], 0
+
+    try:
+        leader = _confirmed_leader(client)
+    except NotDoneError as error:
+        if not (node := _newest_in_memory(client)):
+            raise NotDoneError(f"{error} {_WITHOUT_LEADER}") from error
+        return _sources(client, node)
+    except RejectedError as error:  # a leader that cannot write its log rejects all requests
+        if error.kind != "disk_full" or not (node := _newest_in_memory(client)):
+            raise
+        return _sources(client, node)
+
+    followers = [_Source(address, TakeSnapshot, NEXT_FOLLOWER_S) for address in _followers(client, leader.commit_index)]
+    request = CopyData if leader.disk == "deleted" else TakeSnapshot  # only a copy needs no data directory
+    return [*followers, _Source(client.address_of(leader.node_id), request, LEADER_S)], leader.commit_index
+
+
+def _followers(client: RaftClient, acknowledged: int) -> list[str]:
+    """The addresses of the followers that have a usable disk, and have applied all acknowledged writes."""
+    until_s = client.host.now_s() + CATCH_UP_S
+    while True:
+        applied = {
+            node.address: node.status.last_applied
+            for node in client.survey()
+            if node.status and node.status.role == "follower" and node.status.leader_id and node.status.disk == "usable"
+        }
+        current = [address for address, index in applied.items() if index >= acknowledged]
+        if len(current) == len(applied) or client.host.now_s() >= until_s:
+            return current
+        client.host.sleep(POLL_S)
+
+
+def _confirmed_leader(client: RaftClient) -> NodeStatus:
+    """Return a status whose commit index covers all acknowledged writes.
+
+    A node may restart between the read that confirms its leadership and its status, so it must lead in the same term
+    both before and after that read.
+    """
+    before = client.status()
+    while True:
+        after = client.status()
+        if (before.role, after.role, before.term) == ("leader", "leader", after.term):
+            return after
+        before = after
+
+
+def _newest_in_memory(client: RaftClient) -> str:
+    """Return the node with all acknowledged writes if a majority lost their directories (§5.4.1), else ""."""
+    deleted = [node.status for node in client.survey() if node.status and node.status.disk == "deleted"]
+    newest = max(deleted, key=lambda status: (status.last_log_term, status.last_log_index), default=None)
+    return newest.node_id if newest and newest.spare_voters({status.node_id for status in deleted}) >= 0 else ""

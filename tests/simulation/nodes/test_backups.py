@@ -1,0 +1,82 @@
+"""A backup succeeds while a majority is healthy, and can be restored."""
+
+import pytest
+
+from raft_zmq.cli import backup_source
+from raft_zmq.cli.backup_files import download, save, save_to_folder
+from raft_zmq.cli.data_directory import read_backup
+
+KEYS = 16
+
+
+def dead(node, rng):
+    node.kill()
+
+
+def no_room_for_a_snapshot(node, rng):
+    node.disk.capacity_bytes = node.disk.used_bytes + (1 << 20)
+
+
+def hung_disk(node, rng):
+    node.disk.is_hung = True
+
+
+def damaged_snapshot(node, rng):
+    (file,) = (file for path, file in node.disk.files.items() if path.suffix == ".snap")
+    file.write(b"damage", rng.randrange(KEYS << 17))
+
+
+def stream(client, file):
+    file.write_bytes(b"".join(part.data for part in download(client)))
+
+
+@pytest.mark.parametrize("back_up", [save, stream])
+@pytest.mark.parametrize("name", ["n1", "n2", "n3"])
+@pytest.mark.parametrize("fault", [dead, no_room_for_a_snapshot, hung_disk, damaged_snapshot])
+def test_one_faulty_node_does_not_prevent_a_backup(simulate, tmp_path, fault, name, back_up):
+    cluster = simulate()
+    client = cluster.client()
+    for number in range(KEYS):
+        client.put(b"%d" % number, bytes(128 << 10))
+    cluster.wait_until_equal()
+    if fault is damaged_snapshot:
+        client.snapshot(cluster[name].address)
+    fault(cluster[name], cluster.random(f"{name}/{back_up.__name__}"))
+
+    began_s = client.host.now_s()
+    back_up(client, tmp_path / "backup")
+
+    assert client.host.now_s() - began_s < 2 * backup_source.NEXT_FOLLOWER_S
+    replica, _ = read_backup(tmp_path / "backup")
+    assert len(replica.store) == KEYS
+
+
+def test_snapshot_that_was_already_being_written_is_not_used(simulate, tmp_path):
+    cluster = simulate()
+    client = cluster.client()
+    client.put(b"large", bytes(2 << 20))
+    cluster.wait_until_equal()
+    for node in cluster:
+        node.disk.bytes_per_s = 1 << 20
+        own = cluster.client()
+        own.host.start_thread("snapshot", lambda own=own, node=node: own.snapshot(node.address, timeout_s=60))
+    cluster.run_for(0.1)
+    client.put(b"later", b"write")
+
+    save(client, tmp_path / "backup")
+    replica, _ = read_backup(tmp_path / "backup")
+    assert len(replica.store) == 2
+
+
+@pytest.mark.parametrize("keep", [1, 2])
+def test_backup_with_a_future_date_displaces_no_newer_one(simulate, tmp_path, keep):
+    client = simulate().client()
+    folder = tmp_path / "kept"
+    first, _ = save_to_folder(client, folder, keep)
+    first.rename(folder / "20990101T000000Z.backup")
+
+    newer = []
+    for _ in range(keep):
+        client.put(b"k", b"v")
+        newer.append(save_to_folder(client, folder, keep)[0])
+    assert sorted(folder.iterdir()) == newer
