@@ -265,7 +265,7 @@ class FollowerLagging(NodeEvent, frozen=True, kw_only=True):
     peer: str  # ID of the follower
     backlog_entries: int  # committed entries that it lacks
     backlog_bytes: int  # estimated size of the log and snapshot that it needs
-    bottleneck: str  # no_reply, disk_full, memory_full, install, disk, link or leader_disk
+    bottleneck: str  # no_reply, disk_full, memory_full, install, disk, link, leader_disk or leader_snapshot
 
 
 class FollowerCaughtUp(NodeEvent, frozen=True, kw_only=True):
@@ -324,6 +324,22 @@ class StorageRepaired(NodeEvent, frozen=True, kw_only=True):
     offset: int  # byte offset of the repair
     bytes: int  # number of bytes truncated
     reason: str  # the problem
+
+
+class FileDamaged(NodeEvent, frozen=True, kw_only=True):
+    """A file of the running node is corrupt, unreadable or missing. The node replaces it from memory."""
+
+    level = "warning"
+    words = "found that {file} is damaged: {reason}"
+    file: str  # name in the data directory
+    reason: str  # the problem
+
+
+class FileRepaired(NodeEvent, frozen=True, kw_only=True):
+    """A damaged file was rewritten, or replaced by a snapshot."""
+
+    words = "replaced the damaged file {file}"
+    file: str  # name in the data directory
 
 
 class SlowDisk(NodeEvent, frozen=True, kw_only=True):

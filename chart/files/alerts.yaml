@@ -71,6 +71,13 @@ groups:
         annotations:
           runbook: docs/operations.md#react-to-an-alert
           summary: "The data directory of {{ $labels.instance }} was deleted. Its data exists only in memory."
+      - alert: RaftFileDamaged
+        expr: raft_damaged_files{job="raft"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          runbook: docs/operations.md#react-to-an-alert
+          summary: "{{ $labels.instance }} has not repaired a damaged file, so it may be unable to restart."
       - alert: RaftDiskNearlyFull
         expr: raft_disk_free_bytes{job="raft"} / raft_disk_bytes{job="raft"} < 0.1
         for: 1m

@@ -25,6 +25,7 @@ BOTTLENECKS: Final = {
     "disk": "its disk is slow",
     "link": "its network link or its CPU is slow",
     "leader_disk": "the leader's disk is too small or too slow for the data that it needs",
+    "leader_snapshot": "the leader's snapshot is damaged",
 }
 
 

@@ -1,8 +1,9 @@
 """Serve backups over the network, and create a new cluster from a backup or from this node's data."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
+from pathlib import Path
 
 import msgspec
 
@@ -18,7 +19,8 @@ from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.errors import SnapshotError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import backup
-from raft_zmq.storage.errors import DiskFullError, RestartError
+from raft_zmq.storage.damage import damage_in
+from raft_zmq.storage.errors import RestartError
 from raft_zmq.storage.snapshot_file import SnapshotReader
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import ReadSnapshot, RestoreCluster, SnapshotPart
@@ -26,6 +28,7 @@ from raft_zmq.wire.client_messages import ReadSnapshot, RestoreCluster, Snapshot
 PART_BYTES = 256 << 10
 RESPOND_S = 0.2  # time to send the last response before the node restarts from the backup
 IDLE_S = 30.0  # timeout for an abandoned download; an open snapshot keeps using disk space
+_REPLACED = "a newer snapshot has replaced this one; restart the backup"
 
 
 class Backups(msgspec.Struct, eq=False):
@@ -40,6 +43,7 @@ class Backups(msgspec.Struct, eq=False):
     measures: Measures
     host: NodeHost
     installation: Installation
+    read_failed: Callable[[Path, StorageError], None] = lambda _path, _error: None
     # By index, with the time of the last read: several clients can save backups at the same time.
     _readers: dict[int, tuple[SnapshotReader, float]] = {}
     _copying: list[Pending] = []  # requests waiting for the copy in progress
@@ -87,21 +91,41 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.reject(self._copying.pop(), "not_ready", reason)
 
     def read(self, pending: Pending, request: ReadSnapshot, now_s: float) -> int:
-        """Respond with a part of the snapshot. Returns its size."""
+        """Respond with a verified part of the snapshot. Returns its size."""
+        path = self.storage.damage.snapshot_path
         try:
             reader = self._open(request.index)
-        except DiskFullError as error:
-            self.responses.reject(pending, "disk_full", str(error))
+            if reader is not None:
+                self._readers[request.index] = reader, now_s
+            if reader is None or self._began_before_rewrite(request, reader):
+                self.responses.reject(pending, "not_ready", _REPLACED)
+                return 0
+            path = reader.path
+            data = reader.read_verified(request.offset, PART_BYTES)
+        except StorageError as error:
+            self.read_failed(path, error)
+            self._reject_read(pending, request.index, error)
             return 0
-        if reader is None:
-            self.responses.reject(pending, "not_ready", "a newer snapshot has replaced this one; restart the backup")
-            return 0
-        self._readers[request.index] = reader, now_s
-        data = reader.read_at(request.offset, PART_BYTES)
+
         self.responses.done(pending, SnapshotPart(reader.total_bytes, data))
         if request.offset + len(data) == reader.total_bytes:
             self.measures.backup_at_s = self.host.unix_time_s()
         return len(data)
+
+    def _began_before_rewrite(self, request: ReadSnapshot, reader: SnapshotReader) -> bool:
+        """Two snapshots of the same entry can differ in their bytes, so their parts must not be mixed."""
+        return request.index == self.storage.snapshots.rewritten_index and not reader.can_verify(request.offset)
+
+    def _reject_read(self, pending: Pending, index: int, error: StorageError) -> None:
+        if index in self._readers:
+            reader, _ = self._readers.pop(index)
+            reader.close()
+
+        reason = damage_in(error)
+        if reason and not self.storage.wal.is_deleted():
+            self.responses.reject(pending, "not_ready", f"the snapshot is damaged ({reason}); restart the backup")
+        else:  # another attempt on this node would fail too
+            self.responses.reject(pending, "disk_full", reason or str(error))
 
     def _open(self, index: int) -> SnapshotReader | None:
         if index in self._readers:

@@ -78,7 +78,7 @@ class Compaction(msgspec.Struct, eq=False):
         """Write a snapshot for an administrator, and respond when it is on disk."""
         if self.installation.running:
             self.responses.reject(pending, "not_ready", INSTALLING)
-        elif self.replica.last_applied == self.raft.log.snapshot_index:
+        elif self._is_current():
             self.responses.done(pending, self.raft.log.snapshot_index)
         else:
             self._requests.append(pending)
@@ -92,7 +92,13 @@ class Compaction(msgspec.Struct, eq=False):
         self.kept_log.trim(is_writing=self._writing)
         self._log_bytes_before = self.storage.wal.used_bytes
 
+    def _is_current(self) -> bool:
+        return self.replica.last_applied <= self.raft.log.snapshot_index and not self.storage.snapshots.is_damaged
+
     def _is_due(self) -> bool:
+        if self.storage.damage.needs_snapshot(self.replica.last_applied):
+            return True
+
         wal, snapshot_bytes = self.storage.wal, self.storage.snapshots.newest_bytes
         if self.disk.full:  # a snapshot may free some of the log
             return wal.used_bytes > wal.segment_bytes
@@ -106,7 +112,7 @@ class Compaction(msgspec.Struct, eq=False):
     def _begin(self) -> None:
         """Start writing the applied state, with the membership as of last_applied."""
         applied = self.replica.position()
-        if self._writing or self.installation.running or applied.index <= self.raft.log.snapshot_index:
+        if self._writing or self.installation.running or self._is_current():
             return
         changes_bytes = min(self.replica.history.bytes_max, self.snapshot_log_bytes) // CHANGES_RATIO
         try:
@@ -149,7 +155,8 @@ class Compaction(msgspec.Struct, eq=False):
         self._applied_bytes -= self._covered_bytes
         self.kept_log.update()
         written = inputs.SnapshotWritten(taken.index, taken.entry_term, self.storage.wal.used_bytes, taken.total_bytes)
-        self.raft.step(self.host.now_s(), written)
+        if taken.index != self.raft.log.snapshot_index:  # otherwise, it has replaced a damaged file
+            self.raft.step(self.host.now_s(), written)
         self.remove_old_entries()
         self.counters.snapshots += 1
         self.log.emit(taken)

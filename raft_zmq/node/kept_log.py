@@ -43,7 +43,8 @@ class KeptLog(msgspec.Struct, eq=False):
 
     def update(self) -> None:
         """Tell the core which entries remain on disk. Call this before it compacts its log."""
-        followers = [follower for follower in self.raft.status().followers if follower.needs_from]
+        dropped_index = self.storage.damage.dropped_index
+        followers = [follower for follower in self.raft.status().followers if follower.needs_from > dropped_index]
         backlogs = {follower.node_id: self.storage.wal.bytes_from(follower.needs_from) for follower in followers}
         self._least_bytes = {follower.node_id: self._least(follower, backlogs) for follower in followers}
         kept = [follower.needs_from for follower in followers if self._is_kept(follower, backlogs[follower.node_id])]

@@ -10,7 +10,7 @@ from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import LaggingFollower
 
 BACKLOG_BYTES_MIN = 1 << 20  # after a restart or a short outage, a follower lacks less and catches up at once
-_BLOCKED = ("disk_full", "memory_full", "install")  # reported with any backlog
+_BLOCKED = ("disk_full", "memory_full", "install", "leader_snapshot")  # reported with any backlog
 
 
 class LagWatch(msgspec.Struct, eq=False):
@@ -49,6 +49,14 @@ class LagWatch(msgspec.Struct, eq=False):
         else:
             backlog_bytes = snapshots.newest_bytes + wal.bytes_from(follower.needs_from or snapshots.newest.index + 1)
         entries = max(0, core.commit_index - held_index)
-        is_own = follower.bottleneck in ("disk", "link") and follower.node_id in self.kept_log.short_of_space
-        bottleneck = "leader_disk" if is_own else follower.bottleneck
-        return LaggingFollower(follower.node_id, entries, backlog_bytes, bottleneck)
+        return LaggingFollower(follower.node_id, entries, backlog_bytes, self._bottleneck(follower))
+
+    def _bottleneck(self, follower: Follower) -> str:
+        """The core cannot see the causes that lie in the leader's own files."""
+        if follower.bottleneck not in ("disk", "link", "leader_disk"):
+            return follower.bottleneck
+        if follower.state == "snapshot" and self.storage.snapshots.is_damaged:
+            return "leader_snapshot"
+        if follower.node_id in self.kept_log.short_of_space:
+            return "leader_disk"
+        return follower.bottleneck

@@ -30,6 +30,7 @@ from raft_zmq.measures import Measures
 from raft_zmq.node import process_faults, status
 from raft_zmq.node.backups import Backups
 from raft_zmq.node.compaction import Compaction
+from raft_zmq.node.damage_watch import DamageWatch
 from raft_zmq.node.digest_log import DigestLog
 from raft_zmq.node.disk_watch import RETRY_S, DiskWatch
 from raft_zmq.node.faults import Faults
@@ -54,9 +55,11 @@ from raft_zmq.state_machine.clock import ClusterClock
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.loading import new_machine
 from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import DiskFullError, RestartError
 from raft_zmq.storage.forgetful_disk import ForgetfulDisk
+from raft_zmq.storage.snapshot_file import SnapshotMeta
 from raft_zmq.storage.storage import SENT_CHUNK_BYTES, Storage
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
@@ -188,6 +191,8 @@ class Node:
         )
         log = self._raft.log
         self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))
+        self._damage = DamageWatch(self._storage, self._mailbox, self._log, host)
+        self._closers.callback(self._damage.close)
         self._backups = Backups(
             self._config,
             self._raft,
@@ -198,6 +203,7 @@ class Node:
             self._measures,
             host,
             self._installation,
+            self._damage.read_failed,
         )
         self._closers.callback(self._backups.close)
         self._network = Network(
@@ -392,6 +398,7 @@ class Node:
         self._check_memory(now_s)
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
+        self._damage.check(now_s)
         self._compaction.check(now_s)
         if not self._installation.running:
             self._digests.check_idle(now_s)
@@ -502,7 +509,11 @@ class Node:
     def _send_chunk(self, to: str, message: InstallSnapshot) -> None:
         try:
             filled = self._storage.fill_chunk(message, to)
-        except DiskFullError:  # the data directory was deleted, or too many files are open
+        except StorageError as error:
+            if not (damage_in(error) or isinstance(error, DiskFullError)):  # the latter: too many files are open
+                raise
+            path = self._storage.snapshots.path_of(SnapshotMeta(message.last_index, message.last_term))
+            self._damage.read_failed(path, error)
             return  # treat the message as lost
         if filled is None:
             self._step(inputs.SnapshotGone(to))

@@ -110,6 +110,7 @@ def node_status(
         outdated=storage.successor != "",
         client_addresses=addresses,
         lagging=lagging,
+        damaged_files=storage.damage.files,
         data_format=membership.protocol_version if membership.voters and isinstance(raft, Raft) else 0,
         data_format_max=NODE_PROTOCOL_VERSION,
     )

@@ -49,6 +49,7 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
         *_second_cluster(newest, others),
         *_different_data(newest, statuses),
         *_lagging(newest),
+        *_damaged(statuses),
         *_full(statuses),
         *_invalid_keys(statuses),
     ]
@@ -135,7 +136,7 @@ def _majority(
 ) -> str:
     """Describe the voters, and what to do about unresponsive ones, except those `explained` elsewhere.
 
-    A node whose data directory was `deleted` does not count toward fault tolerance.
+    A node whose data directory was `deleted`, or that is stuck, does not count toward fault tolerance.
     """
     voters = newest.every_voter()
     responding = running - cut_off
@@ -151,8 +152,13 @@ def _majority(
         return f"No majority: {found}; {-spare} more must respond before the cluster accepts reads and writes.{fix}"
     if not newest.leader_id:
         return f"No leader ({found}). If this persists, check that the nodes can reach each other on their peer ports."
-    spare = max(0, newest.spare_voters(responding.difference(without_data, deleted)))
+
+    intact = responding.difference(without_data, deleted)
+    stuck = [name for name in newest.stuck_voters() if name in intact]
+    spare = max(0, newest.spare_voters(intact.difference(stuck)))
     lines = [f"{found}. The cluster tolerates {spare or 'no'} {'failure' if spare == 1 else 'failures'}."]
+    if stuck:
+        lines.append(f"{' and '.join(stuck)} cannot store new writes at the moment.")
     if stopped := [name for name in unexplained if name not in running]:
         lines.append(
             f"Start {' and '.join(stopped)}. If a node is permanently lost, run `raftctl members remove NODE`."
@@ -172,6 +178,15 @@ def _lagging(leader: NodeStatus) -> Iterator[str]:
             f"{lag.peer} lags by {lag.backlog_entries:,} entries (about {lag.backlog_bytes / (1 << 20):,.1f} MiB), "
             f"because {reason}. Writes wait for it only if the majority needs it."
         )
+
+
+def _damaged(statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    for status in statuses:
+        if status.damaged_files:
+            yield (
+                f"{status.node_id}: damaged files ({', '.join(status.damaged_files)}). The node is replacing them from "
+                "memory, so do not restart it. If this persists, check that its disk has space for a snapshot."
+            )
 
 
 def _full(statuses: Sequence[NodeStatus]) -> Iterator[str]:

@@ -111,6 +111,7 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
         yield StateSetMetricFamily(f"raft_{field}", text, value=value)
     for field, (name, text) in _GAUGES.items():
         yield GaugeMetricFamily(name, text, value=float(getattr(status, field)))
+    yield GaugeMetricFamily("raft_damaged_files", "Files that await a repair", value=len(status.damaged_files))
     match_index = GaugeMetricFamily("raft_peer_match_index", "The leader's matchIndex (Figure 2)", labels=["peer"])
     active = GaugeMetricFamily("raft_peer_active", "1 if the peer is responding to the leader", labels=["peer"])
     for peer in status.peers:
@@ -133,7 +134,7 @@ def _of_status(status: NodeStatus) -> Iterator[Metric]:
         yield GaugeMetricFamily(
             "raft_failures_tolerated",
             "Number of additional voters that can fail without an outage (on the leader)",
-            value=status.spare_voters(running),
+            value=max(0, status.spare_voters(running.difference(status.stuck_voters()))),
         )
 
 

@@ -43,6 +43,14 @@ class _Block(NamedTuple):
     end: int
 
 
+class _Position(NamedTuple):
+    """How far the checksums have been verified, at any byte of a file."""
+
+    crc: int = 0
+    header: bytes = b""  # of the current block; it may be incomplete
+    data_bytes: int = 0  # of the current block that `crc` covers
+
+
 def encode_block(magic: bytes, number: int, data: bytes, previous_crc: int) -> tuple[bytes, int]:
     """The header to write before `data`, and the checksum for the next block."""
     crc = crc32(data, crc32(_BLOCK.pack(magic, number, len(data), 0)[:_CHECKED_BYTES], previous_crc))
@@ -64,6 +72,7 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
     def __init__(self, path: Path, disk: Disk = REAL_DISK) -> None:
         self.path = path
         self._disk = disk
+        self._positions = {0: _Position()}  # by the offsets at which verified reads have ended
         with storage_errors(path):
             self._descriptor = disk.open_file(path, os.O_RDONLY)
         try:
@@ -99,6 +108,52 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
         """Raw bytes of the file, fewer than `length` at its end. Raises StorageError when the disk fails."""
         with storage_errors(self.path):
             return self._disk.pread(self._descriptor, length, offset)
+
+    def can_verify(self, offset: int) -> bool:
+        """Whether `read_verified` has read everything before this offset."""
+        return offset in self._positions
+
+    def read_verified(self, offset: int, length: int) -> bytes:
+        """Like `read_at`, but raises CorruptionError instead of returning the end of a corrupt block.
+
+        Checksums are skipped unless `can_verify(offset)`, because reading all earlier bytes would block the caller.
+        """
+        length = max(0, min(length, self.total_bytes - offset))
+        data = self.read_at(offset, length)
+        end = offset + len(data)
+        if len(data) < length:
+            raise CorruptionError(self.path, end, "the file is truncated")
+
+        if self.can_verify(offset):
+            position = self._verify(self._positions[offset], memoryview(data), end)
+            if end == self.total_bytes and position.header:
+                raise CorruptionError(self.path, end, "a block continues beyond the end of the file")
+            self._positions[end] = position
+        return data
+
+    def _verify(self, position: _Position, rest: memoryview, end: int) -> _Position:
+        crc, header, seen_bytes = position
+        while rest:
+            if missing_bytes := _BLOCK.size - len(header):
+                header += rest[:missing_bytes]
+                rest = rest[missing_bytes:]
+                if len(header) < _BLOCK.size:
+                    break
+                crc = crc32(header[:_CHECKED_BYTES], crc)
+
+            _, _, data_bytes, expected_crc = _BLOCK.unpack(header)
+            data = rest[: data_bytes - seen_bytes]
+            rest = rest[len(data) :]
+            crc = crc32(data, crc)
+            seen_bytes += len(data)
+
+            if seen_bytes == data_bytes:
+                if crc != expected_crc:
+                    start = end - len(rest) - data_bytes - _BLOCK.size
+                    raise CorruptionError(self.path, start, f"a block does not match its crc32 {expected_crc:08x}")
+                header = b""
+                seen_bytes = 0
+        return _Position(crc, header, seen_bytes)
 
     def _read_block(self, offset: int, number: int, previous_crc: int) -> _Block:
         header = self.read_at(offset, _BLOCK.size)

@@ -38,6 +38,7 @@ TEMPORARY_NAME = re.compile(r"([a-z]+\.json|[A-Z]+|received|copy|snapshot-\d+-\d
 class SnapshotStore:
     """Keeps only the newest snapshot; `newest` is its metadata, and `newest_bytes` its size.
 
+    While it `is_damaged`, a snapshot of the same entry may replace it, whose index becomes `rewritten_index`.
     `publish` and `restore` may be called from any thread.
     """
 
@@ -48,6 +49,8 @@ class SnapshotStore:
         self._lock = threading.Lock()  # also keeps a reader from opening a file that is being deleted
         self.newest = SnapshotMeta()
         self.newest_bytes = 0
+        self.is_damaged = False
+        self.rewritten_index = 0
         names = [SNAPSHOT_NAME.fullmatch(path.name) for path in disk.files(directory)]
         if found := [(int(name[1]), int(name[2]), name[0]) for name in names if name]:
             path = directory / max(found)[2]
@@ -70,22 +73,36 @@ class SnapshotStore:
         """Make a synced temporary file the newest snapshot, or delete it if a newer one exists. Raises OSError."""
         with self._lock:
             previous = self.newest
-            if previous.index >= meta.index:
+            is_rewrite = self.is_damaged and self.path_of(previous) == self.path_of(meta)
+            if previous.index >= meta.index and not is_rewrite:
                 self.disk.unlink(temporary)
                 return
+
             rename_durably(self.disk, temporary, self.path_of(meta))
             self.newest, self.newest_bytes = meta, total_bytes
-            self.disk.unlink(self.path_of(previous))  # an open reader can continue to read it
+            self.is_damaged = False
+            if is_rewrite:
+                self.rewritten_index = meta.index
+            else:
+                self.disk.unlink(self.path_of(previous))  # an open reader can continue to read it
+
+    def mark_damaged(self, path: Path) -> None:
+        """Does nothing unless this file is the newest snapshot."""
+        with self._lock:
+            if path == self.path_of(self.newest):
+                self.is_damaged = True
 
     def open_newest(self, entry: tuple[int, int] | None = None) -> SnapshotReader | None:
         """Open the newest snapshot; None if there is none, or if its (index, term) is not `entry`.
 
-        The caller closes the reader.
+        The caller closes the reader. Raises StorageError.
         """
         with self._lock:
             newest = self.newest
             if newest.index == 0 or entry not in (None, (newest.index, newest.term)):
                 return None
+            if self.is_damaged:
+                raise CorruptionError(self.path_of(newest), 0, "the file is damaged")
             return SnapshotReader(self.path_of(newest), self.disk)
 
     def restore(self, replica: Loadable) -> None:

@@ -13,9 +13,11 @@ from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, HardState, InstallSnapshot
 from raft_zmq.core.ready import LogRead
 from raft_zmq.core.stored import Stored
+from raft_zmq.errors import StorageError
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.backup import BACKUP_FILE
+from raft_zmq.storage.damage import Damage
 from raft_zmq.storage.disk import Disk, read_file, storage_errors, write_durably
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
@@ -67,7 +69,8 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         self._sending: dict[str, SnapshotReader] = {}  # by follower
         self._cursors: dict[str, LogCursor] = {}
         with contextlib.ExitStack() as resources:
-            resources.callback(disk.close_file, identities.lock(directory, disk=disk))
+            lock_descriptor = identities.lock(directory, disk=disk)
+            resources.callback(disk.close_file, lock_descriptor)
             with storage_errors(directory):
                 if disk.exists(directory / DISCARDED_FILE):
                     _empty(directory, disk)
@@ -88,6 +91,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self.repairs = [] if replay.torn is None else [replay.torn]
             self._match_log_to_snapshot(replay)
             self.stored = self._describe(replay, replica.last_applied if replica else 0)
+            self.damage = Damage(self.snapshots, self.wal, lock_descriptor)  # found while the node runs
             self.receiver = SnapshotReceiver(self.snapshots)
             resources.callback(self.receiver.abort)
             self.backup_receiver = Receiver(directory / f"{BACKUP_FILE}.tmp", disk)
@@ -155,7 +159,11 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
         reader = self._reader_for(to, (message.last_index, message.last_term))
         if reader is None:
             return None
-        data = reader.read_at(message.offset, SENT_CHUNK_BYTES)
+        try:
+            data = reader.read_verified(message.offset, SENT_CHUNK_BYTES)
+        except StorageError:
+            self._sending.pop(to).close()
+            raise
         done = message.offset + len(data) >= reader.total_bytes
         return msgspec.structs.replace(message, data=data, done=done, total_bytes=reader.total_bytes)
 

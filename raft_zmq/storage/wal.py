@@ -101,11 +101,17 @@ class Wal:
         record = Record(hard_state, start=reset_to, entries=entries)
         body_bytes = encode(record, self._buffer)
         if len(self._buffer) > self.free_bytes:
+            if self.is_deleted():  # a new directory would look intact, but lack the earlier entries
+                raise storage_error(self._segments[-1].path, FileNotFoundError())
             self._begin_segment(len(self._buffer))
         self._append(self._segments[-1], record, self._buffer, body_bytes)
         if len(self._buffer) > _REUSED_BUFFER_BYTES_MAX:  # if it fills the memory, no later record will shrink it
             self._buffer = bytearray()
         self._prepare_next()
+
+    def leave_segment(self) -> None:
+        """Continue in a new segment, so that a damaged one can be deleted. Raises the same errors as `write`."""
+        self._begin_segment(0)
 
     def is_deleted(self) -> bool:
         """Whether the current segment is no longer at its path, because its directory was deleted or moved."""
@@ -185,8 +191,6 @@ class Wal:
 
     def _begin_segment(self, record_bytes: int) -> None:
         """Switch to a new segment that has space for its first record and one of `record_bytes`."""
-        if self._segments and self.is_deleted():  # a new directory would look intact, but lack the earlier entries
-            raise storage_error(self._segments[-1].path, FileNotFoundError())
         number = self._segments[-1].number + 1 if self._segments else 1
         size_bytes = max(self.segment_bytes, FIRST_RECORD_BYTES_MAX + record_bytes)
         previous, self._descriptor, self._zeros_end = self._descriptor, self._spare.take(size_bytes), 0

@@ -353,6 +353,16 @@ class NodeStatus(msgspec.Struct, frozen=True):
     lagging: tuple[LaggingFollower, ...] = ()  # empty unless the node is the leader
     data_format: int = 0  # the cluster's protocol version; 0 if unknown
     data_format_max: int = 0  # the one that this node would use after `raftctl finalize`
+    damaged_files: tuple[str, ...] = ()  # names in the data directory, until the node has replaced them
+
+    def stuck_voters(self) -> list[str]:
+        """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""
+        voters = [peer for peer in self.peers if peer.active and peer.node_id in self.every_voter()]
+        return [
+            peer.node_id
+            for peer in voters
+            if peer.state == "snapshot" or peer.disk_full or peer.bottleneck == "memory_full"
+        ]
 
     def every_voter(self) -> list[str]:
         """The voters, including the old ones during a change of voters (§6)."""

@@ -14,16 +14,18 @@ from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.config import Config
 from raft_zmq.core.interface import Role, Status, Uniform
-from raft_zmq.core.messages import AppendEntries, InstallSnapshot, VoteReply, VoteRequest
+from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, VoteReply, VoteRequest
 from raft_zmq.core.raft import Raft
-from raft_zmq.core.ready import Ready
+from raft_zmq.core.ready import LogRead, Ready
 from raft_zmq.core.stored import Stored
 from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.replica import Replica
+from raft_zmq.storage.log_cursor import LogCursor
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.wire.client_messages import Write
 from raftlab.node_simulator.cluster import SimulatedCluster
+from raftlab.node_simulator.disk import offline
 from raftlab.node_simulator.durable import Durable
 from raftlab.node_simulator.model import Model
 from raftlab.node_simulator.node import SimulatedNode
@@ -96,6 +98,8 @@ class Checker:
         if isinstance(event, events.SnapshotTaken | events.SnapshotInstalled):
             if cast(CheckedRaft, node.core).disk.snapshot.index < event.index:
                 raise InvariantError(f"{node.name} relies on snapshot {event.index} before its directory was synced")
+        elif isinstance(event, events.FileDamaged) and not node.disk.damage:
+            raise InvariantError(f"{node.name} reports damage to the intact file {event.file}: {event.reason}")
         elif isinstance(event, events.BecameLeader):
             for other in self.cluster:
                 if isinstance(core := other.core, CheckedRaft) and core.state.current_term < event.term:
@@ -177,6 +181,8 @@ class CheckedRaft(Raft):
         ready, self._round = self._round, None
         if ready is not None:
             self._rules.synced(self._server, ready)
+            if ready.entries and any(isinstance(event, events.LogTruncated) for event in ready.events):
+                self._check_read_back(ready.entries[0])
             if ready.committed and self.state.role is Role.LEADER:
                 self._checker.model.compare(self.node_id, self._node.replica, with_values=False)
         while self._replaced:
@@ -195,10 +201,23 @@ class CheckedRaft(Raft):
         pending = self._node.node._requests._in_log.get(index) if self._node.node else None
         return pending.request.command if pending and isinstance(pending.request, Write) else None
 
+    def _check_read_back(self, entry: Entry) -> None:
+        """The segments still hold the entry that this one replaced. Few seeds have a follower that asks for it."""
+        assert self._node.node is not None
+        segments = self._node.node._storage.wal.segments
+        cursor = LogCursor(offline(self._node.disk.files))
+        wanted = LogRead("", entry.index, entry.index, entry.term, 1)
+
+        found: tuple[Entry, ...] = ()
+        while not found:
+            found = cursor.read(segments, wanted, wanted.bytes_max)
+        if found != (entry,):
+            raise InvariantError(f"{self.node_id} would send the replaced entry {entry.index} from its disk")
+
     def _check_log_is_kept(self, first_index: int) -> None:
         """With enough disk space, no limit in docs/storage.md drops a backlog that fits into one window."""
         node, disk = self._node.node, self._node.disk
-        if node is None or disk.is_filled or disk.capacity_bytes < math.inf:
+        if node is None or disk.damage or disk.is_filled or disk.capacity_bytes < math.inf:
             return
         for follower in self.status().followers:
             is_dropped = 0 < follower.needs_from < first_index

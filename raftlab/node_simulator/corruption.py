@@ -39,7 +39,7 @@ def _damage(files: dict[Path, File], rng: Random) -> str:
     if kind < 0.2 and path in segments[1:-1]:
         del files[path]
         return f"{path.name} is missing"
-    parts = _records(file, int(path.stem[4:])) if path in segments else [range(file.size_bytes)]
+    parts = record_offsets(file, int(path.stem[4:])) if path in segments else [range(file.size_bytes)]
     if kind > 0.7 and len(parts) > 1:
         lost = max(parts[:-1], key=len)
         file.cached[lost.start : lost.stop] = bytes(len(lost))
@@ -53,7 +53,7 @@ def _damage(files: dict[Path, File], rng: Random) -> str:
     return f"a bit of {path.name} is flipped at offset {offset}"
 
 
-def _records(file: File, segment: int) -> list[range]:
+def record_offsets(file: File, segment: int) -> list[range]:
     """The offsets of each record's header and body, which its checksum covers."""
     data, offset, records = memoryview(bytes(file.cached)), 0, []
     while frame := read_frame(data, offset, segment):

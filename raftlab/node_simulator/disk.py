@@ -14,7 +14,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 from random import Random
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.record import SECTOR_BYTES
@@ -23,6 +23,7 @@ from raftlab.node_simulator.processes import Process, Scheduler
 # Shorter reads and directory syncs take no time, because storage/snapshots.py holds a real lock during them.
 TIMED_READ_BYTES = 16 << 10
 HUNG_POLL_S = 0.05
+DAMAGE_KINDS = ("flipped", "truncated", "unreadable", "deleted")
 _FIRST_DESCRIPTOR = 1 << 20  # higher than any real file descriptor
 
 
@@ -90,6 +91,23 @@ def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
     content += memoryview(data)[inside:]
 
 
+class FileDamage(NamedTuple):
+    """Changes what the running process sees of a file. The checks still see the bytes that it wrote."""
+
+    kind: str  # one of DAMAGE_KINDS
+    offset: int
+
+    def distort(self, data: bytes, start: int) -> bytes:
+        position = self.offset - start
+        if self.kind == "truncated":
+            return data[: max(0, position)]
+        if self.kind == "deleted" or not 0 <= position < len(data):
+            return data
+        if self.kind == "unreadable":
+            raise os_error(errno.EIO)
+        return data[:position] + bytes([data[position] ^ 1]) + data[position + 1 :]
+
+
 class Auditor(Protocol):
     """Follows the changes to a data directory (durable.py)."""
 
@@ -121,6 +139,7 @@ class SimulatedDisk:
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
+        self.damage: dict[File, FileDamage] = {}  # until the process ends; corruption.py covers damage at startup
         self.read_bytes = 0
         self.busy_until_s = 0.0
         self.journal = [self.files.copy()]  # the names at the last sync of the directory, and after each later change
@@ -186,13 +205,18 @@ class Mount(Disk):
         """Only one process uses the disk at a time."""
 
     def size_bytes(self, descriptor: int) -> int:
-        return self._alive().opened[descriptor][0].size_bytes
+        file, _ = self._alive().opened[descriptor]
+        damage = self._disk.damage.get(file)
+        return damage.offset if damage and damage.kind == "truncated" else file.size_bytes
 
     def is_at(self, descriptor: int, path: Path) -> bool:
         return self._file_at(path) is self._disk.opened[descriptor][0]
 
     def pread(self, descriptor: int, length: int, offset: int) -> bytes:
-        data = self._alive().opened[descriptor][0].read(length, offset)
+        file, _ = self._alive().opened[descriptor]
+        data = file.read(length, offset)
+        if damage := self._disk.damage.get(file):
+            data = damage.distort(data, offset)
         self._disk.read_bytes += len(data)
         if len(data) >= TIMED_READ_BYTES:
             self._on_read()
@@ -240,7 +264,11 @@ class Mount(Disk):
         return list(self._disk.files)
 
     def exists(self, path: Path) -> bool:
-        return path in self._alive().files
+        file = self._alive().files.get(path)
+        if file is None:
+            return False
+        damage = self._disk.damage.get(file)
+        return damage is None or damage.kind != "deleted"
 
     def unlink(self, path: Path) -> None:
         disk = self._begin("unlink", path)

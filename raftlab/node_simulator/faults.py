@@ -13,16 +13,20 @@ from pathlib import Path
 
 from raft_zmq import events
 from raft_zmq.client.client import RaftClient
+from raft_zmq.core import inputs
+from raft_zmq.core.messages import VoteReply
 from raft_zmq.errors import InvariantError, NotLeaderError
 from raft_zmq.settings import parse_members
 from raft_zmq.storage.errors import DiskFullError
 from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
+from raftlab.node_simulator.damage import damage_until_repaired
 from raftlab.node_simulator.disk import os_error
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
 from raftlab.simulator.simulation import Steps
 
 DURATION_S = (0.05, 2.0)  # from a fraction of an election timeout to several timeouts
+SLOW_SNAPSHOT_S = 0.7
 SUPERVISE_S = 0.2  # interval between attempts to restart a node that has exited
 # Half of the faults wait for one of these events and then target the node that logged it.
 TRIGGERS = (events.BecameLeader, events.VoteGranted, events.NodeStarted, events.SnapshotSendStarted, events.DiskFull)
@@ -34,6 +38,11 @@ KINDS: dict[str, Fault] = {}
 def _fault(function: Fault) -> Fault:
     KINDS[function.__name__] = function
     return function
+
+
+def _delay_snapshot(node: SimulatedNode, call: str, path: Path) -> None:
+    if node.host and call == "fdatasync" and path.name.startswith("snapshot"):
+        node.host.sleep(SLOW_SNAPSHOT_S)
 
 
 class Faults:
@@ -273,6 +282,25 @@ class Faults:
         yield self._duration_s() / 2
         yield from self.power_failure(node)
 
+    @_fault
+    def damage_file(self, node: SimulatedNode) -> Steps:
+        """A node that is installing a snapshot has no good copy in memory."""
+        if node.node is None or node.node._installation.running:
+            self._missed("damage_file", node)
+        else:
+            yield from damage_until_repaired(node, self.rng)
+
+    @_fault
+    def slow_snapshots(self, _: SimulatedNode) -> Steps:
+        """Backups start while all nodes are writing a snapshot that lacks an acknowledged write."""
+        for node in self.cluster:
+            self.cluster.scheduler.play(self._watch_disk(node, partial(_delay_snapshot, node), lambda: False))
+            self.begin("snapshot", node)
+        yield 0.1
+        yield from self._as_administrator(lambda client: client.put(b"administrator", b""))
+        self.cluster.hurry_clients(0.0)
+        yield DURATION_S[1]
+
     # -- the network ---------------------------------------------------------------------------------------------------
 
     def _block(self, links: set[tuple[str, str]]) -> Steps:
@@ -309,6 +337,27 @@ class Faults:
                 yield 0.004
             yield self.rng.choice((0.0, 0.002, 0.05))
         cluster.network.blocked -= links
+
+    @_fault
+    def overtaken_vote_requests(self, node: SimulatedNode) -> Steps:
+        """Voters learn a candidate's term from a rejected pre-vote, so their vote is all that they have to sync."""
+        for candidate in self.cluster:
+            candidate.observers.append(self._announce_term)
+        yield from self.isolate(self.cluster[self.cluster.current_leader() or node.name])
+        for candidate in self.cluster:
+            candidate.observers.remove(self._announce_term)
+
+    def _announce_term(self, candidate: SimulatedNode, event: events.Event) -> None:
+        if not isinstance(event, events.BecameCandidate):
+            return
+        status = candidate.status
+        reply = VoteReply(term=event.term, granted=False, pre_vote=True)
+        received = inputs.Received(candidate.name, status.incarnation, reply, status.bootstrap_id)
+
+        for voter in self.cluster:
+            is_reachable = (candidate.name, voter.name) not in self.cluster.network.blocked
+            if voter is not candidate and is_reachable and voter.node and not voter.disk.is_filled:
+                voter.node._mailbox.post(partial(voter.node._step, received))
 
     @_fault
     def late_messages(self, node: SimulatedNode) -> Steps:

@@ -82,6 +82,12 @@ class _WithoutCall:
 # -- the core ----------------------------------------------------------------------------------------------------------
 
 
+@_bug("core.raft.Raft._vote_changed", "overtaken_vote_requests")
+def vote_in_known_term_is_not_saved(_original: Any, raft: Any) -> Any:
+    """A vote is written only if the term has changed too."""
+    return raft.state.current_term != raft.state.written_hard_state.current_term
+
+
 @_bug("core.log.RaftLog.up_to_date", "isolate_leaders")
 def longer_log_wins_the_vote(_original: Any, log: Any, last_index: int, last_term: int) -> Any:
     """A voter compares the length of the logs before their last terms."""
@@ -95,6 +101,18 @@ def lease_counts_from_the_reply(original: Any, state: Any, _sent_s: float) -> No
 
 
 # -- storage -----------------------------------------------------------------------------------------------------------
+
+
+@_bug("storage.log_cursor.LogCursor._take", "isolate_leaders")
+def replaced_entry_is_read_back(original: Any, cursor: Any, wanted: Any, bytes_max: int) -> Any:
+    """An entry on disk is identified by its index alone."""
+    terms = (entry.term for entry in cursor._entries if entry.index == wanted.first_index)
+    return original(cursor, msgspec.structs.replace(wanted, term=next(terms, wanted.term)), bytes_max)
+
+
+@_bug("storage.damage.Damage.repair", "damage_file")
+def damage_is_not_repaired(_original: Any, _damage: Any, _identity: Any) -> None:
+    """A node reports a damaged file, but does not replace it."""
 
 
 @_bug("storage.wal.Wal._append", "power_failure", "blackout")

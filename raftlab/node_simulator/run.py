@@ -33,6 +33,9 @@ PREEMPTED_SHARE = 0.1
 DAMAGES = 4  # per seed with small files
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
 LOADS = (*["light"] * 10, *["large"] * 5, *["store"] * 4, *["minority"] * 3, "heavy", "filling")
+# These kinds of faults occur in a fixed share of the seeds. Only the store load takes backups.
+FAULT_SHARES = {"damage_file": 0.5, "overtaken_vote_requests": 0.25, "slow_snapshots": 0.05}
+STORE_FAULT_SHARES = {"slow_snapshots": 0.75}
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB
 WATCHED = {"light": b"random/t", "large": b"", "filling": b"random/t"}  # prefixes, by load
@@ -93,9 +96,14 @@ def draw(seed: int, load: str = "") -> Plan:
         "session_ttl_s": rng.choice((2.0, 900.0)),
         "fault_injection": True,
     }
-    faults = tuple(rng.sample(sorted(KINDS), rng.randint(2, 8)))
+    faults = tuple(rng.sample(sorted(KINDS.keys() - FAULT_SHARES.keys()), rng.randint(2, 8)))
     nodes = rng.choice((3, 3, 5) if load == "minority" else (1, 3, 3, 3, 3, 3, 3, 5))
-    return Plan(seed, nodes, load, faults, rng.choice((0.2, 0.4)), rng.choice((0.5, 5.0)), settings)
+    fault_interval_s = rng.choice((0.2, 0.4))
+    client_timeout_s = rng.choice((0.5, 5.0))
+
+    shares = FAULT_SHARES | STORE_FAULT_SHARES if load == "store" else FAULT_SHARES
+    faults += tuple(kind for kind, share in shares.items() if rng.random() < share)
+    return Plan(seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings)
 
 
 def run_seed(seed: int) -> Result:

@@ -22,6 +22,7 @@ SITUATIONS = (
     FULL_DISK := "a full disk",
     DISK_TRANSFER := "leadership transferred to a node with a healthier disk",
     FAILED_SYNC := "a node stopped by a failed sync",
+    REPAIRED := "a damaged file replaced by a running node",
     FULL_MEMORY := "memory at its limit",
     REPEATED := "a retried write logged twice",
     UNKNOWN := "a write with an unknown outcome",
@@ -37,6 +38,7 @@ SITUATIONS = (
 _BY_EVENT: dict[type[events.Event], str] = {
     events.LogTruncated: TRUNCATED,
     events.PeerReincarnated: NEW_DISK,
+    events.FileRepaired: REPAIRED,
     events.DiskFull: FULL_DISK,
     events.DiskTransferStarted: DISK_TRANSFER,
 }

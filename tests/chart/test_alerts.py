@@ -127,6 +127,17 @@ CASES = {
             )
         ],
     ),
+    "a file stays damaged": Case(
+        {**works(), "raft_damaged_files": "1x60"},
+        "50m",
+        [
+            Alert(
+                "RaftFileDamaged",
+                "raft-0 has not repaired a damaged file, so it may be unable to restart.",
+                {"instance": "raft-0"},
+            )
+        ],
+    ),
     "the leader changes each minute": Case(
         {**works(), "raft_elections_total": "0+1x60"},
         "50m",

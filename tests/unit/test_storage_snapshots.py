@@ -281,3 +281,23 @@ def test_received_file_that_is_no_snapshot_is_rejected(tmp_path, offset):
     data = encode_block(END, 0, end, 0)[0] + end
     with opened(tmp_path) as storage, pytest.raises(PeerError):
         storage.receiver.receive(msgspec.structs.replace(request(7, offset=offset), data=data, done=True))
+
+
+def read_in_parts(reader, part_bytes: int) -> bytes:
+    return b"".join(reader.read_verified(offset, part_bytes) for offset in range(0, reader.total_bytes, part_bytes))
+
+
+@pytest.mark.parametrize("part_bytes", [7, 100, 1 << 20])
+def test_sender_notices_any_changed_byte_even_after_an_intact_pass(leader, part_bytes):
+    with leader.snapshots.open_newest() as reader:
+        intact = reader.path.read_bytes()
+        assert read_in_parts(reader, part_bytes) == intact
+
+        for position, byte in enumerate(intact):
+            overwrite(reader.path, intact[:position] + bytes([byte ^ 4]) + intact[position + 1 :])
+            with pytest.raises(CorruptionError):
+                read_in_parts(reader, part_bytes)
+
+        overwrite(reader.path, intact[:-1])
+        with pytest.raises(CorruptionError, match="truncated"):
+            read_in_parts(reader, part_bytes)

@@ -4,7 +4,7 @@ import pytest
 
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import Role
-from raft_zmq.core.messages import AppendReply
+from raft_zmq.core.messages import AppendReply, VoteRequest
 from raft_zmq.core.ready import Ready
 from tests.unit.raft_server import Server, append, append_reply, incarnation, log
 
@@ -29,6 +29,17 @@ def test_candidate_syncs_its_vote_before_the_requests():
     assert ready.hard_state is not None
     assert ready.hard_state.voted_for == "n1"
     assert [to for to, _ in ready.messages_after_sync] == ["n2", "n3"]
+
+
+@pytest.mark.parametrize("known_term", [1, 2])
+def test_voter_syncs_its_vote_before_the_reply(known_term):
+    """rule 2: even if the vote is all that has changed"""
+    request = VoteRequest(term=2, last_log_index=0, last_log_term=0, pre_vote=False, transfer=False)
+    ready = begin(Server(term=known_term), received("n2", request))
+    assert ready.hard_state is not None
+    assert ready.hard_state.voted_for == "n2"
+    assert ready.messages == []
+    assert [reply.granted for _, reply in ready.messages_after_sync] == [True]
 
 
 def test_a_follower_syncs_entries_before_it_acknowledges_them():

@@ -125,6 +125,14 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
     cluster.succeed("backup", str(tmp_path / "data.backup"))
     monitor.expect(minutes=1)
 
+    damaged = cluster[cluster.followers()[0]]
+    damaged.disk.fill()
+    del damaged.disk.files[Path(damaged.settings["data_dir"], "identity.json")]
+    cluster.run_until(lambda: damaged.status.damaged_files, within_s=90)
+    monitor.expect("RaftFileDamaged")
+    damaged.disk.make_room()
+    monitor.expect(minutes=1)
+
     cluster[cluster.followers()[0]].disk.delete_directory()
     monitor.expect("RaftDataDeleted", minutes=1)
     monitor.check(tmp_path)

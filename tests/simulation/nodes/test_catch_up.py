@@ -343,11 +343,8 @@ def test_corrupt_snapshot_of_one_chunk_is_replaced_by_a_newer_one(simulate):
         if "snapshot" in path.name:
             file.cached[len(file.cached) // 2] ^= 1
     cluster.start(follower.name)
-    cluster.run_for(1.0)
-    assert not follower.logged(events.SnapshotInstalled)
-    cluster.put(b"key", b"value")
-    cluster.succeed("snapshot", leader.name)
     cluster.wait_for_voters()
+    assert leader.logged(events.FileDamaged)
 
 
 class SlowStore(KeyValueStore):
