@@ -80,3 +80,21 @@ def test_backup_with_a_future_date_displaces_no_newer_one(simulate, tmp_path, ke
         client.put(b"k", b"v")
         newer.append(save_to_folder(client, folder, keep)[0])
     assert sorted(folder.iterdir()) == newer
+
+
+def test_snapshot_that_began_before_an_acknowledged_write_is_not_used(simulate, tmp_path):
+    cluster = simulate(1)
+    node = cluster["n1"]
+
+    def delay_snapshot(call, path):
+        if call == "fdatasync" and path.name.startswith("snapshot"):
+            node.host.sleep(1.0)
+
+    node.disk.before_call.append(delay_snapshot)
+    administrator = cluster.client()
+    administrator.host.start_thread("snapshot", lambda: administrator.snapshot(node.address))
+    cluster.run_for(0.2)
+    cluster.put(b"key", b"value")
+
+    acknowledged = node.status.commit_index
+    assert save(cluster.client(), tmp_path / "backup").index >= acknowledged
