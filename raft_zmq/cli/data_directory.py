@@ -8,6 +8,8 @@ import msgspec
 from raft_zmq.core.membership import Member, Membership, encode
 from raft_zmq.core.messages import Entry, EntryKind, HardState
 from raft_zmq.host import REAL_HOST, Host
+from raft_zmq.node.memory_gauge import MemoryGauge
+from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.requests.administration import BOOTSTRAP_ID_BYTES
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine.loading import new_machine
@@ -71,7 +73,12 @@ def recover(directory: Path, disk: Disk = REAL_DISK, host: Host = REAL_HOST, rep
         raise DataDirectoryError(f"{directory} contains no node data. Choose the data directory of a stopped node.")
     replica = replica or new_replica(Settings())
     with Storage(
-        directory, cluster_id=identity.cluster_id, node_id=identity.node_id, disk=disk, replica=replica, old_bytes_max=0
+        directory,
+        cluster_id=identity.cluster_id,
+        node_id=identity.node_id,
+        disk=disk,
+        replica=TrimmingLoad(replica, MemoryGauge()),
+        old_bytes_max=0,
     ) as storage:
         _, old = storage.stored.memberships()[-1]
         voters = (msgspec.structs.replace(member, auto_promote=True) for member in (*old.outgoing, *old.voters))
@@ -113,7 +120,7 @@ def read_backup(file: Path, disk: Disk = REAL_DISK, replica: Replica | None = No
     """Restore the state from a backup. Returns the replica and its last entry's term. Raises CorruptionError."""
     replica = replica or new_replica(Settings())
     with SnapshotReader(file, disk) as reader:
-        replica.restore(reader.chunks(), reader.meta.membership)
+        TrimmingLoad(replica, MemoryGauge()).restore(reader.chunks(), reader.meta.membership)
         return replica, reader.meta.term
 
 

@@ -41,9 +41,11 @@ from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import LEVELS_VERSION, MemoryWatch
 from raft_zmq.node.network import Arrivals, Network
+from raft_zmq.node.pace_watch import PaceWatch
 from raft_zmq.node.read_budget import ReadBudget
 from raft_zmq.node.reports import Reports
 from raft_zmq.node.saved_addresses import SavedAddressBook
+from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.write_trace import WriteTrace
 from raft_zmq.observability.http import MemberReport
 from raft_zmq.observability.metrics import Metrics
@@ -115,9 +117,11 @@ class Node:
     def _open_data(self, machine: StateMachine, disk: Disk | None, make_raft: RaftFactory) -> None:
         settings, host = self.settings, self._host
         disk = disk or (ForgetfulDisk() if settings.fault_injection else Disk())
-        self._memory = MemoryWatch(gauge=host.memory_gauge())
+        gauge = host.memory_gauge()
+        self._memory = MemoryWatch(gauge=gauge)
         self._replica = Replica(machine, survives_errors=settings.on_apply_error == "continue")
         self._replica.history.fit_into(self._memory.limit_bytes)
+        loading = TrimmingLoad(self._replica, gauge)
         self._storage = Storage(
             settings.data_dir,
             cluster_id=settings.cluster_id,
@@ -125,12 +129,12 @@ class Node:
             segment_bytes=settings.segment_bytes,
             disk=disk,
             random_bytes=host.random_bytes,
-            replica=None if settings.implementation else self._replica,  # a student's Raft decides what is committed
+            replica=None if settings.implementation else loading,  # a student's Raft decides what is committed
             old_bytes_max=min(self._memory.old_entries_bytes_max, settings.snapshot_log_bytes),
         )
         self._closers.callback(self._storage.close)
         if settings.implementation:
-            self._storage.snapshots.restore(self._replica)
+            self._storage.snapshots.restore(loading)
         config = settings.core_config(self._storage.identity.incarnation)
         self._config = msgspec.structs.replace(config, sent_chunk_bytes=SENT_CHUNK_BYTES)
         self._addresses = SavedAddressBook(self._config, settings.data_dir, disk)
@@ -157,6 +161,7 @@ class Node:
         self._mailbox = Mailbox(host.socket_pair())
         self._closers.callback(self._mailbox.close)
         self._measures = Measures()
+        self._pace = PaceWatch(self._measures, settings.election_timeout_s_min, self._now_s())
         self._admission = Admission(settings.requests_max, settings.client_requests_max)
         self._responses = Responses(self._admission, self._measures.counters)
         self._requests = Requests(
@@ -369,6 +374,7 @@ class Node:
         """Run the timers that are due. The tick is a no-op if this turn's messages have postponed it."""
         now_s = self._now_s()
         if now_s >= tick_at_s:
+            self._pace.ticked(now_s - tick_at_s)
             self._raft.step(now_s, inputs.Tick())
         if now_s >= self._maintained_s + MAINTENANCE_S:
             self._run_maintenance(now_s)
@@ -393,6 +399,7 @@ class Node:
         core = self._raft.status()
         self._lag.check(now_s, core)
         self._lag_watch.check(core)
+        self._pace.check(now_s, is_leader=core.role is Role.LEADER)
         self._network.peers.confirm(follower.node_id for follower in core.followers if follower.active)
         self._disk.observe(now_s, core)
         self._check_memory(now_s)
@@ -665,6 +672,7 @@ class Node:
             self._addresses.client_address,
             stuck=self._stuck,
             lagging=self._lag_watch.lagging(self._raft.status()),
+            slow_leader=self._pace.slow,
             other_keys=self._network.peers.with_other_keys(),
             invalid_keys=self._network.has_invalid_keys(),
             uptime_s=self._now_s() - self._started_s,

@@ -59,11 +59,14 @@ def limit_files(root: Path = CONTROL_GROUPS, own_groups: Path = _OWN_GROUPS) -> 
     for line in lines:
         _, controllers, path = line.split(":", 2)
         if controllers == "":
-            top, name = root, "memory.max"
+            top = root
+            names = ["memory.max", "memory.high"]  # above the latter, the kernel throttles the process until it stalls
         elif "memory" in controllers.split(","):
-            top, name = root / "memory", "memory.limit_in_bytes"
+            top = root / "memory"
+            names = ["memory.limit_in_bytes"]
         else:
             continue
         group = top / path.lstrip("/")
-        files += [place / name for place in (group, *group.parents) if place.is_relative_to(top)]
+        groups = [place for place in (group, *group.parents) if place.is_relative_to(top)]
+        files += [place / name for place in groups for name in names]
     return [file for file in files if file.exists()]

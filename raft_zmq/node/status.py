@@ -12,7 +12,7 @@ from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus
+from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus, SlowLeader
 from raft_zmq.wire.commands import describe
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
@@ -65,6 +65,7 @@ def node_status(
     other_keys: tuple[str, ...],
     invalid_keys: bool = False,
     lagging: tuple[LaggingFollower, ...] = (),
+    slow_leader: SlowLeader | None = None,
     uptime_s: float,
 ) -> NodeStatus:
     """Collect the status from the node's components. `address_of` returns a member's client address.
@@ -110,6 +111,7 @@ def node_status(
         outdated=storage.successor != "",
         client_addresses=addresses,
         lagging=lagging,
+        slow_leader=slow_leader,
         damaged_files=storage.damage.files,
         data_format=membership.protocol_version if membership.voters and isinstance(raft, Raft) else 0,
         data_format_max=NODE_PROTOCOL_VERSION,

@@ -7,6 +7,12 @@ from raft_zmq.errors import OUTDATED_DATA, RESTORE_DATA
 from raft_zmq.wire.client_messages import NodeStatus
 from raft_zmq.wire.frames import FIRST_RELEASES
 
+_LEADER_BOTTLENECKS = {
+    "disk": "its disk is slow",
+    "cpu": "its process stalls or is short of CPU",
+    "replication": "replication is slow: check the load, its network link, and the followers' disks",
+}
+
 
 def health(statuses: Sequence[NodeStatus]) -> list[str]:
     """Describe the cluster's quorum, then any problems with individual nodes, given each node's status."""
@@ -48,6 +54,7 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
         *_outside(newest, statuses),
         *_second_cluster(newest, others),
         *_different_data(newest, statuses),
+        *_slow_leader(newest),
         *_lagging(newest),
         *_damaged(statuses),
         *_full(statuses),
@@ -169,6 +176,13 @@ def _majority(
             "persists, check the network between their peer ports."
         )
     return " ".join(lines)
+
+
+def _slow_leader(leader: NodeStatus) -> Iterator[str]:
+    if slow := leader.slow_leader:
+        reason = _LEADER_BOTTLENECKS.get(slow.bottleneck, slow.bottleneck)  # a newer node may have others
+        fix = " If another node is faster, run `raftctl transfer NODE`." if len(leader.voters) > 1 else ""
+        yield f"Slow leader: {leader.node_id} delays writes by {slow.delay_s * 1000:,.0f} ms, because {reason}.{fix}"
 
 
 def _lagging(leader: NodeStatus) -> Iterator[str]:

@@ -19,8 +19,11 @@ ENTRY_MEMORY_BYTES = 150  # overhead per entry
 class Loadable(Protocol):
     """The part of `state_machine.replica.Replica` that storage uses."""
 
-    last_applied: int
-    last_applied_term: int
+    @property
+    def last_applied(self) -> int: ...
+
+    @property
+    def last_applied_term(self) -> int: ...
 
     def restore(self, chunks: Iterable[bytes], membership: Membership) -> None: ...
 

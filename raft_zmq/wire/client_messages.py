@@ -313,6 +313,13 @@ class LaggingFollower(msgspec.Struct, frozen=True):
     bottleneck: str  # a key of `core.interface.BOTTLENECKS`
 
 
+class SlowLeader(msgspec.Struct, frozen=True):
+    """A leader that has been slow for ten seconds."""
+
+    delay_s: float  # recent mean of the commit latency, or of the stalls if they are longer
+    bottleneck: str  # disk, cpu or replication
+
+
 class NodeStatus(msgspec.Struct, frozen=True):
     """Current status of a node, also served at GET /status."""
 
@@ -354,6 +361,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     data_format: int = 0  # the cluster's protocol version; 0 if unknown
     data_format_max: int = 0  # the one that this node would use after `raftctl finalize`
     damaged_files: tuple[str, ...] = ()  # names in the data directory, until the node has replaced them
+    slow_leader: SlowLeader | None = None
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""

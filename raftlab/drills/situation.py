@@ -165,6 +165,7 @@ class Situation:
         newest = max(nodes, key=lambda status: status.term, default=None)
         if newest is None:
             return ["No node is responding."]
+        nodes = [msgspec.structs.replace(node, slow_leader=None) for node in nodes]  # a busy machine fails no drill
         lines = health(nodes)  # the first one is about the majority
         responding = {node.node_id for node in nodes}
         all_respond = newest.leader_id and responding.issuperset(newest.every_voter())

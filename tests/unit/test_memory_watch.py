@@ -165,3 +165,11 @@ def test_memory_limit_is_read_from_both_cgroup_versions(tmp_path):
 def test_container_sees_its_own_limit_at_the_root(tmp_path):
     limit = "memory/memory.limit_in_bytes"
     assert limits_of(tmp_path, "4:memory:/kubepods/pod1/container1\n", limit) == [limit]
+
+
+@pytest.mark.parametrize(("high", "hard", "expected"), [(100, "max", 100), (100, 200, 100), ("max", 200, 200)])
+def test_throttling_limit_counts_too(tmp_path, high, hard, expected):
+    (tmp_path / "cgroup").write_text("0::/service\n")
+    (tmp_path / "memory.high").write_text(f"{high}\n")
+    (tmp_path / "memory.max").write_text(f"{hard}\n")
+    assert MemoryGauge(limit_files(tmp_path, tmp_path / "cgroup")).limit_bytes() == expected

@@ -5,6 +5,7 @@ import pytest
 from raft_zmq import events
 from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
+from raftlab.node_simulator.memory import SimulatedMemory
 
 KIB, MIB = 1 << 10, 1 << 20
 LIMIT_BYTES = 8 * MIB
@@ -208,3 +209,28 @@ def test_backup_of_a_full_store_is_restored_within_the_same_limit(simulate, tmp_
     cluster.succeed("restore", str(tmp_path / "full.backup"))
     cluster.wait_for_voters()
     assert {node.status.keys for node in cluster} == {count}
+
+
+@pytest.mark.parametrize("has_snapshot", [True, False])
+def test_restart_returns_freed_memory_before_the_limit(simulate, monkeypatch, has_snapshot):
+    """The worst allocator reuses no read buffer, so all that was read since the last trim stays resident."""
+    cluster = simulate(1, segment_bytes=256 * KIB)
+    node = cluster["n1"]
+    for _ in range(2 * LIMIT_BYTES // len(VALUE) // 3):
+        cluster.put(b"%d" % node.status.commit_index, VALUE)
+    if has_snapshot:
+        cluster.succeed("snapshot", node.name)
+    node.kill()
+
+    trimmed_at = [node.disk.read_bytes]
+    resident = []
+
+    def used_bytes(_gauge):
+        resident.append(len(node.state_machine) * len(VALUE) + node.disk.read_bytes - trimmed_at[-1])
+        return resident[-1]
+
+    monkeypatch.setattr(SimulatedMemory, "used_bytes", used_bytes)
+    monkeypatch.setattr(SimulatedMemory, "return_freed", lambda _: trimmed_at.append(node.disk.read_bytes))
+    node.memory_limit_bytes = LIMIT_BYTES
+    cluster.start(node.name)
+    assert LIMIT_BYTES / 2 < max(resident) < LIMIT_BYTES
