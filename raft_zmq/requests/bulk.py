@@ -1,4 +1,4 @@
-"""Large writes, which wait outside the log so that small ones can overtake them.
+"""Large writes, which wait outside the log so that the small ones of other connections can overtake them.
 
 An entry is committed only after all earlier ones. The log therefore gets only as many large writes as keep the majority
 busy: the window is the majority's throughput times a target latency. Followers outside the majority have no influence
@@ -28,7 +28,8 @@ class BulkWrites:
     """A queue of writes with their sizes, and a window for those that are proposed but not applied yet."""
 
     def __init__(self, window_bytes_max: int, clock: Callable[[], float]) -> None:
-        self.waiting: deque[tuple[Pending, int]] = deque()
+        self.waiting: deque[tuple[Pending, int, int]] = deque()  # the arguments of `add`
+        self.connections: dict[bytes, int] = {}  # those with waiting writes, and how many
         self.waiting_bytes = 0
         self._window_bytes_max = window_bytes_max
         self._clock = clock
@@ -43,16 +44,27 @@ class BulkWrites:
     def may_propose(self) -> bool:
         return bool(self.waiting) and self._in_log_bytes < self._window_bytes
 
-    def add(self, write: Pending, size_bytes: int) -> None:
-        self.waiting.append((write, size_bytes))
+    def add(self, write: Pending, size_bytes: int, small_before: int = 0) -> None:
+        """`small_before` counts all small writes that were queued before this one, which must not overtake them."""
+        self.waiting.append((write, size_bytes, small_before))
+        self.connections[write.connection] = self.connections.get(write.connection, 0) + 1
         self.waiting_bytes += size_bytes
 
-    def take(self, count: int) -> list[Pending]:
-        """Remove at most `count` writes for the end of a proposal. Only the last one may exceed the window."""
+    def take(self, count: int, small_taken: float = math.inf) -> list[Pending]:
+        """Remove at most `count` writes for the end of a proposal. Only the last one may exceed the window.
+
+        `small_taken` counts all small writes that will be ahead of them in the log.
+        """
         writes: list[Pending] = []
         self._taken, free_bytes = [], self._window_bytes - self._in_log_bytes
         while self.waiting and free_bytes > 0 and len(writes) < count:
-            write, size_bytes = self.waiting.popleft()
+            write, size_bytes, small_before = self.waiting[0]
+            if small_before > small_taken:
+                break
+
+            self.waiting.popleft()
+            if others := self.connections.pop(write.connection) - 1:
+                self.connections[write.connection] = others
             writes.append(write)
             self._taken.append(size_bytes)
             self._taken_s = self._clock()
@@ -61,7 +73,8 @@ class BulkWrites:
         return writes
 
     def take_all(self) -> list[Pending]:
-        writes = [write for write, _ in self.waiting]
+        writes = [write for write, _, _ in self.waiting]
+        self.connections.clear()
         self.waiting.clear()
         self.waiting_bytes = 0
         return writes

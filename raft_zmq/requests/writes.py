@@ -30,6 +30,8 @@ class Writes:
 
     Commands for locks go first, because a holder would lose its lock if the renewal had to wait. Bulk writes go last.
     They may fill only half of `waiting_bytes_max` in the log, which leaves space for the others.
+
+    The writes of one connection keep their order, so a small write behind a bulk write is treated as one too.
     """
 
     def __init__(
@@ -47,6 +49,7 @@ class Writes:
         self._waiting_bytes_max = waiting_bytes_max
         self._waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
+        self._small_taken = 0  # from `_waiting`, in total
         self._urgent: deque[Pending] = deque()  # for locks
         self.bulk = BulkWrites(waiting_bytes_max // 2, clock)
 
@@ -81,25 +84,34 @@ class Writes:
             self._responses.reject(pending, "memory_full", memory_full)
         elif kind is ClaimLock or kind is ReleaseLock:
             self._urgent.append(pending)
-        elif not self._has_space_for(command):
-            self._responses.retry_later(pending)
-        elif len(command) > BULK_BYTES:
-            self.bulk.add(pending, len(command))
-        else:
+        elif len(command) > BULK_BYTES or pending.connection in self.bulk.connections:
+            self._add_bulk(pending, len(command))
+        elif self._has_space(self._waiting_bytes, len(command)):
             self._waiting.append(pending)
             self._waiting_bytes += len(command)
+        else:
+            self._responses.retry_later(pending)
 
-    def _has_space_for(self, command: bytes) -> bool:
-        waiting_bytes = self.bulk.waiting_bytes if len(command) > BULK_BYTES else self._waiting_bytes
-        return not waiting_bytes or waiting_bytes + len(command) <= self._waiting_bytes_max
+    def _add_bulk(self, pending: Pending, size_bytes: int) -> None:
+        if self._has_space(self.bulk.waiting_bytes, size_bytes):
+            self.bulk.add(pending, size_bytes, self._small_taken + len(self._waiting))
+        else:
+            self._responses.retry_later(pending)
+
+    def _has_space(self, waiting_bytes: int, size_bytes: int) -> bool:
+        return not waiting_bytes or waiting_bytes + size_bytes <= self._waiting_bytes_max
 
     def take(self, count: int) -> list[Pending]:
         """Remove the next writes, at most `count`. Bulk writes get their turn even if there are enough others."""
-        bulk = self.bulk.take(max(count // 2, count - len(self._urgent) - len(self._waiting)))
+        bulk_max = max(count // 2, count - len(self._urgent) - len(self._waiting))
+        small_min = max(0, count - bulk_max - len(self._urgent))
+        bulk = self.bulk.take(bulk_max, self._small_taken + small_min)
+
         count -= len(bulk)
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))] if self._urgent else []
         small = [self._waiting.popleft() for _ in range(min(count - len(urgent), len(self._waiting)))]
         self._waiting_bytes -= sum(map(len, map(command_of, small)))
+        self._small_taken += len(small)
         return urgent + small + bulk
 
     def take_all(self) -> list[Pending]:

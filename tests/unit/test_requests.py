@@ -2,6 +2,8 @@
 
 import msgspec
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from raft_zmq.core import inputs
 from raft_zmq.core import membership as memberships
@@ -14,7 +16,8 @@ from raft_zmq.node.forwarding import Forwarding
 from raft_zmq.requests import requests
 from raft_zmq.requests.reads import QUERY_BYTES_MAX
 from raft_zmq.requests.requests import Requests
-from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Responses
+from raft_zmq.requests.responses import OVERLOADED_RETRY_S, Admission, Pending, Responses
+from raft_zmq.requests.writes import Writes
 from raft_zmq.state_machine.replica import SESSION_EXPIRED
 from raft_zmq.wire.client_messages import (
     Busy,
@@ -287,3 +290,25 @@ def test_unforwarded_request_gets_a_redirect():
     forwarding = Forwarding("n1", lambda peer, message: False, lambda client, sent: responses.extend(sent))
     assert forwarding.send_on([(CLIENT, "client", [Forward(2, "n2", Read(2, b"key"))])]) == []
     assert responses == [Redirect(2, "", "")]
+
+
+ARRIVALS = st.lists(st.tuples(st.sampled_from([b"a", b"b"]), st.sampled_from([1, 2000])), max_size=10)
+
+
+@given(turns=st.lists(ARRIVALS, max_size=5), count=st.integers(2, 8))
+def test_writes_of_a_connection_keep_their_order(turns, count):
+    writes = Writes(World().responses, 1 << 20, lambda: 3, is_store=True)
+    added = []
+    taken = []
+
+    for arrivals in turns:
+        for connection, size_bytes in arrivals:
+            operation = msgspec.msgpack.encode(Put(b"key", bytes(size_bytes)))
+            command = msgspec.msgpack.encode(SessionCommand(1, 1, 0, operation))
+            added.append(Pending(connection, "client", Write(len(added), command), NOW_S))
+            writes.add(added[-1], command, "")
+        taken += writes.take(count)
+    while proposal := writes.take(count):
+        taken += proposal
+
+    assert sorted(taken, key=lambda write: write.connection) == sorted(added, key=lambda write: write.connection)
