@@ -124,3 +124,12 @@ def test_new_session_replaces_the_least_recently_used_one(log, monkeypatch):
         chunks, log.replica = log.replica.snapshot(), Replica(KeyValueStore())
         log.replica.restore(chunks)
     assert log.replica.sessions == 3
+
+
+def test_queued_claim_expires_and_a_late_renewal_acquires_again(log):
+    """As docs/wire-protocol.md tells the authors of clients."""
+    token = claim(log, b"holder")
+    assert claim(log, b"waiter") == 0
+    advance(log, 1)
+    advance(log, TTL_MS)
+    assert claim(log, b"holder") > token
