@@ -10,6 +10,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from raft_zmq.monotonic import monotonic_s
 from raft_zmq.transport import sockets
 from raft_zmq.transport.poller import LoopPoller, Poller
 
@@ -32,8 +33,13 @@ class Latch:
 
     def wait(self, timeout_s: float = math.inf) -> bool:
         """Return whether it was set in time."""
-        if not self.is_set and self._gate.acquire(timeout=-1 if timeout_s == math.inf else max(0.0, timeout_s)):
-            self.set()  # for the next waiting thread
+        try:
+            if not self.is_set and self._gate.acquire(timeout=-1 if timeout_s == math.inf else max(0.0, timeout_s)):
+                self.set()  # for the next waiting thread
+        except BaseException:  # such as Ctrl-C, perhaps with the gate acquired
+            if self.is_set:
+                self.set()
+            raise
         return self.is_set
 
 
@@ -41,8 +47,8 @@ class Host:
     """The real operating system. The simulator passes a subclass, so code that uses only its host replays exactly."""
 
     def now_s(self) -> float:
-        """Seconds on a monotonic clock."""
-        return time.monotonic()
+        """Seconds on a monotonic clock, which also runs while the machine is suspended."""
+        return monotonic_s()
 
     def unix_time_s(self) -> float:
         return time.time()

@@ -19,6 +19,7 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raft_zmq.client.client.RefusedError": "raft_zmq.errors.RejectedError",
     "raft_zmq.core.sending.active": "raft_zmq.core.rules.active",
     "raft_zmq.core.sending.needed_full_disks": "raft_zmq.core.backpressure.needed_full_disks",
+    "raft_zmq.old_names.open_engine": "raft_zmq.client.client.open_engine",
     "raft_zmq.local.cont": "raft_zmq.local.cluster.resume",
     "raft_zmq.local.stop": "raft_zmq.local.cluster.pause",
     "raft_zmq.local.HOST": "raft_zmq.local.ports.HOST",
@@ -141,6 +142,7 @@ MOVED_MODULES = {  # includes submodules, unless they have their own entry
     "raft_zmq.client.errors": "raft_zmq.errors",
     "raft_zmq.core.errors": "raft_zmq.errors",
     "raft_zmq.core.events": "raft_zmq.events",
+    "raft_zmq.node.monotonic": "raft_zmq.monotonic",
     "raft_zmq.observability.events": "raft_zmq.events",
     "raft_zmq.storage.contacts_file": "raft_zmq.node.saved_addresses",
     "raftlab.checker.causes": "raftlab.checker.anomalies",
@@ -244,6 +246,11 @@ def find(module: str, name: str) -> Any:
     return getattr(import_module(place), new_name)
 
 
+def __getattr__(name: str) -> Any:
+    """This module is imported before `old_modules` can install `find` in it."""
+    return find(__name__, name)
+
+
 def drop_retired_settings(sources: Mapping[str, Mapping[str, Any]]) -> dict[str, dict[str, Any]]:
     """Return the settings of each source that still have an effect."""
     if retired := sorted(RETIRED_SETTINGS & set(chain.from_iterable(sources.values()))):
@@ -260,10 +267,8 @@ def ask_node(client: Any, request: Callable[[int], Any], address: str, *, timeou
     return bytes(client.ask(request, msgspec.Raw, address, timeout_s))
 
 
-def open_engine(config: Any) -> Any:
-    """Return an engine whose requests accept `lane`, the number of a connection. All requests share one connection."""
-    warn("raft_zmq.client.client.open_engine is deprecated. Use raft_zmq.client.engine.Engine.")
-    engine: Any = import_module("raft_zmq.client.engine").Engine(config)
+def accept_lanes(engine: Any) -> Any:
+    """Give an engine the parameters that it had in version 0.1.0."""
     write, read, turn = engine.write, engine.read, engine.turn
     engine.write = lambda command, timeout_s, on_end=None, lane=0: write(command, timeout_s, on_end)  # noqa: ARG005
     engine.read = lambda query, timeout_s, on_end=None, lane=0: read(query, timeout_s, on_end)  # noqa: ARG005

@@ -15,6 +15,7 @@ from raft_zmq.cli import supervisor
 from raft_zmq.cli.context import Control, pass_control
 from raft_zmq.client.lock import DEFAULT_TTL_S, VALID_SHARE, Lock
 from raft_zmq.errors import LockBusyError, LockLostError, SettingsError
+from raft_zmq.monotonic import monotonic_s
 
 CHECK_S = 0.1  # polling interval
 
@@ -80,7 +81,7 @@ def _run(command: tuple[str, ...], held: Lock) -> int:
 
     def update(signal_number: int = 0) -> None:
         with contextlib.suppress(BrokenPipeError):
-            os.write(updates, f"{time.monotonic() + held.left_s} {signal_number}\n".encode())
+            os.write(updates, f"{monotonic_s() + held.left_s} {signal_number}\n".encode())
 
     supervisor.handle_signals(update)
     update()
@@ -102,10 +103,13 @@ def _start_supervisor(command: tuple[str, ...], held: Lock) -> "tuple[subprocess
     """Return the process and its two pipes. In its own process group, it survives a SIGKILL for that of raftctl."""
     (its_updates, updates), (results, its_results) = os.pipe(), os.pipe()
     arguments = (its_updates, its_results, os.getpgrp() if os.isatty(0) else 0, (1 - VALID_SHARE) / 2 * held.ttl_s)
+    for pipe in (its_updates, its_results):
+        os.set_inheritable(pipe, True)
+
     process = subprocess.Popen(
         [sys.executable, "-IS", supervisor.__file__, *map(str, arguments), *command],
         env={**os.environ, "RAFTCTL_LOCK_TOKEN": str(held.token)},
-        pass_fds=(its_updates, its_results),
+        close_fds=False,  # the command gets the descriptors that raftctl inherited, as in `cat <(date)`
         process_group=0,
     )
     os.close(its_updates)

@@ -24,6 +24,8 @@ CLEANUP_S = 3.0  # how long the rest of a signaled command may continue, under t
 
 _SET_PARENT_DEATH_SIGNAL, _SET_CHILD_SUBREAPER = 1, 36  # see prctl(2)
 _FROM_KEYBOARD = (signal.SIGINT, signal.SIGQUIT)
+# The clock of raft_zmq/monotonic.py, which this script cannot import. It also runs while the machine is suspended.
+_CLOCK = time.CLOCK_BOOTTIME if hasattr(time, "CLOCK_BOOTTIME") else time.CLOCK_MONOTONIC_RAW
 
 
 def handle_signals(handler: Callable[[int], object]) -> None:
@@ -60,6 +62,10 @@ def kill_all(find: Callable[[], set[int]]) -> None:
         time.sleep(CHECK_S / 10)
 
 
+def _now_s() -> float:
+    return time.clock_gettime(_CLOCK)
+
+
 def _send(target: int, number: int) -> bool:
     try:
         os.kill(target, number)
@@ -90,7 +96,10 @@ class _Supervisor:
             return LOST
         try:
             self._process = subprocess.Popen(
-                command, process_group=self._group, preexec_fn=lambda: _prctl(_SET_PARENT_DEATH_SIGNAL, signal.SIGKILL)
+                command,
+                close_fds=False,
+                process_group=self._group,
+                preexec_fn=lambda: _prctl(_SET_PARENT_DEATH_SIGNAL, signal.SIGKILL),
             )
         except OSError as error:
             return str(error.strerror)
@@ -104,8 +113,8 @@ class _Supervisor:
 
     def _wait_while(self, condition: Callable[[], object], timeout_s: float) -> None:
         """Forward signals, for no longer than the lock is held."""
-        until_s = time.monotonic() + timeout_s
-        while condition() and (now_s := time.monotonic()) < until_s:
+        until_s = _now_s() + timeout_s
+        while condition() and (now_s := _now_s()) < until_s:
             if not self._is_held(max(0.0, min(CHECK_S, self._held_until_s - now_s))):
                 return
             while self._signals:
@@ -118,7 +127,7 @@ class _Supervisor:
             lines = os.read(self._updates, 1 << 20).splitlines()  # more than a pipe holds, so no line is cut
             self._held_until_s = float(lines[-1].split()[0]) if lines else 0.0  # at the end of the pipe, raftctl died
             self._signals.extend(filter(None, (int(line.split()[1]) for line in lines)))
-        return time.monotonic() < self._held_until_s
+        return _now_s() < self._held_until_s
 
     def _exit_code(self) -> int | None:
         """Also reap the adopted orphans."""
@@ -133,15 +142,18 @@ class _Supervisor:
         return descendants() or ({self._target} if _send(self._target, 0) else set())
 
     def _terminate(self) -> None:
-        until_s = time.monotonic() + self._grace_s
+        until_s = _now_s() + self._grace_s
         for target in self._remaining():
             _send(target, signal.SIGTERM)
-        while self._remaining() and time.monotonic() < until_s:
+        while self._remaining() and _now_s() < until_s:
             time.sleep(CHECK_S / 10)
         kill_all(self._remaining)
 
 
 def _main(updates: str, results: str, group: str, grace_s: str, *command: str) -> None:
+    for pipe in (updates, results):
+        os.set_inheritable(int(pipe), False)
+
     result = _Supervisor(int(updates), int(group), float(grace_s)).run(list(command))
     with suppress(BrokenPipeError):
         os.write(int(results), result.encode())

@@ -2,15 +2,14 @@
 
 import asyncio
 import math
-import os
 from collections.abc import AsyncGenerator, AsyncIterator, Iterable, Mapping
-from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, aclosing, asynccontextmanager, suppress
 from functools import partial
 
 from raft_zmq.client.async_engine import AsyncEngine
 from raft_zmq.client.checks import Output, check_seconds, expect
 from raft_zmq.client.client import DEFAULT_TIMEOUT_S
-from raft_zmq.client.config import ClientConfig, as_config
+from raft_zmq.client.config import ConfigSource, as_config
 from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Values
 from raft_zmq.client.tasks import AsyncClaim, AsyncWatch
@@ -29,18 +28,27 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 
     def __init__(
         self,
-        config: ClientConfig | str | os.PathLike[str],
+        config: ConfigSource,
         *,
         timeout_s: float = DEFAULT_TIMEOUT_S,
         host: Host = REAL_HOST,
     ) -> None:
-        """`config` is a configuration or the path of a client.yaml."""
+        """`config` is the path of a client.yaml, a dict with its fields, or a loaded configuration."""
         self.config = as_config(config)
         self.host = host
         self.timeout_s = check_seconds("timeout_s", timeout_s)
         self._scope = Scope(host)
         self._closing: asyncio.Task[None] | None = None
         self._open_engine: AsyncEngine | None = None
+
+    def __del__(self) -> None:
+        """The event loop refers to the engine, and would keep its connections open for as long as it runs."""
+        engine = getattr(self, "_open_engine", None)  # `__init__` may have failed
+        if engine is None or engine.is_inherited:
+            return
+        if self.host is REAL_HOST:  # a simulation must not depend on when garbage is collected
+            with suppress(RuntimeError):  # the loop is closed
+                engine.loop.call_soon_threadsafe(engine.close_when_idle)
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()

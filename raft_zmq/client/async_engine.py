@@ -75,6 +75,13 @@ class AsyncEngine:
             self._engine.end_calls()
         self._engine.close()
 
+    def close_when_idle(self) -> None:
+        """Close after the background tasks, which may still be releasing locks."""
+        if self.tasks:
+            next(iter(self.tasks)).add_done_callback(lambda _: self.close_when_idle())
+        else:
+            self.close()
+
     def _end_of(self, call: Call) -> "asyncio.Future[None]":
         ended: asyncio.Future[None] = self.loop.create_future()
         call.on_end = lambda _: None if ended.done() else ended.set_result(None)

@@ -4,12 +4,11 @@ Threads do not block each other: each request takes an idle engine and its sessi
 """
 
 import math
-import os
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache, partial
 from itertools import chain
-from typing import Any, TypeVar
+from typing import Any, Self, TypeVar
 
 import msgspec
 
@@ -19,7 +18,7 @@ from raft_zmq.client.calls import Call
 from raft_zmq.client.checks import Output as Output
 from raft_zmq.client.checks import check_seconds, expect
 from raft_zmq.client.checks import output_of as output_of
-from raft_zmq.client.config import ClientConfig, as_config, parse_endpoint
+from raft_zmq.client.config import ClientConfig, ConfigSource, as_config, parse_endpoint
 from raft_zmq.client.engine import Engine
 from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
 from raft_zmq.client.member_change import MemberChange
@@ -28,10 +27,10 @@ from raft_zmq.client.session import NONCE_BYTES, Session, opening
 from raft_zmq.client.steps import Steps, run
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Store, Values
 from raft_zmq.client.survey import DEFAULT_SURVEY_S, Surveyed, survey
-from raft_zmq.client.threads import Claim, Scope, Watch
+from raft_zmq.client.threads import Claim, LockBlock, Scope, Watch
 from raft_zmq.client.watch import WatchCursor
 from raft_zmq.core.membership import Member
-from raft_zmq.errors import PeerError, SettingsError
+from raft_zmq.errors import PeerError, RaftLabError, SettingsError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire import client_messages as wire
 from raft_zmq.wire import commands
@@ -55,20 +54,32 @@ class RaftClient(AbstractContextManager["RaftClient"]):
 
     def __init__(
         self,
-        config: ClientConfig | str | os.PathLike[str],
+        config: ConfigSource,
         *,
         timeout_s: float = DEFAULT_TIMEOUT_S,
         host: Host = REAL_HOST,
     ) -> None:
-        """`config` is a configuration or the path of a client.yaml."""
+        """`config` is the path of a client.yaml, a dict with its fields, or a loaded configuration."""
         self.config = as_config(config)
         self.host = host
         self.timeout_s = check_seconds("timeout_s", timeout_s)
         self._scope = Scope(host)
         self._stores: Pool[Store] = Pool()
+        self._creator: int | None = host.thread_id()  # None once the client has been used
+        self._blocks: list[bool] = []  # for each open `with` block, whether it owns the client
+
+    def __enter__(self) -> Self:
+        """The block owns the client if it is the first use, by the creating thread, as in `with RaftClient(path)`."""
+        self._blocks.append(self._creator == self.host.thread_id())
+        self._creator = None
+        return self
 
     def __exit__(self, *_: object) -> None:
-        self.close()
+        """A block on a shared client leaves the locks and watches alone, because other code may rely on them."""
+        if not self._blocks or self._blocks.pop():  # `ExitStack.push` exits without entering
+            self.close()
+        else:
+            self._close_idle_stores()
 
     def __reduce__(self) -> tuple[Callable[..., "RaftClient"], tuple[object, ...]]:
         """Recreate the client in a process started by `multiprocessing`."""
@@ -80,14 +91,18 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         Any thread or signal handler may call this. Sessions that cannot be closed within a second expire on their own.
         """
         scope = self._scope
+        next_scope = Scope(self.host)  # created here, because a signal can interrupt any call in `finally`
         try:
             scope.close()
-            deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
-            while store := self._stores.take():
-                _close_store(store, deadline_s - self.host.now_s())
+            self._close_idle_stores()
         finally:
             if self._scope is scope:
-                self._scope = Scope(self.host)
+                self._scope = next_scope
+
+    def _close_idle_stores(self) -> None:
+        deadline_s = self.host.now_s() + min(self.timeout_s, CLOSE_S)
+        while store := self._stores.take():
+            _close_store(store, deadline_s - self.host.now_s())
 
     @property
     def engine(self) -> Engine:
@@ -96,6 +111,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
             return engine
 
     def _take_store(self) -> Store:
+        self._creator = None
         return self._stores.take() or Store(Engine(self.config, self.host))
 
     def _return_store(self, store: Store, scope: Scope) -> None:
@@ -104,13 +120,25 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         else:
             self._stores.put(store)
 
+    def _return_after_error(self, store: Store, scope: Scope, error: BaseException) -> None:
+        """An exception such as Ctrl-C may leave half a message or half a connection behind, so replace the engine.
+
+        The sessions remain, so that the next write prevents an interrupted one from taking effect after it.
+        """
+        if not isinstance(error, RaftLabError) or store.engine.was_interrupted:
+            store.engine.close()
+            store.engine = Engine(self.config, self.host)
+        self._return_store(store, scope)
+
     @contextmanager
     def _free_store(self) -> Iterator[Store]:
         scope, store = self._scope, self._take_store()
         try:
             yield store
-        finally:
-            self._return_store(store, scope)
+        except BaseException as error:
+            self._return_after_error(store, scope, error)
+            raise
+        self._return_store(store, scope)
 
     @contextmanager
     def _free_engine(self) -> Iterator[Engine]:
@@ -121,9 +149,12 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         """Execute `steps(store, *arguments, timeout_s)` with a store that no other thread uses."""
         scope, store = self._scope, self._take_store()
         try:
-            return run(store.engine, steps(store, *arguments, self.timeout_s if timeout_s is None else timeout_s))
-        finally:
-            self._return_store(store, scope)
+            result = run(store.engine, steps(store, *arguments, self.timeout_s if timeout_s is None else timeout_s))
+        except BaseException as error:
+            self._return_after_error(store, scope, error)
+            raise
+        self._return_store(store, scope)
+        return result
 
     # The key-value store
 
@@ -201,15 +232,19 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         self._run(cursor.start, timeout_s=None)
         return Watch(scope, self._free_store, self.timeout_s, cursor)
 
-    @contextmanager
     def lock(
         self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
-    ) -> Iterator[Lock]:
+    ) -> LockBlock:
         """Hold a lock for the duration of the block, renewing it in a thread. Raises LockBusyError after `wait_s`.
 
         The block cannot be interrupted, so check `lock.held` inside it. If the lock was lost, leaving the block raises
         LockLostError. `holder` returns the `identity` (default: HOST:PID).
         """
+        self._creator = None
+        return LockBlock(partial(self._hold, name, ttl_s, wait_s, identity))
+
+    @contextmanager
+    def _hold(self, name: bytes, ttl_s: float, wait_s: float, identity: bytes | None) -> Iterator[Lock]:
         lock = Lock(name, ttl_s, self.host, identity)
         with Claim(self._scope, self._free_store, self.timeout_s, lock, check_seconds("wait_s", wait_s)).hold():
             yield lock
@@ -365,7 +400,10 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         return call
 
 
-open_engine = old_names.open_engine
+def open_engine(config: ClientConfig) -> Any:
+    """Return an engine whose requests accept `lane`, the number of a connection. All requests share one connection."""
+    old_names.warn("raft_zmq.client.client.open_engine is deprecated. Use raft_zmq.client.engine.Engine.")
+    return old_names.accept_lanes(Engine(config))
 
 
 def _close_store(store: Store, timeout_s: float) -> None:

@@ -1,8 +1,9 @@
 """Read and write client.yaml: the cluster ID, the node addresses, and the keys."""
 
 import os
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import Annotated, Literal, TypeAlias
 
 import msgspec
 from msgspec import Meta
@@ -25,11 +26,14 @@ class Endpoint(msgspec.Struct, frozen=True):
 
 
 class ClientConfig(msgspec.Struct, frozen=True, kw_only=True):
-    """A client configuration. Use `load` to read one from a file."""
+    """A parsed configuration, from `load` for a file, or from `as_config` for a dict with the fields of one."""
 
     cluster_id: str
     endpoints: tuple[Endpoint, ...]
     keys: ClientKeys | None  # None with `auth: none`
+
+
+ConfigSource: TypeAlias = ClientConfig | Mapping[str, object] | str | os.PathLike[str]
 
 
 class _File(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -49,33 +53,60 @@ class _File(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 def load(file: Path | str) -> ClientConfig:
     """Read a client.yaml; raises SettingsError if it is invalid."""
     file = Path(file)
+    if _looks_like_contents(str(file)) and not os.access(file, os.F_OK):
+        raise SettingsError(
+            "client configuration: expected a path, found what looks like the contents of a file (not shown, because "
+            "they may include a secret key). Pass the path of the client.yaml, or in Python a dict with its fields."
+        )
+
     fix = (
         "`raftctl local up --dir DIR` writes a client configuration to DIR/client.yaml, and `raftctl keys client "
         "NAME` prints one."
     )
     fields: _File = read_yaml(file, _File, "client configuration", fix)
     try:
-        endpoints = tuple(parse_endpoint(text) for text in fields.endpoints)
-        keys = None
-        if fields.auth == "curve" and fields.keys_dir:
-            from raft_zmq.keys.key_folder import load_client_keys  # slow import
-
-            warn(
-                f"The keys_dir field in {file} is deprecated. `raftctl keys client NAME` prints a configuration that "
-                "includes the keys."
-            )
-            keys = load_client_keys(file.parent / fields.keys_dir, fields.client_name)
-        elif fields.auth == "curve":
-            servers = fields.server_public_key, fields.next_server_public_key
-            keys = client_keys(*servers, fields.client_public_key, fields.client_secret_key)
-        return ClientConfig(cluster_id=fields.cluster_id, endpoints=endpoints, keys=keys)
+        return _parse(fields, file)
     except SettingsError as error:
         raise SettingsError(f"client configuration {file}: {error}") from error
 
 
-def as_config(config: ClientConfig | str | os.PathLike[str]) -> ClientConfig:
-    """Return `config` unchanged, or load it if it is a path."""
-    return load(Path(config)) if isinstance(config, str | os.PathLike) else config
+def as_config(config: ConfigSource) -> ClientConfig:
+    """Load a path, or parse a dict with the fields of a client.yaml. Raises SettingsError."""
+    if isinstance(config, ClientConfig):
+        return config
+    if isinstance(config, str | os.PathLike):
+        return load(Path(config))
+
+    try:
+        return _parse(msgspec.convert(config, _File, strict=False), Path("client.yaml"))
+    except msgspec.ValidationError as error:
+        raise SettingsError(
+            f"client configuration: {error}. Pass the path of a client.yaml, or a dict with its fields."
+        ) from error
+
+
+def _looks_like_contents(path: str) -> bool:
+    return "\n" in path or "client_secret_key" in path
+
+
+def _parse(fields: _File, file: Path) -> ClientConfig:
+    endpoints = tuple(parse_endpoint(text) for text in fields.endpoints)
+    keys = _keys(fields, file) if fields.auth == "curve" else None
+    return ClientConfig(cluster_id=fields.cluster_id, endpoints=endpoints, keys=keys)
+
+
+def _keys(fields: _File, file: Path) -> ClientKeys:
+    if not fields.keys_dir:
+        servers = fields.server_public_key, fields.next_server_public_key
+        return client_keys(*servers, fields.client_public_key, fields.client_secret_key)
+
+    from raft_zmq.keys.key_folder import load_client_keys  # slow import
+
+    warn(
+        f"The keys_dir field in {file} is deprecated. `raftctl keys client NAME` prints a configuration that "
+        "includes the keys."
+    )
+    return load_client_keys(file.parent / fields.keys_dir, fields.client_name)
 
 
 def to_yaml(config: ClientConfig) -> str:

@@ -71,6 +71,7 @@ class Engine:
         self.host = host
         self._now_s = host.now_s
         self.view = ClusterView(config.endpoints)
+        self.was_interrupted = False  # by an exception in `wait`, so its state may be inconsistent
         self._links = Links(config, host, poller)
         self._calls: dict[int, Call] = {}
         self._waiting: list[Call] = []
@@ -153,6 +154,7 @@ class Engine:
         try:
             self.has_ended(call, math.inf)
         except BaseException:  # such as Ctrl-C
+            self.was_interrupted = True
             self.abandon(call)
             raise
 

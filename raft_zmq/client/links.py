@@ -38,11 +38,11 @@ class Links:
         if link is None:
             config, host = self._config, self._host
             link = ClientConnection(address, config.keys, config.cluster_id, context=host.context(), clock=host.now_s)
-            self._links[address] = link
             self.missing_since.setdefault(address, now)
             for socket in (link.socket, link.monitor.socket):
                 self._by_socket[socket] = link
                 self._poller.register(socket)
+            self._links[address] = link  # last, so that `close` never finds a half-registered link
         self._poller.recheck(link.socket)  # the caller may send on it
         if not link.monitor.accepted:  # then `uses_wrong_address` may have queried the monitor
             self._poller.recheck(link.monitor.socket)
@@ -83,9 +83,8 @@ class Links:
             self._close(self._links.pop(address))
 
     def close(self) -> None:
-        for link in self._links.values():
-            self._close(link)
-        self._links.clear()
+        for address in list(self._links):
+            self._close(self._links.pop(address))
 
     def _replace_at(self, link: ClientConnection) -> float:
         """When to replace the link; infinity while libzmq connects."""

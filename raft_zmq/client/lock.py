@@ -56,9 +56,14 @@ class Lock:
         return vars(self) | {"_process_id": 0}
 
     @property
+    def expires_in_s(self) -> float:
+        """How long the last renewal remains valid, even if the lock was given up."""
+        return max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
+
+    @property
     def left_s(self) -> float:
         """How long the lock is guaranteed to be held without another renewal."""
-        return 0.0 if self._is_given_up else max(0.0, self.renewed_s + VALID_SHARE * self.ttl_s - self._now_s())
+        return 0.0 if self._is_given_up else self.expires_in_s
 
     @property
     def held(self) -> bool:

@@ -20,6 +20,8 @@ from raft_zmq.client.watch import NO_CHANGE, WatchCursor
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.wire.commands import Change
 
+_EXPIRY_CHECK_S = 0.1
+
 
 class AsyncClaim:
     """Acquires, renews and releases a lock for the current task."""
@@ -97,11 +99,25 @@ class AsyncClaim:
     async def _keep_renewing(self) -> None:
         """If the process was paused, a timer interrupts the block before any task resumes."""
         while self._lock.held:
-            expiry = self._engine.loop.call_later(self._lock.left_s, self._interrupt)
+            self._plan_expiry_check()
             try:
                 await self._engine.run(locking.renew(self._lock, self._engine.store))
             finally:
-                expiry.cancel()
+                self._expiry.cancel()
+
+    def _plan_expiry_check(self) -> None:
+        """Check in short steps, because the loop's timers stop while the machine is suspended."""
+        left_s = self._lock.expires_in_s
+        if left_s > _EXPIRY_CHECK_S:
+            self._expiry = self._engine.loop.call_later(_EXPIRY_CHECK_S, self._check_expiry)
+        else:
+            self._expiry = self._engine.loop.call_later(left_s, self._interrupt)
+
+    def _check_expiry(self) -> None:
+        if self._lock.expires_in_s > 0:
+            self._plan_expiry_check()
+        else:
+            self._interrupt()
 
     async def _end(self) -> None:
         self._is_stopped = True

@@ -6,12 +6,15 @@ the client therefore never interrupts a request halfway.
 
 import atexit
 import copy
+import inspect
 import os
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, contextmanager, suppress
+from functools import wraps
 from math import inf
+from typing import Any, ParamSpec, TypeVar
 
 from raft_zmq.client import lock as locking
 from raft_zmq.client.checks import check_seconds
@@ -22,6 +25,9 @@ from raft_zmq.client.watch import NO_CHANGE, WatchCursor
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.commands import Change
+
+_P = ParamSpec("_P")
+_T = TypeVar("_T")
 
 Borrow = Callable[[], AbstractContextManager[Store]]
 
@@ -51,6 +57,7 @@ class _Job:
         self.done = scope.host.new_latch()
         self.error: Exception | None = None
         self._process_id = os.getpid()
+        self._worker_id: int | None = None
 
     @property
     def is_inherited(self) -> bool:
@@ -63,7 +70,13 @@ class _Job:
     def stop(self) -> None:
         self.stopped.set()
 
+    def join(self) -> None:
+        """Wait for the end, unless a finalizer or signal handler calls this in the job's own thread."""
+        if self._worker_id != self.scope.host.thread_id():
+            self.done.wait()
+
     def _run(self) -> None:
+        self._worker_id = self.scope.host.thread_id()
         _jobs[self] = None  # before the check, so that a concurrent `close` cannot miss this job
         try:
             self.scope.check_open()
@@ -101,10 +114,17 @@ class Claim(_Job):
             if not (self._lock.held or self.is_inherited):
                 raise LockLostError(self._lock.name) from self.error
         finally:
-            self.stop()
-            self._left.set()
+            try:
+                self._leave()
+            except BaseException:  # such as Ctrl-C, after which the thread would renew the lock forever
+                self._leave()
+                raise
             if self in _jobs and not self.scope.closed:  # otherwise, `close` waits
-                self.done.wait()
+                self.join()
+
+    def _leave(self) -> None:
+        self.stop()
+        self._left.set()
 
     def stop(self) -> None:
         self._lock.lose()
@@ -126,6 +146,35 @@ class Claim(_Job):
             run(engine, locking.release(lock, store, self._timeout_s))
 
 
+class LockBlock(AbstractContextManager[Lock]):
+    """Holds a lock during a `with` block, or during each call of the function that it decorates."""
+
+    def __init__(self, hold: Callable[[], AbstractContextManager[Lock]]) -> None:
+        self._hold = hold
+        self._block = hold()
+
+    def __enter__(self) -> Lock:
+        return self._block.__enter__()
+
+    def __exit__(self, *error: Any) -> None:
+        self._block.__exit__(*error)
+
+    def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
+        deferring = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
+        if any(is_kind(function) for is_kind in deferring):
+            raise TypeError(
+                f"RaftClient.lock cannot decorate {function!r}: a coroutine or generator would run after the lock is "
+                "released. Acquire the lock inside the function, with AsyncClient if the function is asynchronous."
+            )
+
+        @wraps(function)
+        def locked(*arguments: _P.args, **options: _P.kwargs) -> _T:
+            with self._hold():
+                return function(*arguments, **options)
+
+        return locked
+
+
 class _Poll(_Job):
     """One request for changes. It advances a copy of the cursor, so that a forked child can repeat it."""
 
@@ -133,9 +182,28 @@ class _Poll(_Job):
         super().__init__(scope, borrow, timeout_s)
         self.cursor = copy.copy(cursor)
         self.changes: deque[Change] = deque()
+        self._has_thread = True
+        self._wait_s = inf
+
+    def start(self) -> None:
+        try:
+            super().start()
+        except RuntimeError:  # Python 3.12.1 starts no threads once the main thread has returned
+            self._has_thread = False
+
+    def wait(self, timeout_s: float) -> bool:
+        """Return whether the poll ended in time. Without a thread, it runs here, and an outage can prolong it."""
+        if self._has_thread or self.done.is_set:
+            return self.done.wait(timeout_s)
+
+        deadline_s = self.scope.host.now_s() + timeout_s
+        self._wait_s = max(0.0, timeout_s)
+        self._run()
+        return bool(self.changes or self.error) or self.scope.host.now_s() < deadline_s
 
     def _work(self, store: Store) -> None:
-        self.changes += run_until(self.stopped, store.engine, self.cursor.next_changes(store, self._timeout_s))
+        steps = self.cursor.next_changes(store, self._timeout_s, self._wait_s)
+        self.changes += run_until(self.stopped, store.engine, steps)
 
 
 class Watch(Iterator[Change], AbstractContextManager["Watch"]):
@@ -162,7 +230,7 @@ class Watch(Iterator[Change], AbstractContextManager["Watch"]):
             if self._changes:
                 return self._changes.popleft()
             poll = self._pending_poll()
-            if not poll.done.wait(deadline_s - now_s()):
+            if not poll.wait(deadline_s - now_s()):
                 raise TimeoutError(NO_CHANGE.format(timeout_s))
             self._poll, self._cursor, self._changes = None, poll.cursor, poll.changes
             if poll.error is not None and not self._closed:
@@ -193,7 +261,7 @@ def _close(scopes: Iterable[Scope]) -> None:
     for job in jobs:
         job.stop()
     for job in jobs:
-        job.done.wait()
+        job.join()
 
 
 @atexit.register

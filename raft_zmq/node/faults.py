@@ -15,7 +15,7 @@ import msgspec
 from raft_zmq.core.messages import VoteRequest
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import FaultCleared, FaultInjected
-from raft_zmq.node.monotonic import monotonic_s
+from raft_zmq.monotonic import monotonic_s
 from raft_zmq.transport.peers import Delivery
 from raft_zmq.wire.client_messages import DISK_FAULTS, NETWORK_FAULTS, PROCESS_FAULTS, InjectFault
 from raft_zmq.wire.node_messages import NodeMessage

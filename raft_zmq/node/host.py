@@ -6,9 +6,9 @@ import socket
 from collections.abc import Callable
 
 from raft_zmq.host import Host
+from raft_zmq.monotonic import monotonic_s
 from raft_zmq.node import process_faults
 from raft_zmq.node.memory_gauge import MemoryGauge
-from raft_zmq.node.monotonic import monotonic_s
 from raft_zmq.observability.http import HttpServer, MemberReport
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
@@ -19,7 +19,7 @@ from raft_zmq.wire.client_messages import InjectFault, NodeStatus
 class NodeHost(Host):
     """The real operating system, as opposed to the simulator's."""
 
-    now_s = staticmethod(monotonic_s)  # also runs while the machine is suspended
+    now_s = staticmethod(monotonic_s)  # the same clock, without the cost of a method call
 
     def __init__(self) -> None:
         self._random = random.Random()  # seeding the shared generator would give all nodes identical timeouts

@@ -3,6 +3,7 @@
 import enum
 import itertools
 import math
+import os
 import struct
 import time
 from collections.abc import Callable
@@ -34,6 +35,10 @@ _EVENTS_PER_CALL = 1000
 _EVENT_AND_VALUE = struct.Struct("=Hi")
 _numbers = itertools.count()  # unique addresses, because libzmq frees those of closed sockets late
 
+# If a monitor's socket is closed while monitoring is enabled, the next event blocks libzmq's I/O thread forever, and
+# with it every connection in the context. The garbage collector closes sockets in any order, so they are kept here.
+_monitored: dict[Socket, Socket] = {}  # by the socket of the monitor
+
 
 class ConnectionMonitor:
     """Monitors a socket with one `connect`. LOST comes only after CONNECTED. `.socket` can be polled.
@@ -45,8 +50,10 @@ class ConnectionMonitor:
     connection. This happens if the other side has a different key than expected. The owner sets it to 0 after changing
     that key. `broken_at`: when the last one failed.
 
-    Call changes() regularly, because events accumulate.
+    Call changes() regularly, because events accumulate. A monitor that is dropped without close() closes both sockets.
     """
+
+    _process_id = 0  # of the process that must close the sockets if the monitor is dropped
 
     def __init__(self, watched: Socket, clock: Callable[[], float] = time.monotonic) -> None:
         self._clock = clock
@@ -63,6 +70,18 @@ class ConnectionMonitor:
         # No limit, because a full queue would block libzmq's I/O thread, and with it every connection in the context.
         self.socket.set(zmq.RCVHWM, 0)
         self.socket.connect(address)
+
+        if isinstance(watched, zmq.Socket):  # a simulation must not depend on when garbage is collected
+            self._process_id = os.getpid()
+            _monitored[self.socket] = watched
+
+    def __del__(self) -> None:
+        if self._process_id == os.getpid() and self.socket in _monitored:
+            if not self._watched.closed:
+                self._watched.disable_monitor()
+            self._watched.close(linger=0)
+            self.socket.close(linger=0)
+            del _monitored[self.socket]
 
     def changes(self) -> list[Change]:
         """Return the changes since the last call, oldest first, up to a limit. Never blocks."""
@@ -81,6 +100,7 @@ class ConnectionMonitor:
         """Stop monitoring. Call this before the monitored socket is closed."""
         self._watched.disable_monitor()
         self.socket.close(linger=0)
+        _monitored.pop(self.socket, None)
 
     def _note(self, event: int) -> Change | None:
         was_connected = self.connected

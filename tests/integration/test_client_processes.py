@@ -268,3 +268,71 @@ def test_transaction_accepts_a_stand_in_for_the_lock_of_another_process(client, 
         stand_in.held = False
         with pytest.raises(LockLostError):
             client.transact(require=[stand_in], put={name: b"value"})
+
+
+def test_command_inherits_descriptors(locked):
+    process = locked("cat <&7", before=["sh", "-c", 'echo inherited | "$@" 7<&0 </dev/null', "sh"])
+    assert process.first_line == b"inherited\n"
+    assert process.wait(TIMEOUT_S) == 0
+
+
+# As in a real suspend, time.monotonic() and the timers leave the time out.
+SUSPENDABLE = """
+import time
+suspended_s = 0
+read_clock = time.clock_gettime
+time.clock_gettime = lambda clock: read_clock(clock) + (0 if clock == time.CLOCK_MONOTONIC else suspended_s)
+"""
+
+
+def test_lock_is_lost_after_a_suspend(run):
+    code = """
+        from contextlib import suppress
+        from raft_zmq.cli import supervisor
+
+        with suppress(LockLostError), client.lock(name, ttl_s=3600) as lock:
+            suspended_s += 3600
+            assert not lock.held
+        assert client.host.now_s() <= supervisor._now_s() <= client.host.now_s()
+
+        async def main():
+            global suspended_s
+            async with raft.lock(name, ttl_s=3600):
+                suspended_s += 3600
+                await asyncio.sleep(3600)
+
+        with suppress(LockLostError):
+            asyncio.run(main())
+    """
+    run(code, first=SUSPENDABLE)
+
+
+def test_dropped_clients_leave_no_sockets(run):
+    run("""
+        import gc
+
+        async def main():
+            for turns in range(30):
+                call = asyncio.create_task(AsyncClient(client.config).get(name))
+                for _ in range(turns):
+                    await asyncio.sleep(0)
+                call.cancel()
+                await AsyncClient(client.config, timeout_s=60).get(name)
+                RaftClient(client.config, timeout_s=60).get(name)
+            del call
+
+            while client.host.context()._sockets:
+                gc.collect()
+                await asyncio.sleep(0.01)
+
+        asyncio.run(main())
+    """)
+
+
+@pytest.mark.parametrize("stride", [11, pytest.param(1, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("fate", ["reused", "dropped"])
+@pytest.mark.parametrize("action", ["write", "lock", "watch"])
+def test_interruption_harms_no_other_call(shared_node, name, action, fate, stride):
+    """In its own process, because a failure can block all connections of the process."""
+    program = [sys.executable, "-m", "tests.integration.interruptions"]
+    subprocess.run([*program, shared_node.config_file, name, action, fate, str(stride)], check=True, timeout=280)

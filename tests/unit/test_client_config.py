@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_zmq.client.config import ClientConfig, Endpoint, load, parse_endpoint, to_yaml
+from raft_zmq.client.config import ClientConfig, Endpoint, as_config, load, parse_endpoint, to_yaml
 from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import generate, load_client_keys
 from raft_zmq.keys.pairs import Role
@@ -64,3 +64,23 @@ def test_spaces_are_not_part_of_an_endpoint():
 def test_invalid_endpoint_is_rejected(text):
     with pytest.raises(SettingsError):
         parse_endpoint(text)
+
+
+def test_dict_has_the_fields_of_the_file(write):
+    from_file = load(write("auth: none\nendpoints: [n1=127.0.0.1:7001]"))
+    assert as_config({"auth": "none", "endpoints": ["n1=127.0.0.1:7001"]}) == from_file
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "auth: curve\nclient_secret_key: hunter2\n",
+        '{"client_secret_key": "hunter2"}',
+        b"client_secret_key: hunter2",
+        {"client_secret_key": "hunter2"},
+    ],
+)
+def test_error_does_not_show_the_secret_key(source):
+    with pytest.raises(SettingsError, match="Pass the path") as caught:
+        as_config(source)
+    assert "hunter2" not in f"{caught.value} {caught.value.__cause__}"

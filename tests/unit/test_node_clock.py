@@ -7,9 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from raft_zmq import monotonic
 from raft_zmq.core.inputs import Input
 from raft_zmq.core.raft import Raft
-from raft_zmq.node import Node, monotonic
+from raft_zmq.node import Node
 from raft_zmq.node.host import NodeHost
 from raft_zmq.settings import load
 from tests.lone_node import lone_node

@@ -1,6 +1,7 @@
 """Connections: their monitor, and their I/O threads."""
 
 import contextlib
+import gc
 import time
 from collections.abc import Iterator
 from math import inf
@@ -114,3 +115,27 @@ def test_context_with_one_thread_uses_it_for_all() -> None:
     context = zmq.Context()
     assert sockets.io_thread_for(context, "raft-0.raft-headless:6001") == 0
     context.term()
+
+
+def test_dropped_connection_stops_monitoring_before_its_sockets_close(monkeypatch: pytest.MonkeyPatch) -> None:
+    """In any other order, one more event would block all connections of the context."""
+    context = zmq.Context()
+    calls = []
+
+    def record(method):
+        def recorded(socket, **options):
+            if socket.context is context:
+                calls.append(method.__name__)
+            method(socket, **options)
+
+        monkeypatch.setattr(zmq.Socket, method.__name__, recorded)
+
+    record(zmq.Socket.disable_monitor)
+    record(zmq.Socket.close)
+    connection = ClientConnection(f"127.0.0.1:{free_port()}", None, "raft", context=context)
+    connection.cycle = connection
+    del connection
+    gc.collect()
+
+    context.term()
+    assert calls == ["disable_monitor", "close", "close"]

@@ -6,6 +6,7 @@ import math
 import operator
 import pickle
 from contextlib import aclosing, suppress
+from unittest.mock import Mock
 
 import pytest
 
@@ -283,3 +284,61 @@ def test_example_on_change_continues_after_a_gap(cluster, tmp_path):
     cluster.run_until(lambda: seen == {b"config/a": b"old", b"config/b": None})
     cluster.put(b"config/c", b"new")
     cluster.run_until(lambda: b"config/c" in seen)
+
+
+def test_block_on_a_shared_client_keeps_its_locks_and_watches(cluster):
+    program = Blocking(cluster)
+    watch = program.client.watch()
+    earlier = program.claim()
+    with program.client:
+        later = program.claim()
+        program.client.put(b"key", b"value")
+
+    assert cluster["n1"].status.sessions == 0
+    assert earlier.lock.held
+    assert next(watch).value == b"value"
+    earlier.leave = True
+    cluster.run_until(lambda: later.lock)
+
+
+def test_block_that_owns_the_client_closes_it(cluster):
+    program = Blocking(cluster)
+    with program.client:
+        holder = program.claim()
+        with program.client:
+            pass
+        assert holder.lock.held
+    assert isinstance(holder.wait(), LockLostError)
+
+
+def test_lock_decorates_only_functions_that_run_when_called(cluster):
+    async def coroutine():
+        pass
+
+    def generator():
+        yield
+
+    async def async_generator():
+        yield
+
+    client = cluster.client()
+    holder = client.lock(b"job")(client.holder)
+    assert holder(b"job").token < holder(b"job").token
+    for function in (coroutine, generator, async_generator):
+        with pytest.raises(TypeError, match="inside the function"):
+            client.lock(b"job")(function)
+
+
+def test_watch_works_if_no_thread_can_start(cluster, monkeypatch):
+    """As in Python 3.12.1 after the main thread has returned."""
+    client = cluster.client()
+    watch = client.watch()
+    monkeypatch.setattr(client.host, "start_thread", Mock(side_effect=RuntimeError))
+
+    for value in (b"1", b"2"):
+        deadline_s = client.host.now_s() + 1 + PROMPT_S
+        with pytest.raises(TimeoutError):
+            watch.next(1)
+        assert client.host.now_s() < deadline_s
+        client.put(b"key", value)
+        assert watch.next(0).value == value
