@@ -284,8 +284,9 @@ class Faults:
 
     @_fault
     def damage_file(self, node: SimulatedNode) -> Steps:
-        """A node that is installing a snapshot has no good copy in memory."""
-        if node.node is None or node.node._installation.running:
+        """One file per node at a time. A node that is installing a snapshot has no good copy in memory."""
+        is_damaged = any(file in node.disk.damage for file in node.disk.files.values())
+        if is_damaged or node.node is None or node.node._installation.running:
             self._missed("damage_file", node)
         else:
             yield from damage_until_repaired(node, self.rng)

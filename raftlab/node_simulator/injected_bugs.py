@@ -315,6 +315,12 @@ def watch_is_always_compacted(original: Any, cursor: Any, *arguments: Any) -> An
     return original(cursor, *arguments)
 
 
+@_bug("cli.backup_source._copy_of", "slow_snapshots", load="store")
+def backup_uses_an_older_snapshot(original: Any, call: Any, _acknowledged: int) -> Any:
+    """A backup accepts a snapshot that the node began before the last acknowledged write."""
+    return original(call, 0)
+
+
 @_bug("cli.data_directory._unused_index", "kill", load="store")
 def second_restore_repeats_tokens(_original: Any, last_index: int, _unix_time_s: float) -> int:
     """A restore skips a fixed number of indexes, so restoring the backup again repeats them."""

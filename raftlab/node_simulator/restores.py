@@ -18,6 +18,8 @@ from raftlab.node_simulator import situations
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.workloads import Workload
 
+START_DELAYS_S = (0.0, 0.3)  # clients wake just before a fault, but backups must also start during one
+
 
 class Restores(Workload):
     """One administrator."""
@@ -31,6 +33,7 @@ class Restores(Workload):
         self._backups: list[bytes] = []
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
+        client.host.sleep(rng.choice(START_DELAYS_S))
         acknowledged = self._model.revision
         self._backups.append(b"".join(part.data for part in download(client)))
         if (index := meta_in(self._backups[-1]).index) < acknowledged:
