@@ -53,8 +53,8 @@ def collect(release: Release, name: str, folder: Path, removed: Path, period: Pe
 
     (folder / CLUSTER_FOLDER).mkdir(parents=True, exist_ok=True)
     for source in kept:
-        for path in source.glob(f"{FAULTS_FOLDER}/*"):
-            shutil.copy(path, folder)
+        for file in source.glob(f"{FAULTS_FOLDER}/*"):
+            shutil.copy(file, folder)
 
     commands = _state_commands(release, name)
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
