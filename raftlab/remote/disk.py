@@ -5,11 +5,7 @@ the sync. A power failure restores each file from its last copy. Where file syst
 all of them can lose, so that a correct server never fails:
 
 - Directory entries are durable immediately, including for new, renamed and deleted files.
-
 - A file's data becomes durable when the file is renamed, as on ext4 and btrfs.
-
-- Names are durable at once, also those of new, renamed and deleted files.
-- The data of a file is durable when the file is renamed, as on ext4 and btrfs.
 """
 
 import os
@@ -118,11 +114,24 @@ class Disk:
             if problem:
                 return Loss(problem=problem)
             try:
+                if problem := self._unknown_durability(paths):
+                    return Loss(problem=problem)
                 lost = {str(path.relative_to(self._folder)): self._file(path).lose_unsynced(path) for path in paths}
             except OSError as error:
                 return Loss(problem=f"a file cannot be rolled back: {error}")
             written_s = [file.written_s for file in self._files.values() if file.syncs_itself]
             return Loss({name: count for name, count in lost.items() if count}, max(self._synced_s, *written_s, 0.0))
+
+    def _unknown_durability(self, paths: list[Path]) -> str:
+        """The lab sees no writes, so it cannot tell which of a file's descriptors they used."""
+        for path in paths:
+            file = self._file(path)
+            if file.has_plain_writer and not file.is_synced_by_server:
+                return (
+                    f"it opened `{path.name}` both with and without O_DSYNC and never synced it, so the lab cannot "
+                    "tell which writes are durable"
+                )
+        return ""
 
     # -- the system calls of the node ----------------------------------------------------------------------------------
 
@@ -170,7 +179,10 @@ class Disk:
             case "pwritev2":
                 self._file(file).syncs_itself = True
             case "open" | "openat":
-                self._opened.append(_path(call))
+                path = _path(call)
+                self._opened.append(path)
+                if path.is_file() and _has_plain_writer(call.thread, path):
+                    self._file(path).has_plain_writer = True
             case _:
                 self._sync(_path(call))  # it is being renamed
 
@@ -191,6 +203,7 @@ class Disk:
     def _sync_for_server(self, path: Path) -> None:
         self._sync(path)
         if path.is_file() and path.resolve().is_relative_to(self._folder.resolve()):
+            self._file(path).is_synced_by_server = True
             self._synced_s = time.time()
 
     def _sync_all(self) -> None:
@@ -233,6 +246,18 @@ def _path(call: Call) -> Path:
         name = os.fsdecode(memory.read(PATH_BYTES_MAX).partition(b"\0")[0])
     begin = "cwd" if folder & DESCRIPTOR == AT_WORKING_FOLDER else f"fd/{folder & DESCRIPTOR}"
     return Path(f"/proc/{call.thread}/{begin}").readlink() / name
+
+
+def _has_plain_writer(thread: int, path: Path) -> bool:
+    """Whether the process already has the file open for writing without O_DSYNC."""
+    for descriptor in Path(f"/proc/{thread}/fd").iterdir():
+        with suppress(FileNotFoundError):  # just closed
+            if descriptor.samefile(path):
+                fields = Path(f"/proc/{thread}/fdinfo/{descriptor.name}").read_text(encoding="ascii").split()
+                flags = int(fields[fields.index("flags:") + 1], 8)
+                if flags & (os.O_WRONLY | os.O_RDWR) and not flags & EACH_WRITE_SYNCS:
+                    return True
+    return False
 
 
 def _mapped_files(call: Call) -> Iterator[Path]:

@@ -28,6 +28,8 @@ class SyncedFile:
         self._chunks: dict[int, bytes] = {}  # by offset, without trailing zeros
         self._size = 0
         self.syncs_itself = False  # each write is also a sync
+        self.has_plain_writer = False  # it is also open for writes that are not
+        self.is_synced_by_server = False
 
     @property
     def _names(self) -> int:

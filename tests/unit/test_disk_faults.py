@@ -275,3 +275,19 @@ def test_correct_database_is_not_accused(tmp_path, journal):
             stored = max(int(database.stdout.readline().split()[1]) for _ in range(20))
             database.kill()
         assert not disk.lose_unsynced().problem
+
+
+@pytest.mark.parametrize(("sync", "is_unknown"), [("", True), ("os.fdatasync(plain)", False)])
+def test_second_descriptor_with_dsync_is_no_proof_of_a_sync(tmp_path, sync, is_unknown):
+    """LMDB opens its file twice, even if it never syncs."""
+    program = f"""
+import os
+plain = os.open("data", os.O_RDWR | os.O_CREAT)
+os.open("data", os.O_WRONLY | os.O_DSYNC)
+os.write(plain, b"value")
+{sync}
+"""
+    disk = Disk(tmp_path)
+    with start(disk, tmp_path, program):
+        pass
+    assert ("`data` both with and without O_DSYNC" in disk.lose_unsynced().problem) == is_unknown
