@@ -33,7 +33,7 @@ from raftlab.foreign.trial import begin, some_lines
 from raftlab.remote.release import NAMESPACE, Release
 
 LEADER_S = 8.0
-ANSWER_S = 10.0  # after the last fault, every node must respond within this time …
+ANSWER_S = 10.0  # after the last fault, by default, every node must respond within this time …
 RECOVERY_S = 20.0  # … and some node must acknowledge a write within this time
 START_FACTOR = 2.0  # restarts are slower, because clients are running
 WARM_UP_WRITES = 30
@@ -136,6 +136,10 @@ class ServerPlatform(LivePlatform):
     def leader(self) -> str:
         """The node that acknowledges writes, or does so fastest. Falls back to the last known leader."""
         wait(self._find_leader, LEADER_S)
+        return self._last_leader
+
+    def leader_now(self) -> str:
+        self._find_leader()
         return self._last_leader
 
     def _find_leader(self) -> bool:
@@ -254,7 +258,7 @@ class ServerPlatform(LivePlatform):
     def stop_clients(self) -> None:
         """Wait until the server has recovered with a single primary, then stop the clients after the final reads."""
         self._ended_s = self._asked_s = self.now_s()  # a node may work for a moment after a fault, and then hang …
-        if not wait(lambda: self._responses().is_complete, ANSWER_S + self._start_s):
+        if not wait(lambda: self._responses().is_complete, self.behavior.recovery_timeout_s + self._start_s):
             wait(lambda: self._responses().has_written, RECOVERY_S - ANSWER_S)
         if self._responses().is_complete:
             wait(lambda: not self._responses().not_rejoined, self._pace.rejoin_s)
@@ -264,7 +268,7 @@ class ServerPlatform(LivePlatform):
         self._clients.stop(self._responses().overdue)
         if self._recovery.status == "passed":
             self._asked_s = self.now_s()  # … even during the final reads
-            wait(self._all_still_respond, ANSWER_S + self._start_s)
+            wait(self._all_still_respond, self.behavior.recovery_timeout_s + self._start_s)
             self._recovery = self._deployment.check_recovery(self._responses())
 
     def _has_one_primary(self) -> bool:

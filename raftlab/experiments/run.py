@@ -25,6 +25,7 @@ from raftlab.simulator.checker import ViolationError
 HEALTHY_S = 60.0  # timeout before and after the steps
 WARM_UP_S = 1.0  # clients run at least this long before the first step …
 COOL_DOWN_S = 2.0  # … and after the last one
+ON_TIME_S = 0.5  # a step that misses its `at` by more is reported as late
 
 Say = Callable[[str], None]
 
@@ -117,7 +118,8 @@ def _describe(fault: Fault) -> str:
         return f"{step.action} found no {step.target}"
     target = f" ({step.target})" if step.target not in fault.nodes and step.kind.added_members <= 0 else ""
     until = f", and until {step.until}" if step.until else ""
-    return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}{until}"
+    late = f" ({fault.late_s:.1f} s late)" if step.at is not UNSET and fault.late_s > ON_TIME_S else ""
+    return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}{until}{late}"
 
 
 def _inconclusive(experiment: Experiment, why: str) -> list[Result]:

@@ -13,6 +13,7 @@ from raftlab.checker.words import counted
 from raftlab.experiments.describe import Step, seconds
 from raftlab.experiments.expectations import Evidence
 from raftlab.experiments.situations import PROBE, Election, Install, Seen
+from raftlab.experiments.steps import Cluster
 from raftlab.experiments.targets import Effect, Fault, Link, power_lost
 from raftlab.simulator.clients import Client
 from raftlab.simulator.server import Server
@@ -43,7 +44,7 @@ NodeAction = Literal[
 ]
 
 
-class SimulatedFaults:
+class SimulatedFaults(Cluster):
     """The active faults in a simulated world. `cuts` holds links that were cut by other means."""
 
     actions: ClassVar[frozenset[str]] = frozenset(ACTIONS)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
 from raftlab.experiments import targets
-from raftlab.experiments.describe import Step, schedule, seconds
+from raftlab.experiments.describe import GROUPS, Step, schedule, seconds
 from raftlab.experiments.situations import Seen, proof
 from raftlab.experiments.targets import Fault
 
@@ -33,6 +33,10 @@ class Cluster(Protocol):
     @abstractmethod
     def leader(self) -> str:
         """The leader; "" if there is none."""
+
+    def leader_now(self) -> str:
+        """Like `leader`, but never waits for an election."""
+        return self.leader()
 
     @abstractmethod
     def seen(self) -> Seen:
@@ -71,13 +75,19 @@ def play(
         while not (fault := _choose(step, cluster, spared, rng)).nodes and cluster.now_s() < until_s:
             yield POLL_S
         fault.end_s = began_s + at_s + seconds(fault.step.duration)
+        fault.late_s = max(0.0, fault.at_s - began_s - at_s)
         active[number] = fault
         begun.append(fault)
         begin(fault)
 
 
 def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.Random) -> Fault:
-    leader = "" if step.target in targets.EVERY_NODE else cluster.leader()  # finding the leader can be slow
+    if step.target in targets.EVERY_NODE:
+        leader = ""
+    elif step.target in GROUPS:
+        leader = cluster.leader()
+    else:  # for a named node, the leader only decides whether to expect a failover
+        leader = cluster.leader_now()
     return targets.choose(step, cluster.node_ids(), leader, spared, cluster.now_s(), rng)
 
 

@@ -56,6 +56,7 @@ class Fault(msgspec.Struct, eq=False):
     unsynced: dict[str, float] = {}  # nodes that lost data in a power failure, and their last sync times
     synced_s: dict[str, float] = {}  # each node's last sync before the power failure; 0 if none
     held_s: float = 0.0  # how long the step was held past its duration
+    late_s: float = 0.0  # how long after its scheduled time it started
 
     @property
     def can_cause_failover(self) -> bool:

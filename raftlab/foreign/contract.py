@@ -106,6 +106,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     leader: Check = None
     start_timeout_s: Seconds = 60.0
     failover_timeout_s: Seconds = 45.0  # MongoDB takes more than 20 s to replace a paused primary
+    recovery_timeout_s: Seconds = 10.0  # for each node to respond after the last fault
     stale_reads: Flag = False
     asynchronous: Flag = False
     lacks: Annotated[

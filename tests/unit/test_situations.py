@@ -284,6 +284,8 @@ class SlowCluster:
     def leader(self):
         return "n1"
 
+    leader_now = leader
+
     def can_hold(self, _):
         return True
 
@@ -317,6 +319,23 @@ def test_step_is_held_until_its_situation_or_one_timeout(failover_s, times_s):
 
 def test_step_that_cannot_cause_a_failover_is_not_held():
     assert SlowCluster(8).play(Step(action="kill", target="n3", until="failover")) == [(0, "kill n3"), (2, "end")]
+
+
+class Leaderless(SlowCluster):
+    def leader(self):
+        self.time_s += 8
+        return "n1"
+
+
+def test_step_with_a_named_node_does_not_wait_for_a_leader():
+    steps = [Step(action="kill", target="n1"), Step(action="kill", target="n2", at="1s")]
+    assert Leaderless(0).play(*steps) == [(0, "kill n1"), (1, "kill n2"), (2, "end"), (3, "end")]
+
+
+def test_step_that_waited_for_a_leader_is_late():
+    begun = []
+    list(play([Step(action="kill")], Leaderless(0), 0.0, random.Random(1), begun.append, lambda _: None))
+    assert [one.late_s for one in begun] == [8]
 
 
 def test_step_without_until_has_its_duration():
