@@ -21,8 +21,8 @@ NEXT_FOLLOWER_S = 10.0
 LEADER_S = 60.0
 CATCH_UP_S = 1.0  # for the followers to learn the commit index
 POLL_S = 0.05
-ROUNDS = 5  # a node may be finishing an older snapshot, or repairing a damaged one
-ROUND_PAUSE_S = 0.5
+ATTEMPTS = 5  # per node, which may be finishing an older snapshot, or repairing a damaged one
+RETRY_PAUSE_S = 0.5
 _WITHOUT_LEADER = "To back up a single node without a leader, use `raftctl backup --node NODE FILE`."
 
 
@@ -39,6 +39,7 @@ class _Source(NamedTuple):
     address: str
     request: type[TakeSnapshot | CopyData]
     after_s: float = 0.0
+    failures: int = 0
 
 
 def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotPart]], object]) -> Copy:
@@ -46,22 +47,20 @@ def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotP
 
     The copy has all acknowledged writes. With `node`, it has that node's data, and needs no leader.
     """
-    problems: dict[str, str] = {}
-    for number in range(ROUNDS):
-        client.host.sleep(number * ROUND_PAUSE_S)
-        sources, acknowledged = _sources(client, node)
+    sources, acknowledged = _sources(client, node)
 
-        with closing(Engine(client.config, client.host)) as engine:
-            for call in _ask_in_turn(engine, sources):
-                try:
-                    copy = _copy_of(call, acknowledged)
-                    consume(verified_parts(client, copy))
-                except (NotDoneError, OutcomeUnknownError, PeerError, RejectedError) as error:
-                    if isinstance(error, RejectedError) and error.kind in ("invalid", "not_allowed"):
-                        raise
-                    problems[call.address] = str(error).rstrip(".")
-                else:
-                    return copy
+    problems: dict[str, str] = {}
+    with closing(Engine(client.config, client.host)) as engine:
+        for call in _ask_in_turn(engine, sources):
+            try:
+                copy = _copy_of(call, acknowledged)
+                consume(verified_parts(client, copy))
+            except (NotDoneError, OutcomeUnknownError, PeerError, RejectedError) as error:
+                if isinstance(error, RejectedError) and error.kind in ("invalid", "not_allowed"):
+                    raise
+                problems[call.address] = str(error).rstrip(".")
+            else:
+                return copy
 
     reasons = (f"The node at {address} cannot provide a snapshot: {why}." for address, why in problems.items())
     raise NotDoneError(" ".join(reasons))
@@ -91,23 +90,29 @@ def _copy_of(call: Call, acknowledged: int) -> Copy:
 
 
 def _ask_in_turn(engine: Engine, sources: Sequence[_Source]) -> Iterator[Call]:
-    """Yield each request as it ends. The next node is asked once the others have failed, or are taking long."""
+    """Yield each request as it ends. The next node is asked once the others have failed, or are taking long.
+
+    The caller continues only after a failure, and that node then gets another turn.
+    """
     waiting = list(sources)
-    running = 0
+    running: dict[str, _Source] = {}
     ended: list[Call] = []
     asked_s = 0.0
     while waiting or running:
         now_s = engine.host.now_s()
         next_s = asked_s + waiting[0].after_s if waiting else math.inf
         if ended:
-            running -= 1
-            yield ended.pop(0)
+            yield ended[0]
+            failed = running.pop(ended.pop(0).address)
+            if failed.failures + 1 < ATTEMPTS:
+                waiting.append(failed._replace(failures=failed.failures + 1))
         elif running and now_s < next_s:
             engine.turn(next_s - now_s)
         else:
             source = waiting.pop(0)
+            engine.host.sleep(source.failures * RETRY_PAUSE_S)
             engine.ask(source.request, SNAPSHOT_S, ended.append, address=source.address, retry=False)
-            running += 1
+            running[source.address] = source
             asked_s = now_s
 
 

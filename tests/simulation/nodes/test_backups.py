@@ -98,3 +98,19 @@ def test_snapshot_that_began_before_an_acknowledged_write_is_not_used(simulate, 
 
     acknowledged = node.status.commit_index
     assert save(cluster.client(), tmp_path / "backup").index >= acknowledged
+
+
+def test_other_nodes_are_asked_again_while_one_hangs(simulate, tmp_path):
+    cluster = simulate()
+    client = cluster.client()
+    client.put(b"large", bytes(KEYS << 17))
+    cluster.wait_until_equal()
+    hung, follower = cluster.followers()
+    cluster[hung].disk.is_hung = True
+    for name in (follower, cluster.leader()):
+        client.snapshot(cluster[name].address)
+        damaged_snapshot(cluster[name], cluster.random(name))
+
+    began_s = client.host.now_s()
+    save(client, tmp_path / "backup")
+    assert client.host.now_s() - began_s < 2 * backup_source.LEADER_S
