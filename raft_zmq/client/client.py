@@ -5,7 +5,7 @@ Threads do not block each other: each request takes an idle engine and its sessi
 
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from functools import cache, partial
 from itertools import chain
 from typing import Any, Self, TypeVar
@@ -66,20 +66,33 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         self._scope = Scope(host)
         self._stores: Pool[Store] = Pool()
         self._creator: int | None = host.thread_id()  # None once the client has been used
-        self._blocks: list[bool] = []  # for each open `with` block, whether it owns the client
+        self._blocks: list[tuple[int, bool]] = []  # each open `with` block's thread, and whether it owns the client
 
     def __enter__(self) -> Self:
         """The block owns the client if it is the first use, by the creating thread, as in `with RaftClient(path)`."""
-        self._blocks.append(self._creator == self.host.thread_id())
+        thread = self.host.thread_id()
+        self._blocks.append((thread, self._creator == thread))
         self._creator = None
         return self
 
     def __exit__(self, *_: object) -> None:
         """A block on a shared client leaves the locks and watches alone, because other code may rely on them."""
-        if not self._blocks or self._blocks.pop():  # `ExitStack.push` exits without entering
+        if self._leave_block():
             self.close()
         else:
             self._close_idle_stores()
+
+    def _leave_block(self) -> bool:
+        """Return whether the block owned the client. A web framework may exit a block in another thread."""
+        blocks = self._blocks.copy()
+        if not blocks:  # `ExitStack.push` exits without entering
+            return True
+
+        of_this_thread = [(thread, owns) for thread, owns in blocks if thread == self.host.thread_id()]
+        thread, owns = (of_this_thread or blocks)[-1]
+        with suppress(ValueError):  # another thread has just removed it
+            self._blocks.remove((thread, owns))
+        return owns
 
     def __reduce__(self) -> tuple[Callable[..., "RaftClient"], tuple[object, ...]]:
         """Recreate the client in a process started by `multiprocessing`."""

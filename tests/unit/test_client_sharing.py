@@ -2,10 +2,12 @@
 
 import subprocess
 import sys
+import threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from raft_zmq import RaftClient
 from tests.unit.client_fakes import Leader
 from tests.waiting import TIMEOUT_S
 
@@ -52,3 +54,15 @@ def test_child_process_uses_the_client(real_node, connect, tmp_path, start_metho
     program.write_text(PARENT)
     subprocess.run([sys.executable, str(program), start_method, real_node.address], timeout=TIMEOUT_S, check=True)
     assert connect(real_node).incr(b"n", 0) == 3
+
+
+def test_only_the_owners_block_closes_the_client_if_blocks_overlap(monkeypatch):
+    client = RaftClient({"endpoints": ["127.0.0.1:1"], "auth": "none"})
+    closed_by = []
+    monkeypatch.setattr(client, "close", lambda: closed_by.append(threading.get_ident()))
+
+    with ThreadPoolExecutor(1) as worker:
+        with client:
+            worker.submit(client.__enter__).result()
+        worker.submit(client.__exit__).result()
+    assert closed_by == [threading.get_ident()]
