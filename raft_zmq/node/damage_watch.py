@@ -14,7 +14,7 @@ from raft_zmq.host import Host
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.damage import Check, damage_in
-from raft_zmq.storage.errors import DiskFullError
+from raft_zmq.storage.errors import CorruptionError, DiskFullError
 from raft_zmq.storage.storage import Storage
 
 SCRUB_INTERVAL_S: Final = 60.0  # from the end of one pass to the start of the next
@@ -42,6 +42,12 @@ class DamageWatch:
         if reason and self._storage.damage.add(path):
             self._reported.add(path.name)
             self._log.emit(events.FileDamaged(file=path.name, reason=reason))
+
+    def segment_deleted(self) -> None:
+        """Start the repair at once, because the node accepts no writes without its current segment."""
+        if self._storage.wal.is_deleted():
+            path = self._storage.wal.segments[-1].path
+            self.read_failed(path, CorruptionError(path, 0, "the file is missing"))
 
     def check(self, now_s: float) -> None:
         """Call this several times per second. Raises StorageError if a write fails."""

@@ -5,6 +5,8 @@ disk space limits how far it can fall behind (docs/storage.md).
 """
 
 import math
+from collections.abc import Callable
+from pathlib import Path
 from typing import Final
 
 import msgspec
@@ -37,6 +39,7 @@ class KeptLog(msgspec.Struct, eq=False):
     log: EventLog
     host: Host
     short_of_space: set[str] = set()
+    read_failed: Callable[[Path, StorageError], None] = lambda _path, _error: None
     _is_writing: bool = False
     _first_index: int = 0  # as reported to the core
     _least_bytes: dict[str, float] = {}  # the smallest backlog of each follower since it last got a snapshot
@@ -84,6 +87,8 @@ class KeptLog(msgspec.Struct, eq=False):
             reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
             self.log.message("warning", f"{wanted.node_id} gets a snapshot instead of the old log: {reason}")
             self._keep_from(0)
+            if isinstance(error, CorruptionError):
+                self.read_failed(error.file, error)
 
     def _keep_from(self, first_index: int) -> None:
         if first_index != self._first_index:

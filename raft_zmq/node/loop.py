@@ -198,6 +198,7 @@ class Node:
         self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))
         self._damage = DamageWatch(self._storage, self._mailbox, self._log, host)
         self._closers.callback(self._damage.close)
+        self._kept_log.read_failed = self._damage.read_failed
         self._backups = Backups(
             self._config,
             self._raft,
@@ -405,6 +406,8 @@ class Node:
         self._check_memory(now_s)
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
+        if self._disk.state == "deleted":
+            self._damage.segment_deleted()
         self._damage.check(now_s)
         self._compaction.check(now_s)
         if not self._installation.running:

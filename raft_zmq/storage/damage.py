@@ -127,9 +127,10 @@ class Damage:
         yield
 
     def _check_snapshot(self, path: Path) -> Generator[None, None, None]:
+        newest = self._snapshots.newest  # a repair replaces this object, but keeps the path
         with SnapshotReader(path, self._disk) as reader:
             for offset in range(0, reader.total_bytes, CHECKED_BYTES):
-                if path != self.snapshot_path:  # a replaced file takes disk space while it is open
+                if self._snapshots.newest is not newest:  # the damage of a replaced file no longer matters
                     return
                 reader.read_verified(offset, CHECKED_BYTES)
                 yield

@@ -127,3 +127,16 @@ def test_emptied_directory_is_left_alone(simulate):
     assert node.status.disk == "deleted"
     assert not node.disk.files
     assert not node.logged(events.FileDamaged)
+
+
+def test_deleted_current_segment_is_repaired_without_waiting_for_the_scrub(simulate):
+    cluster = simulate(1)
+    node = cluster["n1"]
+    fill(cluster)
+    del node.disk.files[max(path for path in node.disk.files if path.suffix == ".log")]
+
+    cluster.run_until(lambda: node.logged(events.FileRepaired), "the repair", 5)
+    cluster.put(b"later", b"value")
+    node.cut_power()
+    cluster.start(node.name)
+    assert cluster.get(b"3") == VALUE
