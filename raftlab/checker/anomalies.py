@@ -1,4 +1,4 @@
-"""Derive findings from the client history. Each non-linearizable key gets the most specific finding that applies."""
+"""Derive findings from the client history. The search decides which keys fail; each gets its most specific finding."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -7,11 +7,16 @@ from functools import cached_property
 from raftlab.checker import findings
 from raftlab.checker._writes import KeyWrites
 from raftlab.checker.aggregates import check_aggregates
-from raftlab.checker.facts import Histories
+from raftlab.checker.facts import ANY_VALUE, Histories
+from raftlab.checker.finding_text import headline
 from raftlab.checker.findings import Finding, WrongValue
-from raftlab.checker.linearizability import Explanation, Loss, check_history
-from raftlab.checker.linearizability.lost import DIGITS
+from raftlab.checker.linearizability import Explanation, Loss, SearchOutcome
+from raftlab.checker.linearizability.check import STEPS_MAX, check_key, initial_writes, is_initial_write
+from raftlab.checker.linearizability.decide import outcome_of
+from raftlab.checker.linearizability.final_state import FinalState
+from raftlab.checker.linearizability.lost import DIGITS, explain_final_state
 from raftlab.checker.linearizability.model import integer
+from raftlab.checker.linearizability.stale_reads import backdated
 from raftlab.history import Operation
 
 STORES_VALUE = ("put", "cas")
@@ -31,21 +36,71 @@ class Anomalies:
 
     def unconfirmed_losses(self) -> list[Loss]:
         """Reads that miss a write, where the history does not show whether the write is lost."""
-        broken = (found for found in self._histories.explanations if found.key not in self._lost)
-        return [
-            found.loss
-            for found in broken
-            if found.loss and (self._misleads(found.loss.read) or not self._histories.durability(found.loss).is_known)
-        ]
+        return [found.loss for found in self._histories.explanations if found.loss and self._doubt(found.key)]
+
+    def doubts(self) -> list[str]:
+        """Why the history does not show whether some keys have lost a write."""
+        return [doubt for found in self._histories.explanations if (doubt := self._doubt(found.key))]
+
+    def _doubt(self, key: str) -> str:
+        state = self._final_state(key)
+        if state.diverged:
+            disagreement = headline(findings.DivergedReplicas(state.diverged))
+            return f"{disagreement} A node has lost data or is lagging badly."
+        if state.is_lost and key not in self._lost:
+            return f"{state.reads[0].name} returned a wrong value, so it cannot show whether key {key} lost a write."
+        return state.doubt
+
+    def _final_state(self, key: str) -> FinalState:
+        return self._histories.final_state(key, self._allows_stale_reads)
 
     def of_keys(self) -> list[Finding]:
         """Explain why each failing key is not linearizable, or violates the server's weaker guarantee."""
         if self._histories.model != "register":
             return [finding for finding in self._of_aggregates if not isinstance(finding, findings.LostWrite)]
-        explanations = self._histories.explanations
         if self._allows_stale_reads:
-            return [finding for found in explanations if (finding := self._besides_staleness(found.key))]
-        return [self._of_key(found) for found in explanations]
+            return [self._besides_staleness(key) for key in self._keys_with(SearchOutcome.NOT_LINEARIZABLE)]
+        return [self._of_key(found) for found in self._histories.explanations]
+
+    def undecided_keys(self) -> list[str]:
+        """The keys that are not linearizable, and for which the search with stale reads reached its limit."""
+        return self._keys_with(SearchOutcome.UNDECIDED) if self._allows_stale_reads else []
+
+    def _keys_with(self, outcome: SearchOutcome) -> list[str]:
+        return [key for key, found in self._stale_outcomes.items() if found is outcome]
+
+    @cached_property
+    def _stale_outcomes(self) -> dict[str, SearchOutcome]:
+        """A linearizable key also fits the weaker model, so only the other keys need another search."""
+        return {found.key: self._stale_outcome(found.key) for found in self._histories.explanations}
+
+    def _stale_outcome(self, key: str) -> SearchOutcome:
+        best = SearchOutcome.NOT_LINEARIZABLE
+        for operations in self._backdated(key):
+            outcome = outcome_of(operations, STEPS_MAX)
+            if outcome is SearchOutcome.LINEARIZABLE:
+                return outcome
+            if outcome is SearchOutcome.UNDECIDED:
+                best = outcome
+        return best
+
+    def _backdated(self, key: str) -> Iterator[list[Operation]]:
+        """One history for each final read, since one of them must be current. A loss is already reported as such."""
+        reads = () if key in self._lost else self._final_state(key).reads
+        for operations in self._with_initial_values(key):
+            if not reads:
+                yield backdated(operations)
+            for read in reads:
+                yield backdated(operations, current=read)
+
+    def _with_initial_values(self, key: str) -> Iterator[list[Operation]]:
+        """If the key may start with any value, a stale read may be the only one that reveals it."""
+        operations = self._histories.by_key[key]
+        yield operations
+
+        if self._histories.initial_value == ANY_VALUE and (wrong := self._first_wrong_value(key)):
+            recorded = [operation for operation in operations if not is_initial_write(operation)]
+            yield [*initial_writes(recorded, str(wrong.read.output)), *recorded]
 
     @cached_property
     def _of_aggregates(self) -> list[Finding]:
@@ -62,12 +117,20 @@ class Anomalies:
             first_reads.setdefault(read.output, read)
         return next((wrong for read in first_reads.values() if (wrong := self._wrong_value(read))), None)
 
-    def _besides_staleness(self, key: str) -> Finding | None:
-        """Find a value that no order of the writes produces, or write responses that are consistent with no order."""
+    def _besides_staleness(self, key: str) -> Finding:
+        """Explain why a key fails although its reads may be stale."""
         if wrong := self._first_wrong_value(key):
             return wrong
-        found = next((verdict.explanation for verdict in check_history(self._writes(key).all)), None)
-        return findings.NotLinearizable(found.stuck, found.involved, found.value) if found else None
+
+        found = check_key(key, next(self._backdated(key))).explanation
+        assert found, "the same search has already failed"
+
+        recorded = {operation.name: operation for operation in self._histories.by_key[key]}
+        stuck = recorded[found.stuck.name]
+        involved = tuple(recorded[operation.name] for operation in found.involved)
+        if stuck.is_write:
+            return findings.NotLinearizable(stuck, involved, found.value)
+        return findings.NotLinearizable(stuck, involved)  # a stale read need not return the latest value
 
     @cached_property
     def misrouted(self) -> findings.MisroutedResponse | None:
@@ -77,12 +140,20 @@ class Anomalies:
 
     @cached_property
     def _lost(self) -> dict[str, Loss]:
-        losses = (self._histories.durability(found.loss).lost for found in self._histories.explanations if found.loss)
-        return {loss.read.key: loss for loss in losses if loss and not self._misleads(loss.read)}
+        lost = {}
+        for found in self._histories.explanations:
+            state = self._final_state(found.key)
+            if not state.is_lost or self._misleads(state.reads[0]):
+                continue
+
+            first = found.loss if found.loss and not self._misleads(found.loss.read) else None
+            if loss := explain_final_state(state, self._histories.by_key[found.key], first).lost:
+                lost[found.key] = loss
+        return lost
 
     @cached_property
     def _first_loss_ns(self) -> float:
-        return min((loss.writes[0].end for loss in self._lost.values()), default=float("inf"))
+        return min((loss.writes[0].end for loss in self._lost.values() if loss.writes), default=float("inf"))
 
     def _misleads(self, read: Operation) -> bool:
         return bool(self.misrouted or self._wrong_value(read))
@@ -92,6 +163,8 @@ class Anomalies:
             return wrong
         read = found.loss.read if found.loss else found.stuck
         specific: Finding | None = self._wrong_value(read)
+        if not specific and not self.misrouted and (reads := self._final_state(found.key).diverged):
+            return findings.DivergedReplicas(reads)
         if not specific and not self.misrouted and found.key not in self._lost and not self._may_be_lost(found.loss):
             specific = findings.StaleRead(read, found.loss.writes) if found.loss else self._older_than_a_read(read)
         return specific or findings.NotLinearizable(found.stuck, found.involved, found.value)

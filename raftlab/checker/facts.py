@@ -11,7 +11,15 @@ import msgspec
 
 from raft_zmq.events import Event
 from raftlab.checker.findings import Finding
-from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, durability, initial_writes
+from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, initial_writes
+from raftlab.checker.linearizability.final_state import (
+    SETTLED_NS,
+    FinalState,
+    final_quorum_read,
+    final_reads,
+    final_state,
+)
+from raftlab.checker.linearizability.lost import explain_final_state
 from raftlab.checker.manifest import Manifest, Period
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.verdict import Violation
@@ -74,9 +82,23 @@ class Histories(msgspec.Struct, dict=True):
 
     def durability(self, loss: Loss) -> Durability:
         """Whether the key permanently lost a write, or a node was merely lagging."""
-        if not loss.read.node and not self.by_jepsen:  # this project's client performs quorum reads
-            return Durability(None if loss.shown_by else loss)
-        return durability(loss, self.by_key[loss.read.key], self._nodes, self._last_write)
+        key = loss.read.key
+        return explain_final_state(self.final_state(key), self.by_key[key], loss)
+
+    def final_state(self, key: str, allows_stale_reads: bool = False) -> FinalState:
+        """What the key's final reads show."""
+        if (key, allows_stale_reads) not in self._final_states:
+            operations = self.by_key[key]
+            settled_ns = SETTLED_NS if allows_stale_reads else 0
+            reads = [] if self.by_jepsen else final_quorum_read(operations, settled_ns)
+            reads = reads or final_reads(operations, self._nodes, self._last_write)
+            self._final_states[key, allows_stale_reads] = final_state(operations, reads, self._last_write)
+        return self._final_states[key, allows_stale_reads]
+
+    @cached_property
+    def _final_states(self) -> dict[tuple[str, bool], FinalState]:
+        """Several checks need the same searches."""
+        return {}
 
     @cached_property
     def by_key(self) -> dict[str, list[Operation]]:

@@ -54,6 +54,14 @@ KINDS: dict[type[f.Finding], Kind] = {
         "More than one node is the primary (split brain)",
         ("The old primary is not demoted or fenced after a failover.",),
     ),
+    f.DivergedReplicas: Kind(
+        "Replicas have diverged",
+        (
+            "A node skips or loses entries during a restart or a snapshot.",
+            "Nodes apply writes in different orders.",
+            "A node has stopped replicating, but still serves reads.",
+        ),
+    ),
     f.DuplicateWrite: Kind(
         "A write is applied twice", (RETRIED, "A restart replays entries that were already applied.")
     ),
@@ -135,6 +143,9 @@ def headline(finding: f.Finding) -> str:
         case f.LostWrite(read, writes):
             write = f"The acknowledged write {writes[0].name}" if len(writes) == 1 else "An acknowledged write"
             return f"{write} of key {read.key} is lost."
+        case f.DivergedReplicas(reads):
+            names = listed(sorted(read.node for read in reads))
+            return f"{names} still disagree on key {reads[0].key} in the final reads."
         case f.StaleRead(read, writes):
             newer = "a newer write" if writes[1:] else f"the newer write {writes[0].name}"
             return f"{_read(read)}, and missed {newer}."
@@ -189,6 +200,8 @@ def _moment_ns(finding: f.Finding) -> int | None:
             return finding.at_ns or None
         case f.NotLinearizable(operation) | f.WriteWithoutQuorum(first=operation):
             return operation.return_ or operation.call
+        case f.DivergedReplicas(reads):
+            return min(read.call for read in reads)
         case _:
             return finding.read.call
 
@@ -210,6 +223,8 @@ def _operations(finding: f.Finding) -> Iterable[Operation]:
     match finding:
         case f.LostWrite(read, writes):
             return *writes, read
+        case f.DivergedReplicas(reads):
+            return reads
         case f.StaleRead(read, writes, earlier_read):
             return filter(None, (*writes, earlier_read, read))
         case f.MisroutedResponse(read, write) | f.AbortedRead(read, write) | f.DuplicateWrite(read, write):

@@ -26,6 +26,12 @@ class LostWrite(_Finding, frozen=True, tag="lost-write"):
     writes: tuple[Operation, ...]
 
 
+class DivergedReplicas(_Finding, frozen=True, tag="diverged-replicas"):
+    """`reads`, the final reads of one key at several nodes, disagree long after the last write."""
+
+    reads: tuple[Operation, ...]
+
+
 class StaleRead(_Finding, frozen=True, tag="stale-read"):
     """`read` misses one of `writes`, which was acknowledged or returned by `earlier_read` before `read` started."""
 
@@ -127,6 +133,7 @@ WrongValue = MisroutedResponse | UnwrittenValue | AbortedRead | DuplicateWrite |
 Finding = (
     WrongValue
     | LostWrite
+    | DivergedReplicas
     | StaleRead
     | NotLinearizable
     | WriteWithoutQuorum

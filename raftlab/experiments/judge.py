@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from raftlab.checker.findings import NodeCrashed
+from raftlab.checker.linearizability.final_state import CONVERGED_NS
 from raftlab.checker.weigh import STATUS
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.describe import HOLDS, Experiment, length_s
@@ -19,7 +20,7 @@ SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any
 DOUBTS = (LAB, FAULTS, MAJORITY)  # if one of these is inconclusive, the server may not be to blame
 LATE_S = 0.2  # a stall this long can trigger a server's election timeout
 STILL_S = 2.0  # clients that stall this long can miss an entire fault
-CONVERGED_S = 8.0  # after the clients have stopped writing; the final reads wait a little longer for a lagging node
+CONVERGED_S = CONVERGED_NS / 1e9  # after the last write; the final reads wait a little longer for a lagging node
 
 
 def verdict(results: Sequence[Result]) -> Status:

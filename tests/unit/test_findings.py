@@ -225,8 +225,8 @@ def test_value_that_several_keys_got_does_not_prove_a_misrouted_response():
 def test_ids_are_stable_and_each_has_its_texts():
     assert {*KINDS} == {*get_args(findings.Finding)}
     assert " ".join(sorted(kind.__struct_config__.tag for kind in KINDS)) == (
-        "aborted-read counter-out-of-range duplicate-write lost-write misrouted-response node-crashed "
-        "node-unresponsive not-linearizable split-brain stale-read unwritten-value write-without-quorum "
+        "aborted-read counter-out-of-range diverged-replicas duplicate-write lost-write misrouted-response "
+        "node-crashed node-unresponsive not-linearizable split-brain stale-read unwritten-value write-without-quorum "
         "writes-unavailable"
     )
 

@@ -64,8 +64,8 @@ def test_page_draws_a_part_of_a_long_history(tmp_path: Path, monkeypatch: pytest
     assert sum(counts for *_, counts in operations) == 100
     assert 100 < len(operations) < 130
     violation = next(violation for violation in data_of(page)["violations"] if violation["rule"] == "Linearizability")
-    ends = {end and round(end, 3) for _, end, *_ in operations}
-    assert round(violation["at"], 3) in ends
+    calls = {round(call, 3) for call, *_ in operations}
+    assert round(violation["at"], 3) in calls
 
 
 def test_page_needs_no_network(tmp_path: Path) -> None:

@@ -188,7 +188,7 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
         LOST,
         "The acknowledged write z#1 of key own is lost.",
     ),
-    "old value": (return_old_value, LOST, "are consistent with an ordering that ends with this value"),
+    "old value": (return_old_value, {"Linearizability"}, "[stale-read]"),
     "failed scenario": (fail_scenario, {"Client scenario"}, "failed, 1 of 2 steps passed"),
 }
 

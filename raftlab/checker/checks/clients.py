@@ -12,7 +12,7 @@ from raftlab.checker.client_words import Utc, count_clients
 from raftlab.checker.facts import Histories, Run
 from raftlab.checker.finding_text import headline, render
 from raftlab.checker.findings import LostWrite
-from raftlab.checker.linearizability import Loss, SearchOutcome
+from raftlab.checker.linearizability import SearchOutcome
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted
 
@@ -50,7 +50,7 @@ def acknowledged_writes(run: Run) -> Checked:
     to_utc = times.to_utc(run)
     anomalies = Anomalies(histories, run.allows_stale_reads)
     lost = [_with_election(run, finding, to_utc) for finding in anomalies.lost_writes()]
-    unclear = [_unclear(loss) for loss in anomalies.unconfirmed_losses()]
+    unclear = anomalies.doubts()
     if run.allows_stale_reads and histories.model != "register":
         unread = (key for key, own in histories.by_key.items() if not final_read(own))
         unclear += [f"Key {key} was not read after its last write, so a loss would go unnoticed." for key in unread]
@@ -66,10 +66,6 @@ def acknowledged_writes(run: Run) -> Checked:
         detail = primaries.summary(run, len(lost), checked)
         lost = [] if run.primary.asynchronous else lost
     return Checked(checked, detail, lost, missing)
-
-
-def _unclear(loss: Loss) -> str:
-    return f"{loss.read.name} contradicts {loss.writes[0].name}, but later reads do not prove that the write was lost."
 
 
 def _with_election(run: Run, lost: LostWrite, to_utc: Utc) -> Violation:
@@ -101,6 +97,11 @@ def linearizability(run: Run) -> Checked:
     )
     limits = filter(None, [run.histories.limit])
     missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]
+    if not may_lose_writes:
+        missing += [
+            f"key {key}: the search with stale reads ran out of time or memory. Use more keys in the workload."
+            for key in anomalies.undecided_keys()
+        ]
     if not any(operation.result == "ok" and operation.output is not UNSET for operation in operations):
         missing.append("No response contains a value, so there is nothing to check. Add reads to the workload.")
     return Checked(completed, detail, violations, missing)

@@ -6,12 +6,13 @@ from collections.abc import Iterable, Iterator, Sequence
 import msgspec
 
 from raft_zmq.wire.invocations import Invocation
-from raftlab.checker.linearizability.decide import decide
+from raftlab.checker.linearizability.decide import decide, split
 from raftlab.checker.linearizability.explain import Explanation, explain
 from raftlab.checker.linearizability.search import SearchOutcome
 from raftlab.history import Operation, begin
 
 STEPS_MAX = 20_000_000  # per search, about 20 seconds; a typical key takes a few steps per operation
+INITIAL_CLIENT = "initial"
 
 
 class KeyVerdict(msgspec.Struct, frozen=True):
@@ -30,7 +31,7 @@ def check_history(operations: Iterable[Operation], steps_max: int = STEPS_MAX) -
 
 
 def check_key(key: str, operations: Sequence[Operation], steps_max: int = STEPS_MAX) -> KeyVerdict:
-    required, optional = _split(operations)
+    required, optional = split(operations)
     decision = decide(required, optional, steps_max)
     is_broken = decision.outcome is SearchOutcome.NOT_LINEARIZABLE
     explanation = explain(key, required, optional, decision.until) if is_broken else None
@@ -43,9 +44,13 @@ def initial_writes(operations: Iterable[Operation], value: str | None) -> Iterat
         yield from _fitting_start(own) if value is None else [_write_before(own, value)]
 
 
+def is_initial_write(operation: Operation) -> bool:
+    return operation.client == INITIAL_CLIENT and operation.id == operation.key
+
+
 def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
     """An operation can have observed the initial value only if it started before the first change completed."""
-    required, optional = _split(operations)
+    required, optional = split(operations)
     changed = min((operation.end for operation in required if not operation.changed_nothing), default=math.inf)
     values = dict.fromkeys(operation.found for operation in required if operation.call <= changed)
     starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
@@ -57,8 +62,8 @@ def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
 
 def _write_before(operations: Sequence[Operation], value: str) -> Operation:
     key, call = operations[0].key, min(operation.call for operation in operations)
-    write = begin("initial", key, Invocation("put", key, value), call - 2)
-    return msgspec.structs.replace(write, return_=call - 1, result="ok")
+    write = begin(INITIAL_CLIENT, key, Invocation("put", key, value), call - 3)
+    return msgspec.structs.replace(write, return_=call - 2, result="ok")  # a backdated read can begin at call - 1
 
 
 def _by_key(operations: Iterable[Operation]) -> dict[str, list[Operation]]:
@@ -66,9 +71,3 @@ def _by_key(operations: Iterable[Operation]) -> dict[str, list[Operation]]:
     for operation in operations:
         keys.setdefault(operation.key, []).append(operation)
     return keys
-
-
-def _split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
-    """Split the operations into those that every order must include, and those that it may include."""
-    required = [operation for operation in operations if operation.result == "ok"]
-    return required, [operation for operation in operations if operation.result == "unknown" and operation.is_write]

@@ -50,6 +50,17 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
     return Decision(outcome, search.steps, search if outcome is SearchOutcome.LINEARIZABLE else None)
 
 
+def outcome_of(operations: Sequence[Operation], steps_max: int) -> SearchOutcome:
+    """Whether the operations on one key are linearizable."""
+    return decide(*split(operations), steps_max).outcome
+
+
+def split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
+    """Split the operations into those that every order must include, and those that it may include."""
+    required = [operation for operation in operations if operation.result == "ok"]
+    return required, [operation for operation in operations if operation.result == "unknown" and operation.is_write]
+
+
 def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
     steps_max = max(TIE_STEPS_MIN, TIE_STEPS_PER_OPERATION * len(required))
     return Search(required, optional, steps_max).run() is SearchOutcome.NOT_LINEARIZABLE

@@ -1,4 +1,6 @@
-"""Find a read that proves the loss of an acknowledged write: no allowed order of the writes produces its value.
+"""Name the acknowledged write that a read misses: no allowed order of the writes produces the value that was read.
+
+This only explains a verdict; final_state.py decides whether a write is lost.
 
 An allowed order contains every write that was acknowledged before the read started, and respects the real-time order of
 the writes. Any other write may or may not have taken effect. Other clients' reads are ignored.
@@ -16,13 +18,14 @@ from typing import NamedTuple
 
 import msgspec
 
+from raftlab.checker.linearizability.final_state import SETTLED_NS, FinalState, final_reads, final_state, replaces
 from raftlab.checker.linearizability.model import State, effect
 from raftlab.history import Operation
 
-STEPS_MAX = 2_000_000  # for one key, about two seconds; a loss that needs more steps is not reported
+STEPS_MAX = 2_000_000  # for one key, about two seconds; after that, the explanation is less specific
+BYTES_PER_STEP = 100  # long values count as several steps, which also limits the memory
 NAMED_MAX = 3
 DIGITS = "-0123456789"
-SETTLED_NS = 500_000_000  # a lagging node has caught up with a write after this time
 
 
 class Loss(msgspec.Struct, frozen=True):
@@ -46,22 +49,10 @@ class Durability(NamedTuple):
 def durability(loss: Loss, operations: Sequence[Operation], nodes: float, last_write: float) -> Durability:
     """Given a read that missed a write, decide whether the key lost data or the node was merely lagging.
 
-    `operations` are all operations on the key, and `nodes` is the number of nodes that clients contacted. Only the
-    final reads prove a loss: until the run's last write, a node may respond from a leaderless part of the cluster.
+    `operations` are all operations on the key, and `nodes` is the number of nodes that clients contacted.
     """
-    finder = LossFinder(operations)
-    reads = [operation for operation in operations if operation.op == "get" and operation.result != "unknown"]
-    since = max(last_write, finder.ends[-1] + SETTLED_NS)
-    asked = {read.node: read for read in reads if read.call > since}
-    final = [read for read in asked.values() if read.result == "ok"]
-    try:
-        if final and 2 * len(asked) > nodes:
-            return Durability(_final_loss(loss, final, finder, operations))
-        later = [read for read in reads if read.result == "ok" and read.call > loss.read.call]
-        is_replaced = any(_replaces(write) and write.call > loss.writes[0].end for write in finder.acknowledged)
-        return Durability(is_known=is_replaced or not all(map(finder.misses, later)))
-    except OutOfStepsError:
-        return Durability(is_known=False)
+    state = final_state(operations, final_reads(operations, nodes, last_write), last_write)
+    return explain_final_state(state, operations, loss)
 
 
 def is_lost(loss: Loss, operations: Sequence[Operation], nodes: int, last_write: float) -> bool | None:
@@ -72,14 +63,20 @@ def is_lost(loss: Loss, operations: Sequence[Operation], nodes: int, last_write:
     return found.lost is not None if found.is_known else None
 
 
-def _final_loss(
-    first: Loss, final: Sequence[Operation], finder: "LossFinder", operations: Sequence[Operation]
-) -> Loss | None:
-    """The write that all final reads miss, which is not necessarily the `first` one that a read missed."""
-    if not all(map(finder.misses, final)):
-        return None
-    missed = finder.missed(final[0], finder.misses(final[0]))
-    return with_proof(first, operations) if first.writes[0] in missed else Loss(final[0], missed)
+def explain_final_state(state: FinalState, operations: Sequence[Operation], first: Loss | None) -> Durability:
+    """Name the write that the final reads miss, which is not necessarily the `first` one that a read missed."""
+    if not state.is_lost:
+        return Durability(is_known=not state.doubt)
+
+    read = state.reads[0]
+    finder = LossFinder(operations)
+    missed: tuple[Operation, ...] = ()
+    with contextlib.suppress(OutOfStepsError):
+        missed = finder.missed(read, finder.newest(read))
+
+    if first and first.writes[0] in missed and (read.node or not first.shown_by):
+        return Durability(with_proof(first, operations))
+    return Durability(Loss(read, missed))
 
 
 def with_proof(loss: Loss, operations: Sequence[Operation]) -> Loss:
@@ -156,7 +153,7 @@ class LossFinder:
             if one.end < replaced_at:
                 break
             found.append(one)
-            if _replaces(one):
+            if replaces(one):
                 replaced_at = max(replaced_at, one.call)
         self.count(len(found))
         return found
@@ -177,12 +174,13 @@ class LossFinder:
         output = read.output if isinstance(read.output, str) else ""
         earlier = self.acknowledged[: bisect_left(self.ends, read.call)]
         newest = sorted(writes, key=lambda operation: operation.call, reverse=True)
+        suspects = sorted(newest, key=lambda write: str(write.value) in output)
         with contextlib.suppress(OutOfStepsError):
-            for write in sorted(newest, key=lambda write: str(write.value) in output):
+            for write in suspects:
                 others = [other for other in earlier if other is not write]
                 if not self.explains(read, [write], [*others, *self.possible(read)]):
                     return (write,)
-        return tuple(newest[:NAMED_MAX])
+        return tuple(suspects[:NAMED_MAX])
 
     def explains(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
         """Whether an allowed order produces the value that was read."""
@@ -198,7 +196,7 @@ class LossFinder:
         waiting += [
             _LastWrites(1 << number, _apply(None, write), write.call, write.end)
             for number, write in enumerate(writes)
-            if _replaces(write)
+            if replaces(write)
         ]
         tried: set[_LastWrites] = set()
         while waiting:
@@ -214,13 +212,16 @@ class LossFinder:
             ]
             if not missing and last.value == read.output:
                 return True
-            if any(_replaces(write) or write.end < last.last_call for write in missing):
+            if any(replaces(write) or write.end < last.last_call for write in missing):
                 continue
             self.count(len(writes))
             for number, write in enumerate(writes):
-                if last.bits >> number & 1 or _replaces(write) or write.end < last.last_call:
+                if last.bits >> number & 1 or replaces(write) or write.end < last.last_call:
                     continue
                 value = _apply(last.value, write)
+                self.count((len(value or "") + len(writes) // 8) // BYTES_PER_STEP)
+                if not _may_become(value, texts):
+                    continue
                 if value != last.value or number < len(required):
                     waiting.append(
                         _LastWrites(
@@ -248,11 +249,6 @@ class LossFinder:
         self.steps += steps
         if self.steps > STEPS_MAX:
             raise OutOfStepsError
-
-
-def _replaces(one: Operation) -> bool:
-    """Whether the new value is independent of the old one. This includes a `cas` known to have succeeded."""
-    return one.is_blind or (one.op == "cas" and one.output is True)
 
 
 def _apply(value: State, one: Operation) -> State:

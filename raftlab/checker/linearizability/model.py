@@ -23,7 +23,7 @@ def effect(state: State, operation: Operation) -> tuple[State, Output]:
         case "get":
             return state, state
         case "delete":
-            return None, state is not None
+            return None, UNSET if operation.output is UNSET else state is not None
         case "cas":
             return (str(value), True) if state == operation.expected else (state, False)
         case "append":

@@ -13,7 +13,9 @@ nothing, and search.py decides.
 
 import math
 from bisect import bisect_left
+from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
 from itertools import chain, pairwise
 from typing import NamedTuple
 
@@ -40,19 +42,23 @@ class ContradictionError(Exception):
 class Period:
     """The interval during which a key holds a value. With no writer, it is the interval before the first write.
 
-    `readers` observed the value. If one of them replaced it, `next` is the period that followed.
+    `readers` observed the value. If one of them replaced it, `next` is the period that followed. `unobserved`
+    are the appends just before the writer whose results nobody observed. Their values would take quadratic memory.
     """
 
-    __slots__ = ("next", "readers", "value", "writer")
+    __slots__ = ("next", "readers", "unobserved", "value", "writer")
 
     def __init__(self, value: State, writer: Operation | None, readers: Sequence[Operation]) -> None:
         self.value = value
         self.writer = writer
         self.readers = readers
         self.next: Period | None = None
+        self.unobserved: Sequence[Operation] = ()
 
     def steps(self) -> Iterator[Sequence[Operation]]:
         """Yield the operations in order. Operations within one list can occur in any order."""
+        for append in self.unobserved:
+            yield [append]
         yield [self.writer] if self.writer else []
         yield [reader for reader in self.readers if reader.changed_nothing]
         yield [reader for reader in self.readers if not reader.changed_nothing]  # at most one
@@ -105,11 +111,12 @@ class Periods:
         readers: Readers = {value: [required[number] for number in numbers] for value, numbers in found.items()}
         index = _WriterIndex(chain(required, optional))
         writers = index.of(readers)
-        if is_register:
-            _add_changes(readers, writers, index)
+        unobserved = _add_changes(readers, writers, index) if is_register else {}
         periods = _periods(readers, writers)
+        _link(periods, unobserved, may_be_empty=bool(index.of([""])))
         self.chains = _chains(periods)
         begins = {id(period.writer) for period in periods.values()}
+        begins.update(map(id, chain.from_iterable(unobserved.values())))
         self.others = [  # each proves a different value, and forms its own chain
             operation
             for operation in required
@@ -145,18 +152,23 @@ class Periods:
 
     def last_value(self, writes_max: int) -> tuple[State, list[Operation]]:
         """Return the value at the end of a valid order, and the latest writes. Here, a single write is enough."""
-        last = self.writes()[-1]
+        last = deque(self._each_write(), maxlen=1).pop()
         return last.value, [last.writer][:writes_max] if last.writer else []
 
     def writes(self) -> list[Write]:
         """Return a valid order of the writes. Requires `is_complete`."""
+        return list(self._each_write())
+
+    def _each_write(self) -> Iterator[Write]:
+        """One write at a time, because the values of many appends do not fit into memory together."""
         places = [
             (value_chain.first_end + value_chain.last_call, number) for number, value_chain in enumerate(self.chains)
         ]
         places += [
             (operation.end + operation.call, number) for number, operation in enumerate(self.others, start=len(places))
         ]
-        writes = [Write(None, None, -math.inf)]
+        last = Write(None, None, -math.inf)
+        yield last
         now = -math.inf
         for _, number in sorted(places):
             if number >= len(self.chains):
@@ -165,9 +177,9 @@ class Periods:
                 steps = chain.from_iterable(period.steps() for period in self.chains[number].periods)
             for operations in steps:
                 now = max([now, *(operation.call for operation in operations)])
-                if operations and operations[0].is_write and operations[0] is not writes[-1].writer:
-                    writes.append(Write(_written(writes[-1].value, operations[0]), operations[0], now))
-        return writes
+                if operations and operations[0].is_write and operations[0] is not last.writer:
+                    last = Write(_written(last.value, operations[0]), operations[0], now)
+                    yield last
 
     def _fits_failed_swaps(self, required: Sequence[Operation]) -> bool:
         """Whether, for each failed swap, the write order leaves a moment when the key lacked the expected value."""
@@ -175,7 +187,10 @@ class Periods:
         if not failed:
             return True
         times: dict[State, tuple[float, float]] = {}
-        for write, following in pairwise([*self.writes(), Write(None, None, math.inf)]):
+        expected = set(map(_expected, failed))
+        for write, following in pairwise(chain(self._each_write(), [Write(None, None, math.inf)])):
+            if write.value not in expected:
+                continue
             if write.value in times:
                 return False  # the values are not unique
             times[write.value] = write.time, following.time
@@ -200,6 +215,16 @@ class _WriterIndex:
                 writers[value] = None if value in writers else operation
         self._lengths = {len(str(ending)) for ending in self._appending}
 
+    def whole_values(self) -> Iterable[State]:
+        """The values that were written without an append."""
+        return self._replacing.keys()
+
+    def only_append(self, value: str, end: int) -> Operation | None:
+        """The append that `value[:end]` ends with, if there is exactly one."""
+        endings = (value[end - length : end] for length in self._lengths if length <= end)
+        appends = [self._appending[ending] for ending in endings if ending in self._appending]
+        return appends[0] if len(appends) == 1 else None
+
     def of(self, values: Iterable[State]) -> Writers:
         writers: Writers = {}
         for value in values:
@@ -215,32 +240,75 @@ class _WriterIndex:
         return writers
 
 
-def _add_changes(readers: Readers, writers: Writers, index: _WriterIndex) -> None:
+def _add_changes(readers: Readers, writers: Writers, index: _WriterIndex) -> dict[State, list[Operation]]:
     """Add the changes whose result was observed, since each of them must have observed the preceding value.
 
-    `readers` already contains the successful swaps, because their responses reveal the value.
+    `readers` already contains the successful swaps, because their responses reveal the value. Returns the unobserved
+    appends before each value's writer.
     """
-    values, appends = [*readers], set[int]()
+    unobserved: dict[State, list[Operation]] = {}
+    placed: set[int] = set()
+    known = _KnownValues(readers, index)
+
+    values = [*readers]
     while values:
-        new: list[State] = []
-        for value in values:
-            writer = writers.get(value)
-            if writer is None or writer.op == "put" or (writer.op == "cas" and writer.result == "ok"):
-                continue
-            if id(writer) in appends or (_has_length(writer) and writer.output != len(str(value).encode())):
+        value = values.pop()
+        writer = writers.get(value)
+        if writer is None or writer.op == "put" or (writer.op == "cas" and writer.result == "ok"):
+            continue
+
+        changes = known.appends_up_to(str(value), writer) if writer.op == "append" else [writer]
+        for change in changes:
+            if id(change) in placed:
                 raise ContradictionError
-            appends.add(id(writer))
-            before = _before(writer, value)
-            if before not in readers:
-                readers[before] = []
-                new.append(before)
-            readers[before].append(writer)
-        values = new
-        writers |= index.of(new)
+            placed.add(id(change))
+        unobserved[value] = changes[:-1]
+
+        before = _before(changes, value)
+        if before not in readers:
+            readers[before] = []
+            values.append(before)
+            writers |= index.of([before])
+        readers[before].append(changes[0])
+    return unobserved
+
+
+class _KnownValues:
+    """The values that the history spells out. They are compared by length first, to avoid copying every prefix."""
+
+    def __init__(self, readers: Readers, index: _WriterIndex) -> None:
+        self._readers = readers
+        self._index = index
+
+    @cached_property
+    def _by_length(self) -> dict[int, set[State]]:
+        by_length: dict[int, set[State]] = {}
+        for value in chain(self._readers, self._index.whole_values()):
+            by_length.setdefault(len(value or ""), set()).add(value)
+        return by_length
+
+    def appends_up_to(self, value: str, last: Operation) -> list[Operation]:
+        """The appends that built the value, in order, since a prefix that is known or has no single writer."""
+        appends = []
+        end = len(value)
+        size_bytes = len(value.encode())
+
+        append: Operation | None = last
+        while append:
+            if _has_length(append) and append.output != size_bytes:
+                raise ContradictionError
+            appends.append(append)
+            end -= len(str(append.value))
+            size_bytes -= len(str(append.value).encode())
+
+            if end in self._by_length and value[:end] in self._by_length[end]:
+                break
+            append = self._index.only_append(value, end)
+        return appends[::-1]
 
 
 def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
-    """Return the period of each value that only one operation can have written, linked by swaps."""
+    """Return the period of each value that only one operation can have written."""
     periods: dict[State, Period] = {}
     for value, found_by in readers.items():
         writer = writers.get(value)
@@ -251,11 +319,22 @@ def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
         if sum(not reader.changed_nothing for reader in found_by) > 1:
             raise ContradictionError  # several swaps replaced this value
         periods[value] = Period(value, writer, found_by)
+    return periods
+
+
+def _link(periods: dict[State, Period], unobserved: dict[State, list[Operation]], may_be_empty: bool) -> None:
+    """Link each period to the one that a swap or append started from it."""
     for period in periods.values():
         writer = period.writer
-        if writer and writer.op in ("cas", "append") and (before := periods.get(_before(writer, period.value))):
-            before.next = period
-    return periods
+        if not writer or writer.op not in ("cas", "append"):
+            continue
+
+        period.unobserved = unobserved.get(period.value, ())
+        before = _before([*period.unobserved, writer], period.value)
+        if before is None and writer.op == "append" and may_be_empty:
+            continue  # a missing key and an empty value give the same result
+        if before in periods:
+            periods[before].next = period
 
 
 def _chains(periods: dict[State, Period]) -> list[Chain]:
@@ -266,11 +345,12 @@ def _chains(periods: dict[State, Period]) -> list[Chain]:
     return chains
 
 
-def _before(change: Operation, value: State) -> State:
-    """The value that a swap or append must have observed in order to write this one."""
-    if change.op == "cas":
-        return _expected(change)
-    return str(value).removesuffix(str(change.value)) or None
+def _before(changes: Sequence[Operation], value: State) -> State:
+    """The value that a swap or successive appends must have observed in order to write this one."""
+    if changes[0].op == "cas":
+        return _expected(changes[0])
+    appended = "".join(str(append.value) for append in changes)
+    return str(value).removesuffix(appended) or None
 
 
 def _written(before: State, write: Operation) -> str:

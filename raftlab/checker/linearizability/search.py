@@ -13,6 +13,7 @@ search without losing a valid order:
 """
 
 import math
+import sys
 from collections.abc import Iterator, Sequence
 from enum import Enum
 from itertools import pairwise
@@ -23,6 +24,9 @@ from msgspec import UNSET
 from raftlab.checker.linearizability.model import State, effect
 from raftlab.checker.linearizability.observed_values import ObservedValues
 from raftlab.history import Operation
+
+MEMORY_BYTES_MAX = 2**30  # for the orders that one search remembers
+ORDER_BYTES = 200  # for one order, without its bits and its value
 
 
 class SearchOutcome(Enum):
@@ -56,7 +60,7 @@ START = Placed(0, 0, 0, None)
 
 
 class _OutOfStepsError(Exception):
-    """The search has reached its maximum number of steps."""
+    """The search has reached its maximum number of steps, or its memory limit."""
 
 
 class Search:
@@ -76,6 +80,8 @@ class Search:
         self.path = [START]  # the successive prefixes of the order
         self.steps = 0
         self.steps_max = steps_max
+        self._free_bytes = MEMORY_BYTES_MAX
+        self._has_appends = any(operation.op == "append" for operation in (*required, *optional))
 
     def run(self) -> SearchOutcome:
         """Search for an order, starting from a key that does not exist."""
@@ -94,6 +100,7 @@ class Search:
                     self.path.append(placed)
                     return SearchOutcome.LINEARIZABLE
                 if placed not in explored:
+                    self._reserve(placed.state, placed.ahead | placed.used)
                     explored.add(placed)
                     self.path.append(placed)
                     branches.append(self.next_orders(placed))
@@ -189,11 +196,13 @@ class Search:
         operation = self.required[number]
         waiting = [(placed.state, placed.used)]
         tried = set(waiting)
+        reserved_bytes = 0
         while waiting:
             before, used_before = waiting.pop()
             for state, used in self.optional_steps(before, used_before, deadline, first=used_before == placed.used):
                 if (state, used) in tried:
                     continue
+                reserved_bytes += self._reserve(state, used)
                 tried.add((state, used))
                 after, output = effect(state, operation)
                 matches = output == operation.output
@@ -201,6 +210,7 @@ class Search:
                     yield from self.unless_dead_end(placed, number, used, after)
                 if (not matches or _hides_state(operation)) and self.may_lead_to(state, operation):
                     waiting.append((state, used))
+        self._free_bytes += reserved_bytes
 
     def optional_steps(self, state: State, used: int, deadline: float, first: bool) -> Iterator[tuple[State, int]]:
         """Yield the states after one more optional operation; only the first may be blind, as it overwrites others."""
@@ -227,6 +237,17 @@ class Search:
         ):
             return True
         return any(isinstance(value, str) and value.startswith(state) for value in (operation.found, *self.swapped))
+
+    def _reserve(self, state: State, bits: int) -> int:
+        """Account for the memory of one order, and return its size in bytes. Aborts the search at the limit."""
+        size_bytes = ORDER_BYTES + bits.bit_length() // 8
+        if self._has_appends and state is not self.path[-1].state:  # other values are shared
+            size_bytes += sys.getsizeof(state)
+
+        self._free_bytes -= size_bytes
+        if self._free_bytes < 0:
+            raise _OutOfStepsError
+        return size_bytes
 
     def count_steps(self, number: int = 1) -> None:
         """Count steps, and abort the search after `steps_max`."""
