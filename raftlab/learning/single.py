@@ -58,7 +58,8 @@ def grade_single(
         summary = problem or (_summary(failures[0]) if failures else "")
         written = write_result(platform, StudentReport(course, marks, results, summary))
         click.echo("\n" + for_terminal(Text("Wrote {0}.", written)), err=True)
-    return bool(platform) or not failures
+    has_passed = not failures and not any(result.unreadable for result in results)
+    return bool(platform) or has_passed
 
 
 @contextlib.contextmanager

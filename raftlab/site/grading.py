@@ -76,6 +76,6 @@ def _progress(course: Course, results: Sequence[Result]) -> dict[str, object]:
     points, possible = course.mark(marks)
     return {
         "result": results[-1],
-        "marks": [{**msgspec.structs.asdict(each), "remark": each.remark} for each in begun],
+        "marks": [{**msgspec.structs.asdict(each), "remark": each.remark or each.warning} for each in begun],
         "total": {"points": points, "possible": possible},
     }

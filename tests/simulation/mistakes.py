@@ -51,7 +51,9 @@ class Mistake(msgspec.Struct, frozen=True):
 
 def results_of(file: Path, lesson: Lesson, runs: Path | None = None) -> list[Result]:
     """Run the lesson until a scenario fails."""
-    return list(run_lesson(partial(examine, load(file), runs=runs), lesson))
+    results = list(run_lesson(partial(examine, load(file), runs=runs), lesson))
+    assert [each.not_applicable for each in results if each.unreadable] == []
+    return results
 
 
 def find(mistake: Mistake, directory: Path) -> Result:

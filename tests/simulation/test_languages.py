@@ -65,7 +65,8 @@ def test_template_can_hold_a_whole_raft(suffix):
     new_raft = load(Path(f"my_raft{suffix}"))
     for scenario in LESSONS[1].scenarios():
         if scenario.name in SCENARIOS:  # each of the others starts many processes
-            assert examine(new_raft, LESSONS[1], scenario).failure is None, scenario.name
+            result = examine(new_raft, LESSONS[1], scenario)
+            assert (result.failure, result.not_applicable) == (None, ""), scenario.name
 
 
 @pytest.mark.java

@@ -16,7 +16,6 @@ from click.testing import CliRunner
 from raftlab.learning import template
 from raftlab.learning.command import grade
 from raftlab.learning.lessons.child import in_child
-from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.explain import fails
 from raftlab.learning.lessons.grade import INCLUDED, LESSONS, SEEDS, run_lesson
 from raftlab.learning.lessons.lab import Lab
@@ -339,16 +338,10 @@ def test_failed_cluster_gets_a_page(tmp_path):
     assert "The rule checked by InitialElection" in Path(failure.page).read_text(encoding="utf-8")
 
 
-def test_exception_of_the_lab_accuses_of_no_rule(monkeypatch):
-    monkeypatch.setattr(Lab, "server", lambda *_, **__: 1 / 0)
-    failure = results_of(SOLUTION, LESSONS[0])[-1].failure
-    assert (failure.problem, failure.rule) == ("The lab raised ZeroDivisionError: division by zero", "")
-    assert "bug in raftlab" in failure.hint
-
-
-def test_page_of_an_exception_accuses_of_no_rule(tmp_path, monkeypatch):
-    monkeypatch.setattr(Cluster, "terms", lambda *_, **__: 1 / 0)
-    result = results_of(SOLUTION, LESSONS[0], runs=tmp_path)[-1]
+def test_page_of_an_exception_accuses_of_no_rule(tmp_path):
+    file = tmp_path / "raises.py"
+    file.write_text(SOLUTION.read_text().replace("self.respond_to_reads()", "1 / 0"))
+    result = results_of(file, LESSONS[0], runs=tmp_path)[-1]
     page = Path(result.failure.page).read_text(encoding="utf-8")
     assert f"The scenario {result.scenario}: failed." in page
     assert "The rule checked by" not in page

@@ -12,6 +12,7 @@ from click.testing import CliRunner
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
 from raftlab.learning.lessons.grade import LESSONS, run_all
+from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.mit import examine as examine_module
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
@@ -20,6 +21,7 @@ from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
 from raftlab.mit.build import build
 from raftlab.mit.solution import find_solution, require_solution
+from tests.sampling import sample
 from tests.simulation import mit
 from tests.simulation.mit import BUG_VARIABLE, BUGS, Bug, adding
 
@@ -69,11 +71,15 @@ STICKY = Bug(
     "UpToDateLog",
     "which §6 allows",
 )
+TERM_1 = Bug("starts in term 1", *adding("rf.restore()", "rf.currentTerm = 1"), "", "")
+REJECTS = Bug("rejects entries", *adding("isCurrent := ", "if len(args.Entries) > 1 { return }"), "CommitOwnTerm", "")
 
 
 @pytest.fixture(scope="module")
 def program(tmp_path_factory):
-    folder = mit.write(tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY))
+    folder = mit.write(
+        tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY, TERM_1, REJECTS)
+    )
     build(require_solution(folder), "lessons", folder.with_name("lessons"))
     return folder.with_name("lessons")
 
@@ -88,12 +94,14 @@ def grade(*arguments):
     return CliRunner().invoke(raftlab, ["grade", *map(str, arguments)], catch_exceptions=False)
 
 
-def test_correct_solution_passes_each_scenario_that_it_can_experience(program):
+@pytest.mark.parametrize("habit", sample(["none", TERM_1.name]))
+def test_correct_solution_passes_each_scenario_that_it_can_experience(program, monkeypatch, habit):
+    monkeypatch.setenv(BUG_VARIABLE, habit)
     results = list(run_all(Examiner(program).examine, LESSONS))
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
     assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
-    assert not any(each.unreadable for each in results)
+    assert not any(each.unreadable or each.excused for each in results)
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 
 
@@ -140,7 +148,23 @@ def test_heartbeat_is_not_blamed_for_a_wrong_election(program, monkeypatch):
 
 
 def test_extension_of_the_paper_is_not_a_failure(program, monkeypatch):
-    assert STICKY.problem in examine(program, monkeypatch, STICKY).not_applicable
+    result = examine(program, monkeypatch, STICKY)
+    assert STICKY.problem in result.not_applicable
+    (marks,) = marks_of([result], [LESSONS[1]], STICKY.scenario)
+    assert marks.possible == 0
+    assert "unchecked: UpToDateLog" in marks.warning
+
+
+def test_solution_that_starts_in_term_1_is_graded(program, monkeypatch):
+    monkeypatch.setenv(BUG_VARIABLE, TERM_1.name)
+    (result,) = run_all(Examiner(program).examine, LESSONS, only="MajorityCommits")
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_scenario_that_cannot_be_set_up_stays_in_the_maximum(program, monkeypatch):
+    (marks,) = marks_of([examine(program, monkeypatch, REJECTS)], [LESSONS[3]], REJECTS.scenario)
+    assert (marks.points, marks.possible, marks.failed) == (0, 1, ())
+    assert "initial state" in marks.warning
 
 
 def test_busy_loop_is_named_and_not_run_again(program, monkeypatch):
@@ -172,7 +196,7 @@ def test_unknown_field_makes_scripted_scenarios_not_applicable(tmp_path):
     build(require_solution(mit.write(tmp_path, files)), "lessons", tmp_path / "lessons")
     examiner = Examiner(tmp_path / "lessons")
     (scripted,) = run_all(examiner.examine, LESSONS, only="UpToDateLog")
-    assert scripted.not_applicable == "RequestVote has no field whose name resembles Figure 2's lastLogIndex."
+    assert scripted.not_applicable.startswith("RequestVote has no field whose name resembles Figure 2's lastLogIndex.")
     (candidate,) = run_all(examiner.examine, LESSONS, only="StartElection")
     assert candidate.not_applicable == scripted.not_applicable
     (cluster,) = run_all(examiner.examine, LESSONS, only="Persist3")

@@ -36,7 +36,7 @@ def results(file, secret=""):
 
 @pytest.mark.parametrize("secret", ["", "a secret"])
 def test_the_solution_has_all_points(secret):
-    assert [result.scenario for result in results(SOLUTION, secret) if result.failure] == []
+    assert [result.scenario for result in results(SOLUTION, secret) if result.failure or result.unreadable] == []
 
 
 @pytest.mark.parametrize("scenario", list(SERVICE_LESSON.scenarios())[:-SEEDS], ids=lambda scenario: scenario.name)

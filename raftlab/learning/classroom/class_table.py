@@ -79,8 +79,8 @@ def grade_class(export: Path, table: Path, course: Course, secret: str, report: 
         )
     if to_review := [row[NAME] for row in rows.by_digest.values() if row[PROBLEM].startswith(REVIEW)]:
         report(
-            f"Review these grades: {', '.join(to_review)}. Their RPCs were not recognized, so some scenarios could "
-            f'not run and earned no points. The "{PROBLEM}" column gives the reason and the fix.'
+            f"Review these grades: {', '.join(to_review)}. Some scenarios could not run. "
+            f'The "{PROBLEM}" column gives the reason.'
         )
     for reason, names in found.left_out.items():
         report(f"Not graded because {reason}: {', '.join(map(printable, names))}")

@@ -15,7 +15,14 @@ from raftlab.learning.lessons.lab import Lab, Scenario
 from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import SAVES, Solo, show
 from raftlab.learning.runtime.adapter import Adapter, NewRaft
-from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, TooManyMessagesError
+from raftlab.learning.runtime.failure import (
+    ExcusedError,
+    NotApplicableError,
+    NotRunError,
+    RuleBrokenError,
+    TooManyMessagesError,
+    UnreadableError,
+)
 from raftlab.learning.runtime.kinds import as_program
 from raftlab.learning.runtime.program import ProgramError
 from raftlab.rules import PROMISE_IS_DURABLE
@@ -53,7 +60,8 @@ class Result(msgspec.Struct, kw_only=True):
     seconds: float = 0.0
     failure: Failure | None = None
     not_applicable: str = ""  # why the scenario has neither passed nor failed
-    unreadable: bool = False  # skipped for unrecognized RPCs, so it still counts toward the maximum
+    unreadable: bool = False  # it could not run, so it still counts toward the maximum
+    excused: bool = False  # not applicable only because of this program's design
     printed: list[str] = []  # the last lines of output, starting with … if truncated
 
 
@@ -80,18 +88,42 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
         lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
         error = _run(scenario, lab)
-    if isinstance(error, NotApplicableError):
-        result.not_applicable = said(error)
+    if error and is_inconclusive(error):
+        record_inconclusive(result, error)
     elif error:
         alone = not any(isinstance(made, Cluster) for made in lab.made)
         if not isinstance(error, ProgramError) and (alone or not scenario.brief):
-            lab = Lab(lab.program, lesson, lab.scenario, watched=True)
-            error = _run(scenario, lab)
+            traced_lab = Lab(lab.program, lesson, lab.scenario, watched=True)
+            traced_error = _run(scenario, traced_lab)
+            if not (traced_error and is_inconclusive(traced_error)):
+                lab = traced_lab
+                error = traced_error
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone
     if not scenario.secret:  # printed output could leak the hidden details
         result.printed = lab.program.record.printed()
     return result
+
+
+def is_inconclusive(error: Exception) -> bool:
+    """Whether the error proves nothing about the program, whose own exceptions always arrive as a RaftLabError."""
+    return isinstance(error, NotApplicableError) or not isinstance(error, RaftLabError)
+
+
+def record_inconclusive(result: Result, error: Exception) -> None:
+    """Record why the scenario has neither passed nor failed, and how it counts."""
+    if not isinstance(error, NotApplicableError):
+        error = NotRunError(_grader_bug(error))
+
+    result.not_applicable = said(error)
+    if isinstance(error, UnreadableError):
+        result.not_applicable = Text("{0} Make your RPCs and their field names follow Figure 2.", said(error))
+    result.unreadable = isinstance(error, NotRunError)
+    result.excused = isinstance(error, ExcusedError)
+
+
+def _grader_bug(error: Exception) -> Text:
+    return Text("The grader raised {0}: {1}. This is a bug in raftlab; please report it.", type(error).__name__, error)
 
 
 def _run(scenario: Scenario, lab: Lab) -> Exception | None:
@@ -164,11 +196,6 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             failure.rule, failure.hint, lines = "", error.hint, error.lines  # no Raft rule was violated
             if isinstance(made, Cluster):
                 failure.events += [event for name in made.names if (event := _interrupted_event(made, name))]
-        case _ if not isinstance(error, RaftLabError):
-            failure.rule, failure.problem = "", Text("The lab raised {0}: {1}", type(error).__name__, error)
-            failure.hint = Text(
-                "Check the types of the values you pass to the node. If they are correct, this is a bug in raftlab."
-            )
         case _:
             pass
     show_lines(failure, lines, str(program.path))

@@ -18,13 +18,14 @@ from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.program import Program, ProgramError
-from raftlab.rules import COMMITTED_ENTRIES_STAY, TRUNCATES_ONLY_A_CONFLICT
+from raftlab.rules import COMMITTED_ENTRIES_STAY, SNAPSHOT_KEEPS_WHAT_MATCHES, TRUNCATES_ONLY_A_CONFLICT
 
 ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
-# Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it.
-REWRITES = {TRUNCATES_ONLY_A_CONFLICT.id, COMMITTED_ENTRIES_STAY.id}
+# Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it,
+# or resets the log as a snapshot does.
+REWRITES = {TRUNCATES_ONLY_A_CONFLICT.id, COMMITTED_ENTRIES_STAY.id, SNAPSHOT_KEEPS_WHAT_MATCHES.id}
 
 
 class Scenario(msgspec.Struct, frozen=True):

@@ -22,22 +22,30 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
     failed: tuple[str, ...]  # names of the scenarios
     attempted: bool = True
     unsafe: bool = False
-    not_run: tuple[str, ...] = ()  # scenarios skipped because the program's RPCs were not recognized
+    not_run: tuple[str, ...] = ()  # scenarios that apply, but could not run
     why_not_run: str = ""  # the reason for the first of them
     stalls: bool = False  # whether it fails all of the lesson's `basics`
+    excused: tuple[str, ...] = ()  # scenarios that this program's design rules out
 
     @property
     def warning(self) -> str:
-        """Explain why skipped scenarios earn no points and how to fix it; "" if none were skipped."""
-        if not self.not_run:
-            return ""
-        return Text(
-            "Scenarios that could not run earn no points ({0} in lesson {1}). {2} Make your RPCs and their field "
-            "names follow Figure 2, or ask your teacher to review the grade.",
-            len(self.not_run),
-            self.lesson,
-            self.why_not_run,
-        )
+        """Why a teacher should review this score, or ""."""
+        if self.not_run:
+            return Text(
+                "Scenarios that could not run earn no points ({0} in lesson {1}). {2} If they still do not run, ask "
+                "your teacher to review the grade.",
+                len(self.not_run),
+                self.lesson,
+                self.why_not_run,
+            )
+        if self.excused:
+            return Text(
+                "These scenarios of lesson {0} do not apply to this solution's design, so they are excluded from the "
+                "maximum and their rules are unchecked: {1}.",
+                self.lesson,
+                ", ".join(self.excused),
+            )
+        return ""
 
     @property
     def remark(self) -> str:
@@ -77,6 +85,7 @@ def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
         attempted=attempted,
         unsafe=unsafe and attempted,
         stalls=stalls,
+        excused=tuple(each.scenario for each in results if attempted and each.excused),
         not_run=tuple(not_run),
         why_not_run=next(iter(not_run.values()), ""),
     )

@@ -28,3 +28,5 @@ def write(folder: Path, cluster: Cluster, violation: Violation) -> str:
         return f"none: cannot write {error.filename}: {error.strerror}"
     except RaftLabError as error:
         return f"none: {error}"
+    except Exception as error:  # noqa: BLE001 - the remaining scenarios must still earn their points
+        return f"none, because of a bug in raftlab: {type(error).__name__}: {error}"

@@ -157,6 +157,7 @@ class Adapter:
         ready, self._ready = self._ready, Ready()
         if self._saved != self._written:
             ready.hard_state = self._written = self._saved
+        ready.reset_log_to = ready.reset_log_to or self.log.pending_reset()
         ready.entries = self.log.begin_write()
         last = min(self._commit_index(), self._last_applied + COMMITTED_ENTRIES_MAX)
         ready.committed = self.log.entries(self._last_applied + 1, last)

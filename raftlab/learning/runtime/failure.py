@@ -28,8 +28,16 @@ class NotApplicableError(RaftLabError):
     """The scenario does not apply to this kind of program, and does not count for or against it."""
 
 
-class UnreadableError(NotApplicableError):
-    """The program's RPCs were not recognized. The scenario did not fail, but still counts toward the maximum."""
+class NotRunError(NotApplicableError):
+    """The scenario applies, but could not run. It did not fail, and still counts toward the maximum."""
+
+
+class UnreadableError(NotRunError):
+    """The program's RPCs were not recognized."""
+
+
+class ExcusedError(NotApplicableError):
+    """This program's design rules out a scenario that other programs of its kind must pass."""
 
 
 class TooManyMessagesError(RaftLabError):

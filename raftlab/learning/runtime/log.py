@@ -58,28 +58,37 @@ class Log:
         compacted = log[0].index - saved[0].index
         if compacted > 0:
             saved[: compacted + 1] = log[:1]
-            self._write_from = max(1, self._write_from - compacted)
+            self._write_from = max(0, self._write_from - compacted)
         equal = common_length(saved, log)
         if equal == len(saved) == len(log):
             return []
+
         removed = saved[equal:]
-        if equal == len(log):
-            equal -= 1  # pure truncation: rewriting the last remaining entry discards the rest
         saved[equal:] = log[equal:]
-        self._write_from = max(1, min(self._write_from, equal))
-        self._stable_index = min(self._stable_index, log[equal].index - 1)
-        while self.memberships[-1][0] >= log[equal].index:
+        # After a pure truncation, rewriting the last remaining entry discards the rest. That entry stays durable.
+        self._write_from = min(self._write_from, equal, len(log) - 1)
+
+        kept = max(1, equal)  # the sentinel always remains
+        last_kept_index = log[kept - 1].index
+        self._stable_index = min(self._stable_index, last_kept_index)
+        while self.memberships[-1][0] > last_kept_index:
             self.memberships.pop()
-        self.memberships += _memberships(log[equal:])
+        self.memberships += _memberships(log[kept:])
         return removed
 
     def has_to_write(self) -> bool:
         """Whether there are saved entries that are not on disk yet."""
         return self._write_from < len(self._saved)
 
+    def pending_reset(self) -> tuple[int, int] | None:
+        """The sentinel's index and term, if the stored log must be dropped because no entry is left to rewrite."""
+        if self.has_to_write() and len(self._saved) == 1:
+            return self._saved[0].index, self._saved[0].term
+        return None
+
     def begin_write(self) -> list[CoreEntry]:
         """The entries to write now. They overwrite the stored log from the first entry's index on."""
-        entries = [to_core(entry) for entry in self._saved[self._write_from :]]
+        entries = [to_core(entry) for entry in self._saved[max(1, self._write_from) :]]
         self._write_from = len(self._saved)
         return entries
 

@@ -112,6 +112,9 @@ class Dialect:
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
+        # Scenarios count terms from 0, as the paper does. Some solutions start in term 1.
+        first_election_term = min(self.vote.number(each.call.args, "term") for each in votes)
+        self.first_term = max(0, first_election_term - 1)
         # An empty log ends with entry 0 of term 0 in the paper. Some solutions use -1 for either.
         empty = votes[0].call.args
         self._start = Entry(self.vote.number(empty, "lastLogIndex"), self.vote.number(empty, "lastLogTerm"))
@@ -139,15 +142,16 @@ class Dialect:
 
     def encode(self, message: RequestVote | AppendEntries, sender: int, receiver: int) -> tuple[str, Body]:
         """The method and the arguments of a request."""
+        current_term = message.term + self.first_term
         if isinstance(message, RequestVote):
             index, term = self._encode_place(message.last_log_index, message.last_log_term)
-            args = self.vote.args(sender, receiver, term=message.term, lastLogIndex=index, lastLogTerm=term)
+            args = self.vote.args(sender, receiver, term=current_term, lastLogIndex=index, lastLogTerm=term)
             return self.vote.method, args
         index, term = self._encode_place(message.prev_log_index, message.prev_log_term)
         return self.append.method, self.append.args(
             sender,
             receiver,
-            term=message.term,
+            term=current_term,
             prevLogIndex=index,
             prevLogTerm=term,
             entries=[self._encode_entry(entry) for entry in message.entries],
@@ -155,12 +159,12 @@ class Dialect:
         )
 
     def _encode_place(self, index: int, term: int) -> tuple[int, int]:
-        return index + self._start.index, term if index else self._start.term
+        return index + self._start.index, term + self.first_term if index else self._start.term
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
             raise UnreadableError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
-        encoded = self._entry | {_term_field(self._entry): entry.term}
+        encoded = self._entry | {_term_field(self._entry): entry.term + self.first_term}
         for field, observed in self._entry.items():
             if observed == COMMAND:
                 encoded[field] = command_of(entry)
@@ -174,21 +178,27 @@ class Dialect:
         if call.method != self.vote.method:
             return self._decode_append(call.args) if call.method == self.append.method else None
         term, *last = (self.vote.number(call.args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
-        return RequestVote(term, *self._decode_place(*last))
+        return RequestVote(self._decode_term(term), *self._decode_place(*last))
 
     def _decode_append(self, args: Body) -> AppendEntries:
         names = ("term", "leaderCommit", "prevLogIndex", "prevLogTerm")
         term, commit, *place = (self.append.number(args, name) for name in names)
         previous, previous_term = self._decode_place(*place)
         numbered = enumerate(self._entries(args), previous + 1)
-        entries = tuple(Entry(index, entry[_term_field(entry)], b"x") for index, entry in numbered)
-        return AppendEntries(term, previous, previous_term, entries, commit - self._start.index)
+        entries = tuple(Entry(index, self._decode_term(entry[_term_field(entry)]), b"x") for index, entry in numbered)
+        return AppendEntries(self._decode_term(term), previous, previous_term, entries, commit - self._start.index)
 
     def _decode_place(self, index: int, term: int) -> tuple[int, int]:
-        return index - self._start.index, 0 if index == self._start.index else term
+        return index - self._start.index, 0 if index == self._start.index else self._decode_term(term)
+
+    def _decode_term(self, term: int) -> int:
+        """A field that the solution has not set remains 0."""
+        return term - self.first_term if term else 0
 
     def outcome(self, method: str, reply: Body) -> tuple[int, bool]:
-        return (self.vote if method == self.vote.method else self.append).outcome(reply)
+        rpc = self.vote if method == self.vote.method else self.append
+        term, is_positive = rpc.outcome(reply)
+        return self._decode_term(term), is_positive
 
 
 def readdressed(args: Body, sender: int, receiver: int) -> Body:

@@ -8,7 +8,15 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, cast
 
-from raftlab.learning.lessons.explain import CALLERS_MAX, EVENTS_MAX, HIDDEN, Failure, Result
+from raftlab.learning.lessons.explain import (
+    CALLERS_MAX,
+    EVENTS_MAX,
+    HIDDEN,
+    Failure,
+    Result,
+    is_inconclusive,
+    record_inconclusive,
+)
 from raftlab.learning.lessons.grade import NOT_ATTEMPTED, Examine, Lesson
 from raftlab.learning.lessons.lab import SAVE_LESSON, Lab, Scenario
 from raftlab.learning.lessons.mit import wording
@@ -87,15 +95,14 @@ class Examiner:
                 if len(self._stops) == FAILURES_MAX:  # each takes seconds
                     raise self._stops[0]
                 _play(scenario, lesson.number, lab)
-            except NotApplicableError as error:
-                result.not_applicable, result.unreadable = said(error), isinstance(error, UnreadableError)
             except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
                 result.failure = _explain(error, scenario, lab.made)
-            except (ValueError, TypeError, LookupError) as error:  # RPC structs with an unexpected shape prove nothing
-                result.not_applicable = Text("The lab raised {0}: {1}", type(error).__name__, error)
-                result.unreadable = True
+            except Exception as error:
+                if not is_inconclusive(error):
+                    raise
+                record_inconclusive(result, error)
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed()
         return result

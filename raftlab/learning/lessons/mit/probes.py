@@ -23,7 +23,7 @@ from raftlab.learning.lessons.mit.simulation import (
     StateChanged,
 )
 from raftlab.learning.lessons.solo import ELECTION_S
-from raftlab.learning.runtime.failure import NotApplicableError
+from raftlab.learning.runtime.failure import NotRunError
 from raftlab.texts import Text
 
 FAR = 1_000_000  # an index beyond every log
@@ -39,13 +39,13 @@ class Stored(NamedTuple):
     last: Entry
 
 
-def unreachable() -> NotApplicableError:
+def unreachable() -> NotRunError:
     """If a bug is the cause, the scenario that tests its rule reports it."""
-    return NotApplicableError(Text("The solution cannot be brought into this scenario's initial state."))
+    return NotRunError(Text("The solution cannot be brought into this scenario's initial state."))
 
 
 class Probes:
-    """Short-lived instances for a scenario whose server has index 0. Raises NotApplicableError."""
+    """Short-lived instances for a scenario whose server has index 0. Raises NotRunError."""
 
     def __init__(self, simulation: Simulation, dialect: Dialect, servers: int) -> None:
         self._simulation, self._dialect, self._servers = simulation, dialect, servers
@@ -84,7 +84,7 @@ class Probes:
         """Restart the server from this disk. It has kept its vote if it rejects any other candidate."""
         if (disk, voted_for) not in self._stored:
             with self._instance(0, disk) as instance:
-                term = _next_event(self._simulation, instance, StateChanged).term
+                term = _next_event(self._simulation, instance, StateChanged).term - self._dialect.first_term
                 last = self.next_election(self._simulation, instance)
             with self._instance(0, disk) as instance:
                 votes_again = self._is_granted(instance, RequestVote(term, FAR, term), self._other(voted_for), 0)

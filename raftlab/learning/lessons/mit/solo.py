@@ -31,7 +31,7 @@ from raftlab.learning.lessons.mit.simulation import (
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, append, show
-from raftlab.learning.runtime.failure import NotApplicableError, expect
+from raftlab.learning.runtime.failure import ExcusedError, expect
 from raftlab.texts import Text
 
 SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
@@ -106,7 +106,7 @@ class MitSolo(Solo):
     def _see(self, event: Event) -> None:
         match event:
             case StateChanged():
-                self.raft.see_state(event.term, event.is_leader, self._dialect.has_no_op)
+                self.raft.see_state(event.term - self._dialect.first_term, event.is_leader, self._dialect.has_no_op)
             case Started():
                 self._started.append(event)
             case Called():
@@ -138,7 +138,7 @@ class MitSolo(Solo):
         if request is None:
             return
         rpc = self._dialect.vote if isinstance(request, RequestVote) else self._dialect.append
-        term, is_positive = rpc.outcome(event.reply)
+        term, is_positive = self._dialect.outcome(rpc.method, event.reply)
         if is_positive:
             self.raft.see_accepted(sender, request)
         if isinstance(request, AppendEntries):
@@ -194,7 +194,7 @@ class MitSolo(Solo):
             self.simulation.reply(call.event, None)
         self._take_events()
         if was_leader and self.raft.role != "leader" and self._peers.is_majority_silent(self._servers):
-            raise NotApplicableError(
+            raise ExcusedError(
                 Text("The leader steps down when it loses its quorum, which the thesis allows (section 6.2).")
             )
 
@@ -216,7 +216,7 @@ class MitSolo(Solo):
         self._call_handler(sender, request, *self._dialect.encode(request, index_of_server(sender), 0))
         hears_leader = self.simulation.now_s < self._heard_leader_s + HEARTBEAT_S
         if isinstance(request, RequestVote) and self.raft.current_term < request.term and hears_leader:
-            raise NotApplicableError(
+            raise ExcusedError(
                 Text("The server ignores candidates while it is hearing from a leader, which §6 allows.")
             )
 
@@ -259,7 +259,7 @@ class MitSolo(Solo):
         elif isinstance(reply, AppendReply) and reply.success and reply.term == self.raft.current_term:
             self._acknowledge(sender, reply.term, reply.match_index)
         elif not self.wait(first_call_s, partial(self._peers.was_asked, sender, kind, reply.term)):
-            raise NotApplicableError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
+            raise ExcusedError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
         elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
             self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
 
@@ -293,7 +293,7 @@ class MitSolo(Solo):
 
     def _await_request(self, index: int, is_sent: Callable[[], object]) -> None:
         if not self.wait(COPY_S, is_sent):
-            raise NotApplicableError(Text("The leader never sends a request that ends at entry {0}.", index))
+            raise ExcusedError(Text("The leader never sends a request that ends at entry {0}.", index))
 
     def _answer(self, answer: Answer) -> None:
         call, body = answer.call, self._probes.reply(answer)

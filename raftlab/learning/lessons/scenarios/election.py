@@ -1,5 +1,7 @@
 """Lesson 1: leader election (§5.1, §5.2). Follower behavior is tested first."""
 
+import contextlib
+
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
@@ -7,8 +9,21 @@ from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import expect
+from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, expect
 from raftlab.texts import Text
+
+ISOLATED_S = 3.0  # several election timeouts
+
+# Rules that are more specific than their scenario's, with their hints
+RESETS_TIMER = (
+    "Rules for Servers, Followers (§5.2): reset the election timer on hearing from the leader or granting a vote.",
+    "Restart the timer whenever you grant a vote, and on every AppendEntries from the current leader, even one that "
+    "you reject.",
+)
+KEEPS_VOTE = (
+    "RequestVote, step 2 (§5.2): a server votes for at most one candidate per term.",
+    "Clear voted_for only when the term increases, not whenever the server becomes a follower.",
+)
 
 # -- a follower --------------------------------------------------------------------------------------------------------
 
@@ -126,7 +141,7 @@ def _times_out(server: Solo, case: Case) -> None:
             problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
         server.wait(REACTION_S)
         if server.raft.role == "candidate":
-            expect(not must_reset, problem, REACTION_S)
+            expect(not must_reset, problem, REACTION_S, rule=RESETS_TIMER)
             return
     problem = "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}."
     expect(must_reset, problem, ELECTION_S, because, decided="timer")
@@ -234,6 +249,8 @@ def step_down(lab: Lab) -> None:
     """
     selected = [*cases(Message, NEWER), *cases(AppendEntries, TERM)]
     check_all(lab, (case for case in selected if case.role != "follower"), _follows)
+    with contextlib.suppress(NotApplicableError):  # an MIT solution for part A has no log yet
+        _isolated_leader_keeps_vote(lab)
     server = lab.server(servers=5)
     server.elect()
     server.receive("n3", VoteReply(7, False))
@@ -244,6 +261,20 @@ def step_down(lab: Lab) -> None:
         "becomes a follower."
     )
     expect(server.raft.current_term == 8, problem, ELECTION_S, decided="timer")
+
+
+def _isolated_leader_keeps_vote(lab: Lab) -> None:
+    """A leader without a quorum may step down within its term (thesis 6.2), in which it has voted for itself."""
+    server = lab.server(1, term=TERM - 1)
+    with contextlib.suppress(RuleBrokenError, NotApplicableError):  # other scenarios check how it leads
+        server.elect()
+        server.wait(ISOLATED_S, lambda: server.raft.role != "leader")
+    if (server.raft.role, server.raft.current_term) != ("follower", TERM):
+        return
+
+    votes_again = server.grants_vote("n3", RequestVote(TERM, 9, TERM))
+    problem = "n1 steps down in term {0} and votes for n3, although it has already voted for itself in that term."
+    expect(not votes_again, problem, TERM, decided="role", rule=KEEPS_VOTE, unsafe=True)
 
 
 # -- clusters: the scenarios of the MIT 6.5840 labs, part 3A -----------------------------------------------------------

@@ -1,13 +1,15 @@
 """Lesson 2: log replication (§5.3), and the election restriction (§5.4.1)."""
 
+import contextlib
+
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
 from raftlab.learning.lessons.cluster import ELECTION_S, Cluster
 from raftlab.learning.lessons.figure_2 import NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
-from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, Follower, Solo, append
-from raftlab.learning.runtime.failure import TooManyMessagesError, expect
+from raftlab.learning.lessons.solo import CALL_FAILS_S, COPY_S, HEARTBEAT_S, Follower, Solo, append
+from raftlab.learning.runtime.failure import NotApplicableError, TooManyMessagesError, expect
 from raftlab.texts import Text
 
 AGREEMENT_CALLS_MAX = 200  # for ten entries
@@ -15,6 +17,12 @@ IDLE_CALLS_MAX = 200  # in one second
 COMMANDS = 30
 COPIES_MAX = 10  # per command and follower, because a leader may resend recent entries
 CONFLICTS = 20  # entries that only some servers have
+
+NEVER_DECREASES = (
+    "Figure 2, volatile state: commit_index never decreases, even if the formula in step 5 gives a lower value.",
+    "A late or short request can end before commit_index. Use max(commit_index, min(leader_commit, index of the last "
+    "new entry)).",
+)
 
 # -- a follower --------------------------------------------------------------------------------------------------------
 
@@ -83,10 +91,18 @@ def follower_commits(lab: Lab) -> None:
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=1))
+    _stays_committed(server, 2)
     server.is_now("the request arrived late, and entry 2 remains committed", commit_index=2)
     server.receive("n2", append(2, (1, 1), commit=3))
+    _stays_committed(server, 2)
     if server.raft.commit_index != 3:  # that is safe too, because entry 3 is from this leader's term
         server.is_now("the request only verified entry 1, but entry 2 remains committed", commit_index=2)
+
+
+def _stays_committed(server: Solo, index: int) -> None:
+    found = server.raft.commit_index
+    problem = "{0}'s commit index decreased from {1} to {2}."
+    expect(found >= index, problem, "n1", index, found, decided="commit_index", rule=NEVER_DECREASES)
 
 
 def _commits(server: Solo, case: Case) -> None:
@@ -161,6 +177,8 @@ def majority_commits(lab: Lab) -> None:
 
     Hint: match_index tracks what each follower has replicated. Count the leader's own copy too.
     """
+    with contextlib.suppress(NotApplicableError):  # the remaining checks may still apply
+        _plurality_commits_nothing(lab)
     server = lab.server(servers=5)
     _lead_through(server, 3)
     server.acknowledge("n3", 3)
@@ -181,6 +199,22 @@ def majority_commits(lab: Lab) -> None:
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
     server.receive("n3", AppendReply(7, False))  # unlike in StepDown, the request had entries
     server.is_now("n3 is in term 7", current_term=7, role="follower")
+
+
+def _plurality_commits_nothing(lab: Lab) -> None:
+    """Give each follower a different match_index, so that the most common log length is not that of a majority."""
+    server = lab.server(servers=5)
+    server.elect()
+    for index, peer in enumerate(("n4", "n3", "n2"), 1):
+        if server.raft.log[-1].index < index:  # entry 1 may be a no-op
+            server.command()
+        if server.raft.log[-1].index < index:
+            return  # AppendCommand reports why
+        server.acknowledge(peer, index)
+
+    commits = server.wait(HEARTBEAT_S, lambda: server.raft.commit_index >= 3)
+    problem = "n1 commits entry 3, but only 2 of 5 servers (n1 and n2) have it."
+    expect(not commits, problem, decided="commit_index", unsafe=True)
 
 
 def _lead_through(server: Solo, index: int) -> None:

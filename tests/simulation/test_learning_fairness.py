@@ -1,0 +1,130 @@
+"""The grader accuses a class only of its own mistakes, and names the rule that it has violated."""
+
+from functools import partial
+
+import pytest
+from click.testing import CliRunner
+
+from raftlab.learning.command import grade
+from raftlab.learning.lessons import run_page
+from raftlab.learning.lessons.grade import LESSONS, examine, run_all
+from raftlab.learning.lessons.lab import Lab, Scenario
+from raftlab.learning.lessons.marks import marks_of
+from raftlab.learning.runtime.load import load
+from tests.simulation.designs import EAGER, SOLUTION
+
+CHECK_QUORUM = (
+    ("            self.reads = {}\n", "            self.reads = {}\n            self.silence = 0\n"),
+    ("        self.last_round[peer] =", "        self.silence = 0\n        self.last_round[peer] ="),
+    (
+        "            self.send_to_all()\n        else",
+        "            self.send_to_all()\n"
+        "            self.silence += 1\n"
+        "            if self.silence > 10:\n"
+        "                self.become_follower()  # no quorum\n"
+        "        else",
+    ),
+)
+
+
+@pytest.fixture
+def changed(tmp_path):
+    def load_changed(*edits):
+        source = SOLUTION.read_text(encoding="utf-8")
+        for old, new in edits:
+            assert source.count(old) == 1, old
+            source = source.replace(old, new)
+        file = tmp_path / "changed.py"
+        file.write_text(source, encoding="utf-8")
+        return load(file)
+
+    return load_changed
+
+
+def result_of(program, scenario):
+    (result,) = run_all(partial(examine, program), LESSONS, scenario)
+    return result
+
+
+@pytest.mark.parametrize("snapshot_entries", [0, 1])
+def test_follower_may_truncate_back_to_its_commit_index(changed, snapshot_entries):
+    """With a snapshot at that index, no entry remains in the log."""
+
+    def run(lab):
+        cluster = lab.cluster(3, snapshot_entries=snapshot_entries, snapshot_s=0.005)
+        cluster.one(3)
+        cluster.wait()
+        old = cluster.leader()
+        cluster.disconnect(old)
+        cluster.start(old)
+        for name in cluster.others(old):  # they must send entries, not snapshots
+            cluster.world.servers[name].write_snapshot = lambda _seconds: False
+
+        second = cluster.leader()
+        cluster.wait()
+        cluster.disconnect(second)
+        cluster.connect(old)
+        cluster.one(2)
+
+        cluster.crash(old)
+        cluster.restart(old)
+        cluster.one(2)
+
+    result = examine(changed(*EAGER), LESSONS[5], Scenario("Truncate", "rule", "", run, brief=True))
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_leader_may_step_down_without_a_quorum(changed):
+    result = result_of(changed(*CHECK_QUORUM), "StepDown")
+    assert (result.failure, result.not_applicable) == (None, "")
+
+
+def test_clearing_the_vote_without_a_quorum_is_unsafe(changed):
+    program = changed(*CHECK_QUORUM, ("  # no quorum", "; self.voted_for = None"))
+    failure = result_of(program, "StepDown").failure
+    assert failure.unsafe
+    assert "at most one candidate" in failure.rule
+
+
+def test_committing_the_most_common_match_index_is_unsafe(changed):
+    majority = "if self.is_majority({self.me} | {peer for peer, match in self.match_index.items() if match >= index}):"
+    most_common = (
+        "copies = sorted([self.log[-1].index, *(self.match_index.get(peer, 0) for peer in self.peers)])\n"
+        "            if index == max(copies, key=copies.count):"
+    )
+    assert result_of(changed((majority, most_common)), "MajorityCommits").failure.unsafe
+
+
+def test_literal_step_5_is_not_told_to_follow_step_5(changed):
+    program = changed(
+        (
+            "self.commit_index = max(self.commit_index, min",
+            "if request.leader_commit > self.commit_index: self.commit_index = (min",
+        )
+    )
+    assert "never decreases" in result_of(program, "FollowerCommits").failure.rule
+
+
+def test_hint_asks_for_the_missing_timer_reset(changed):
+    program = changed(("self.node.save()\n            self.restart_election_timer()", "self.node.save()"))
+    assert "whenever you grant a vote" in result_of(program, "ElectionTimer").failure.hint
+
+
+def test_error_in_the_grader_is_neither_a_failure_nor_a_pass(monkeypatch):
+    monkeypatch.setattr(Lab, "server", lambda *_, **__: 1 / 0)
+
+    (marks,) = marks_of([result_of(load(SOLUTION), "OneVote")], LESSONS[:1], "OneVote")
+    assert (marks.points, marks.possible, marks.failed) == (0, 1, ())
+    assert "ZeroDivisionError: division by zero. This is a bug in raftlab" in marks.warning
+
+    command = CliRunner().invoke(grade, [str(SOLUTION), "--only", "OneVote"])
+    assert "not run OneVote" in command.output
+    assert command.exit_code == 1
+
+
+def test_error_in_the_report_does_not_abort_grading(changed, monkeypatch, tmp_path):
+    monkeypatch.setattr(run_page, "write_run", lambda *_: 1 / 0)
+    program = changed(("HEARTBEAT_S = 0.075", "HEARTBEAT_S = 0.6"))
+
+    (result,) = run_all(partial(examine, program, runs=tmp_path), LESSONS, "InitialElection")
+    assert "bug in raftlab" in result.failure.page
