@@ -54,7 +54,8 @@ def test_lab_names_the_broken_guarantee(play, tmp_path, bug):
     assert bug.correct in source
     (checkout / bug.file).write_text(source.replace(bug.correct, bug.wrong))
 
-    done = play("site.yml", checkout=checkout, environment={"PYTHONPATH": str(checkout)}, lab_platform="local")
+    own_settings = {"ANSIBLE_CONFIG": str(checkout / "ansible.cfg")}  # `make` sets those of the original
+    done = play("site.yml", checkout=checkout, environment=own_settings, lab_platform="local")
 
     assert done.returncode == 2, done.output
     verdict = json.loads((checkout / "artifacts/latest/verdict.json").read_text())

@@ -13,6 +13,7 @@ import yaml
 
 from client.scenario_log import ScenarioLog
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
+from tests.waiting import wait_until
 
 LIVE = "build/output.log"  # the callback plugin `lab` shows it
 SITE = str(ROOT / "site.yml")
@@ -112,16 +113,19 @@ def test_every_form_of_debug_is_shown(tmp_path: Path) -> None:
 
 
 def test_advice_after_an_interrupt_keeps_the_data(tmp_path: Path) -> None:
-    task = {"ansible.builtin.shell": {"cmd": f"echo begun >{LIVE}; sleep 30", "chdir": str(tmp_path)}}
+    task = {"ansible.builtin.shell": {"cmd": "touch begun; sleep 30", "chdir": str(tmp_path)}}
     command = [PLAYBOOK_COMMAND, write_playbook(tmp_path, [task]), "-elab_converge=true"]
 
     def accept_interrupts() -> None:  # a background job ignores them
         signal.signal(signal.SIGINT, signal.SIG_DFL)
 
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True, preexec_fn=accept_interrupts) as playbook:
-        assert playbook.stdout.readline() == "  begun\n"
-        playbook.send_signal(signal.SIGINT)
-        shown = playbook.stdout.read()
+        try:
+            wait_until((tmp_path / "begun").exists, "the task to start")
+            playbook.send_signal(signal.SIGINT)
+            shown, _ = playbook.communicate(timeout=60)
+        finally:
+            playbook.kill()
 
     assert "run the same command with the same options" in shown
     assert "make" not in shown
@@ -161,8 +165,12 @@ def test_restart_that_kubernetes_does_not_count_is_explained(capsys: pytest.Capt
     known = {"scenario_output": click.unstyle(capsys.readouterr().out), "scenario_namespace": "raft"}
     shown = environment.from_string(steps).render(scenario_platform="kind", **known)
     assert "1: kill the leader raft-0" in shown
-    assert "kubectl logs raft-0 -n raft | grep node_started" in shown
-    assert "kubectl" not in environment.from_string(steps).render(scenario_platform="local", **known)
+
+    tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "faults.yml").read_text())
+    (message,) = (task["ansible.builtin.debug"]["msg"] for task in tasks if "ansible.builtin.debug" in task)
+    faults = environment.from_string(message, globals={"scenario_faults": {"stdout": ""}, **known})
+    assert "kubectl logs POD -n raft | grep node_started" in faults.render(scenario_platform="kind")
+    assert "kubectl" not in faults.render(scenario_platform="local")
 
 
 def next_steps(*settings: str) -> str:

@@ -55,10 +55,11 @@ def readiness(manifests):
 
 def test_an_upgrade_without_changes_restarts_nothing(live, upgrade):
     after = upgrade(live)
-    for kind in ("StatefulSet", "Secret", "Pod"):
+    for kind in ("StatefulSet", "Secret"):
         assert after[kind, one(live, kind)["metadata"]["name"]]["metadata"] == one(live, kind)["metadata"]
     assert after["StatefulSet", "raft"]["spec"] == one(live, "StatefulSet")["spec"]
     assert after["Secret", "raft-secret"]["data"] == one(live, "Secret")["data"]
+    assert ("Pod", "client") not in after, "Helm leaves an earlier hook alone, but would run a new one"
 
 
 def test_scaled_pods_stay_until_another_number_is_set(live, upgrade):

@@ -21,7 +21,8 @@
       Situations caused by injected faults:
       {{ scenario_faults.stdout }}
       {% if scenario_platform != 'local' %}
-      A killed node restarts inside its container, so Kubernetes does not count a restart. Its log shows node_started.
+      A killed node restarts inside its container, so Kubernetes does not count a restart. See:
+      kubectl logs POD -n {{ scenario_namespace }} | grep node_started
       {% endif %}
 
 - name: Store the error
