@@ -13,13 +13,14 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RejectedError
 from raft_zmq.storage.snapshot_stream import StreamCheck
-from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, TakeSnapshot
+from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, Status, TakeSnapshot
 
 SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
 # A hung disk looks like a large snapshot, so the next node is also asked after this time:
 NEXT_FOLLOWER_S = 10.0
 LEADER_S = 60.0
 CATCH_UP_S = 1.0  # for the followers to learn the commit index
+STATUS_S = 5.0
 POLL_S = 0.05
 ATTEMPTS = 5  # per node, which may be finishing an older snapshot, or repairing a damaged one
 RETRY_PAUSE_S = 0.5
@@ -111,9 +112,19 @@ def _ask_in_turn(engine: Engine, sources: Sequence[_Source]) -> Iterator[Call]:
         else:
             source = waiting.pop(0)
             engine.host.sleep(source.failures * RETRY_PAUSE_S)
-            engine.ask(source.request, SNAPSHOT_S, ended.append, address=source.address, retry=False)
+            _ask_if_up(engine, source, ended.append)
             running[source.address] = source
             asked_s = now_s
+
+
+def _ask_if_up(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> None:
+    """A request for a node that is down would be forwarded and lost, which looks like a long snapshot."""
+    status = engine.ask(Status, STATUS_S, address=source.address)
+    engine.wait(status)
+    if status.error:
+        on_end(status)
+    else:
+        engine.ask(source.request, SNAPSHOT_S, on_end, address=source.address, retry=False)
 
 
 def _sources(client: RaftClient, node: str) -> tuple[list[_Source], int]:

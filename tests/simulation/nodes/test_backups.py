@@ -5,6 +5,7 @@ import pytest
 from raft_zmq.cli import backup_source
 from raft_zmq.cli.backup_files import download, save, save_to_folder
 from raft_zmq.cli.data_directory import read_backup
+from raftlab.node_simulator.run import run_seed
 
 KEYS = 16
 
@@ -114,3 +115,7 @@ def test_other_nodes_are_asked_again_while_one_hangs(simulate, tmp_path):
     began_s = client.host.now_s()
     save(client, tmp_path / "backup")
     assert client.host.now_s() - began_s < 2 * backup_source.LEADER_S
+
+
+def test_backup_does_not_wait_for_a_node_that_was_down_when_its_turn_came():
+    assert not run_seed(73864).failure
