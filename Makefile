@@ -34,8 +34,8 @@ WAIT_FOR_DOCKER ?= true
 
 CODE := raft_zmq raftlab client tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
-CORE_TESTS = tests/unit/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/test_*.py)
-OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/test_*.py))
+CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
+OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/*/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
 NEEDS_ROOT := (mount or btrfs or cgroup)
 # The tests on kind often wait, so this target runs at the same time.

@@ -83,4 +83,4 @@ def test_numbers_in_the_code_lead_to_a_rule():
 def test_rule_names_its_code_and_test(row):
     functions, tests = LINK.findall(row.done_by), TEST.findall(row.held_by)
     assert functions, "expected a function as [`core/rules.py::advance_commit_index`][rules]"
-    assert tests, "expected a test as `tests/unit/test_log.py::test_term_at`"
+    assert tests, "expected a test as `tests/unit/core/test_log.py::test_term_at`"

@@ -7,7 +7,7 @@ import pytest
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from tests.simulation import mit
-from tests.unit.test_course_server_files import NODE, in_folder, run  # noqa: F401  (a fixture)
+from tests.unit.foreign.test_course_server_files import NODE, in_folder, run  # noqa: F401  (a fixture)
 
 
 @pytest.mark.go

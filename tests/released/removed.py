@@ -1,7 +1,8 @@
 """Internal names of a release that were removed on purpose, by reason.
 
 An entry is "module", "module:name", or "module:name.member" for a method, field or parameter, as
-tests/unit/test_released_names.py prints it. That test rejects any name that docs, examples, templates or help offer.
+tests/unit/project/test_released_names.py prints it. That test rejects any name that docs, examples, templates or
+help offer.
 """
 
 _PACING = (

@@ -1,0 +1,84 @@
+"""An action that is declared but not implemented fails, and a message that does not fit a role is ignored."""
+
+import subprocess
+import sys
+from pathlib import Path
+from typing import get_args
+from unittest.mock import MagicMock
+
+import pytest
+from msgspec.structs import replace
+
+from raft_zmq.core import inputs
+from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
+from raftlab import actions
+from raftlab.experiments import catalog
+from raftlab.experiments.describe import Step
+from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.raft_nodes import NodeFaults
+from raftlab.experiments.run import run
+from raftlab.experiments.running_pods import PodFaults
+from raftlab.experiments.simulated_faults import SimulatedFaults
+from raftlab.experiments.simulator import Simulator
+from raftlab.experiments.targets import Fault
+from tests.unit.raft_server import Server
+
+ROOT = Path(__file__).parents[3]
+
+
+@pytest.fixture
+def melt(monkeypatch):
+    """A step whose action is declared, but that no injector implements."""
+    monkeypatch.setitem(actions.ACTIONS, "melt", actions.Action("Melt the target.", "melted"))
+    monkeypatch.setattr(SimulatedFaults, "actions", frozenset(actions.ACTIONS))
+    return Step(action="melt")
+
+
+def test_closed_types_are_complete():
+    assert get_args(actions.ActionName) == tuple(actions.ACTIONS)
+    assert set(get_args(inputs.CoreInput)) == set(inputs.Input.__subclasses__())
+
+
+def test_unimplemented_action_does_not_pass(melt, tmp_path):
+    experiment = replace(catalog.read(catalog.find("three-writes")), steps=(melt,))
+    with pytest.raises(AssertionError, match="unreachable, but got: 'melt'"):
+        run(experiment, Simulator(), 1, tmp_path, print)
+
+
+@pytest.mark.parametrize("injector", [ProcessFaults, DiskFaults, NetworkFaults, NodeFaults, PodFaults])
+def test_injector_does_not_substitute_another_action(melt, injector):
+    parts = [MagicMock()] * (1 if injector is PodFaults else 2)
+    with pytest.raises(AssertionError, match="unreachable, but got: 'melt'"):
+        injector(*parts).begin(Fault(melt, ("n1",), frozenset(), False, False, 0.0))
+
+
+@pytest.mark.slow
+def test_mypy_reports_an_unimplemented_action(tmp_path):
+    changed = tmp_path / "actions.py"
+    changed.write_text(
+        (ROOT / "raftlab" / "actions.py").read_text().replace('    "kill",\n', '    "kill",\n    "melt",\n')
+    )
+    command = [sys.executable, "-m", "mypy", "--cache-dir", tmp_path, "--shadow-file", "raftlab/actions.py", changed]
+    command += ["-m", SimulatedFaults.__module__, "-m", NodeFaults.__module__]
+    lines = subprocess.run(command, cwd=ROOT, capture_output=True, text=True).stdout.splitlines()
+    files = {Path(line.partition(":")[0]).name for line in lines if "Literal['melt']" in line}
+    assert files == {"simulated_faults.py", "raft_nodes.py"}, lines
+
+
+@pytest.mark.parametrize(
+    ("is_leader", "message"),
+    [
+        (False, AppendReply(term=1, ok=True, match_index=9)),
+        (False, SnapshotReply(term=1, last_index=9, last_term=1, installed=True)),
+        (True, AppendEntries(term=1, prev_log_index=0, prev_log_term=0, entries=(), leader_commit=0, read_token=0)),
+        (True, InstallSnapshot(term=1, last_index=9, last_term=1, membership=b"", offset=0)),
+        (True, TimeoutNow(term=1)),
+    ],
+)
+def test_message_for_another_role_is_ignored(is_leader, message):
+    server = Server(term=0 if is_leader else 1)
+    if is_leader:
+        server.become_leader()
+    before = server.raft.status(), len(server.sent)
+    server.receive("n2", message)
+    assert (server.term, server.raft.status(), len(server.sent)) == (1, *before)
