@@ -1,4 +1,4 @@
-"""Runs real servers in a safe and in an unsafe configuration, and prints the table of docs/test-your-server.md.
+"""Runs real servers in a safe and an unsafe configuration, and prints the table of docs/reference/server-file.md.
 
     python -m tests.servers.table [--runs 5] [SERVER…]
 
