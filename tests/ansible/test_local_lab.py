@@ -8,21 +8,9 @@ from pathlib import Path
 import pytest
 
 from tests.ansible.conftest import ROOT, Play
+from tests.ansible.processes import processes_in
 
 Run = Callable[..., Play]
-
-
-def processes_in(folder: Path) -> list[str]:
-    """Command lines of processes that name the folder."""
-    found = []
-    for process in Path("/proc").iterdir():  # `glob` fails if a process ends
-        try:
-            words = (process / "cmdline").read_bytes().decode(errors="replace").split("\0")
-        except OSError:  # it has ended meanwhile, or is no process
-            continue
-        if any(str(folder) in word for word in words):
-            found.append(" ".join(words))
-    return found
 
 
 @pytest.fixture

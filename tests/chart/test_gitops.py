@@ -6,7 +6,7 @@ import kubernetes_validate
 import pytest
 
 from tests.chart.conftest import pod_spec, read_manifests, template
-from tests.chart.test_security import violations
+from tests.chart.pod_security import violations
 
 
 @pytest.fixture

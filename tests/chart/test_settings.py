@@ -4,17 +4,10 @@ import re
 
 import pytest
 
-from raft_zmq import settings
 from raft_zmq.core.membership import Member
 from raft_zmq.settings import parse_members
 from tests.chart.conftest import NAMESPACE
-
-
-def load(manifests, tmp_path, node_id="raft-0"):
-    """Read the settings as the node does in its pod."""
-    file = tmp_path / "raft.yaml"
-    file.write_text(manifests["ConfigMap", node_id.rpartition("-")[0]]["data"]["raft.yaml"])
-    return settings.load({}, {"RAFT_NODE_ID": node_id}, file)
+from tests.chart.node_settings import load
 
 
 @pytest.mark.parametrize("number", [0, 2])

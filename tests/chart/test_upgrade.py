@@ -7,7 +7,7 @@ import pytest
 from tests.chart import api_server
 from tests.chart.api_server import READING, serving
 from tests.chart.conftest import CHART, NAMESPACE, ROOT, read_manifests, template
-from tests.chart.test_settings import load
+from tests.chart.node_settings import load
 
 
 @pytest.fixture

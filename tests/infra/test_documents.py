@@ -14,6 +14,7 @@ from raft_zmq.cli.node import run as raft_node
 from raftlab.cli import raftlab
 from raftlab.drills.table import DRILLS
 from raftlab.learning.runtime import limits
+from tests.infra.documents import documents
 from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
 
@@ -22,10 +23,6 @@ COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>)]+")
 LINK = re.compile(r"(?:\]\(|^\[[^\]]+\]: )(?!https?://|mailto:)([^)#\s]*)#?([^)\s]*)\)?", re.MULTILINE)
 NAMED = re.compile(r"`([\w/]+\.py)::([\w.]+)`")
 CODE = re.compile(r"^```.*?^```|^ {4}.*$|`[^`\n]+`", re.MULTILINE | re.DOTALL)
-
-
-def documents() -> list[Path]:
-    return [path for path in tracked("*.md") if path.name != "CHANGELOG.md"]  # it also names what was removed
 
 
 def headings(path: Path) -> set[str]:

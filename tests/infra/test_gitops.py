@@ -1,24 +1,15 @@
 """`helm template | kubectl apply` on kind, with the default values. The chart cannot read the cluster that way."""
 
-import secrets
-
 import pytest
 
-from tests.conftest import LAB_CONTEXT
-from tests.infra.conftest import run
-from tests.infra.test_install import CHART, Releases, wait_for
+from tests.infra.releases import CHART, SMALL, empty_namespace, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
-
-SMALL = "resources.requests.cpu=10m,client.resources.requests.cpu=10m"  # beside the lab, on two CPUs
 
 
 @pytest.fixture
 def home():
-    home = Releases(LAB_CONTEXT, str(secrets.randbelow(10**8)))  # a number must remain a string
-    home.kubectl("create", "namespace", home.namespace)
-    yield home
-    run("kubectl", f"--context={LAB_CONTEXT}", "delete", "namespace", home.namespace, timeout_s=240)
+    yield from empty_namespace()
 
 
 def apply(home, revision):

@@ -5,8 +5,7 @@ import re
 import pytest
 
 from tests.infra.named_tests import ROOT
-from tests.infra.test_gitops import SMALL, home  # noqa: F401  (a fixture)
-from tests.infra.test_install import CHART
+from tests.infra.releases import CHART, SMALL, empty_namespace
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -17,7 +16,12 @@ extraVolumeMounts: [{name: machine, mountPath: /app}]
 """
 
 
-def test_custom_state_machine_passes_only_with_a_leader(home, tmp_path):  # noqa: F811
+@pytest.fixture
+def home():
+    yield from empty_namespace()
+
+
+def test_custom_state_machine_passes_only_with_a_leader(home, tmp_path):
     (tmp_path / "values.yaml").write_text(COUNTER)
     home.kubectl("create", "configmap", "machine", f"--from-file={ROOT}/examples/counter.py")
     values = (f"--values={tmp_path}/values.yaml", f"--set={SMALL},replicas=1,client.enabled=false")

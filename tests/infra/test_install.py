@@ -4,7 +4,6 @@ All tests share two releases in a namespace of their own: `raft`, and `raft2` fr
 namespace has a quota for everything that a container can request.
 """
 
-import contextlib
 import json
 import re
 import secrets
@@ -12,8 +11,7 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,109 +20,16 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.client.config import load
 from raft_zmq.errors import RejectedError
 from tests.conftest import LAB_CONTEXT
-from tests.infra.conftest import QUOTA, Lab, run
+from tests.infra.conftest import QUOTA, run
 from tests.infra.named_tests import ROOT
+from tests.infra.releases import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 
-CHART = str(ROOT / "chart")
 VISIBLE_WITHIN_S = 30.0
 REVOKED_WITHIN_S = 120.0
 REASON_S = 280.0  # on a busy machine, a process needs minutes to use more than 16 MiB
 MEMORY_LIMIT = "--set=resources.limits.memory"
-
-
-class Releases(Lab):
-    """The namespace, and Helm in it."""
-
-    def kubectl(self, *arguments: str, text: str | None = None) -> str:
-        """What kubectl prints, which may wait for pods. `text` is its input."""
-        return run(*self._kubectl(), *arguments, timeout_s=240, text=text)
-
-    def _kubectl(self) -> tuple[str, ...]:
-        return ("kubectl", f"--context={self.context}", f"--namespace={self.namespace}")
-
-    def helm(self, *arguments: str) -> str:
-        """What Helm prints."""
-        return run(*self.helm_command(), *arguments, timeout_s=240)
-
-    def helm_command(self) -> tuple[str, ...]:
-        return ("helm", f"--kube-context={self.context}", f"--namespace={self.namespace}")
-
-    def upgrade(self, release: str, *arguments: str) -> str:
-        return self.helm("upgrade", release, CHART, "--reset-then-reuse-values", *arguments)
-
-    def in_pod(self, *command: str, pod: str = "raft-0") -> "subprocess.CompletedProcess[str]":
-        command = (*self._kubectl(), "exec", pod, "--", *command)
-        return subprocess.run(command, capture_output=True, text=True, timeout=60)
-
-    def start_client(self, pod: str, *command: str, **labels: str) -> None:
-        """Run a command in a new pod, which has the keys of the client `lab` in /config/client.yaml."""
-        config = self.kubectl("exec", "raft-0", "--", "raftctl", "keys", "client", "lab")
-        container = {
-            "name": "client",
-            "image": self.get("pod", "raft-0")["spec"]["containers"][0]["image"],
-            "command": command,
-            "resources": {"requests": {"cpu": "30m"}},  # otherwise, it hardly runs on a busy machine
-            "volumeMounts": [{"name": "config", "mountPath": "/config"}],
-        }
-        spec = {
-            "restartPolicy": "Never",
-            "terminationGracePeriodSeconds": 0,
-            "containers": [container],
-            "volumes": [{"name": "config", "secret": {"secretName": pod}}],
-        }
-        metadata = {"name": pod, "labels": {"raft-client": "true", **labels}}
-        items = [
-            {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"client.yaml": config}},
-            {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec},
-        ]
-        self.kubectl("apply", "--filename=-", text=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
-
-    def voters(self) -> list[str]:
-        listed = self.in_pod("raftctl", "members", "list", "--json").stdout or "[]"
-        return [member["node_id"] for member in json.loads(listed) if member["kind"] == "voter"]
-
-    def pods(self, release: str = "") -> dict[str, tuple[str, int]]:
-        """UID and restarts of each node's pod, of one release or of all."""
-        selector = "--selector=app.kubernetes.io/component=server"
-        selector += f",app.kubernetes.io/instance={release}" if release else ""
-        found = json.loads(self.kubectl("get", "pods", selector, "--output=json"))["items"]
-        return {
-            pod["metadata"]["name"]: (pod["metadata"]["uid"], pod["status"]["containerStatuses"][0]["restartCount"])
-            for pod in found
-        }
-
-    def wait_for_status(self, text: str) -> None:
-        """Wait until `raftctl status` in a pod prints this."""
-        wait_for(lambda: text in self.in_pod("raftctl", "status").stdout, 60, text)
-
-    def wait_until_ready(self, release: str = "raft") -> None:
-        self.kubectl("rollout", "status", f"statefulset/{release}", "--timeout=180s")
-
-    @contextlib.contextmanager
-    def forwarded(self, target: str, folder: Path, release: str = "raft") -> Iterator[Path]:
-        """Configuration of a client on this machine, which reaches only the target."""
-        command = [*self._kubectl(), "port-forward", target, ":6000"]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
-            try:
-                assert process.stdout is not None
-                port = re.findall(r":(\d+) ->", process.stdout.readline())[0]
-                write = ("raftctl", "keys", "client", "lab", f"--endpoint=localhost:{port}")
-                written = self.in_pod(*write, pod=f"{release}-0")
-                (folder / "client.yaml").write_text(written.stdout)
-                yield folder / "client.yaml"
-            finally:
-                process.terminate()
-
-
-def wait_for(condition: Callable[[], bool], timeout_s: float, what: str) -> float:
-    """Seconds that it took."""
-    begun_s = time.monotonic()
-    while not condition():
-        assert time.monotonic() - begun_s < timeout_s, f"expected {what} within {timeout_s:g} s"
-        time.sleep(1)
-    return time.monotonic() - begun_s
 
 
 def fill(client: RaftClient) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from tests.conftest import LAB_CONTEXT
 from tests.infra.named_tests import ROOT
-from tests.infra.test_install import CHART, Releases, wait_for
+from tests.infra.releases import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from tests.infra.test_documents import documents
+from tests.infra.documents import documents
 from tests.outputs.transcript import COLUMNS, FILES, commands
 
 EXAMPLE = re.compile(r"```console\n((?:(?!```).)*?)\$ ([^\n#]+?)\s*(?:#[^\n]*)?\n```\n+```text\n(.*?)```", re.DOTALL)

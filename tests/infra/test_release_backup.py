@@ -9,7 +9,7 @@ import pytest
 
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
-from tests.infra.test_install import CHART, Releases, wait_for
+from tests.infra.releases import CHART, Releases, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 

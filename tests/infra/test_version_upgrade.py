@@ -12,7 +12,7 @@ from raftlab.checker.command import check_folder
 from raftlab.foreign.image import find_registry
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import newest_image, run
-from tests.infra.test_install import Releases, wait_for
+from tests.infra.releases import Releases, wait_for
 from tests.released import HERE
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]

@@ -9,7 +9,7 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.keys.key_folder import load_client_keys
-from tests.integration.test_keys_live import write
+from tests.integration.key_files import write
 
 
 def test_a_backup_goes_through_pipes(start_cluster, tmp_path):

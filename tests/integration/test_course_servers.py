@@ -7,7 +7,12 @@ import pytest
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from tests.simulation import mit
-from tests.unit.foreign.test_course_server_files import NODE, in_folder, run  # noqa: F401  (a fixture)
+from tests.unit.foreign.commands import NODE, run
+
+
+@pytest.fixture(autouse=True)
+def in_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
 
 
 @pytest.mark.go

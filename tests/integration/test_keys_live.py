@@ -18,6 +18,7 @@ from raft_zmq.local.ports import HOST
 from raft_zmq.observability.health import health
 from raft_zmq.wire.client_messages import Status
 from tests.integration.conftest import RunningCluster, StartCluster
+from tests.integration.key_files import replace, write
 from tests.waiting import TIMEOUT_S, wait_until
 
 APP = "app: {role: read-write}\n"
@@ -27,24 +28,6 @@ ADMIN = "admin: {role: admin}\n"
 @pytest.fixture
 def cluster(start_cluster: StartCluster) -> RunningCluster:
     return start_cluster(3)
-
-
-def replace(cluster: RunningCluster, name: str, text: str) -> None:
-    """Change a file of the keys folder in one step, so that no node reads a part of it."""
-    aside = cluster.directory / name
-    aside.write_text(text)
-    aside.rename(cluster.directory / "keys" / name)
-
-
-def write(cluster: RunningCluster, name: str, text: str) -> None:
-    """Change a file of the keys folder, and wait until every node has read it."""
-    before = {node: changes(cluster, node) for node in cluster.names}
-    replace(cluster, name, text)
-    wait_until(lambda: all(changes(cluster, node) > before[node] for node in cluster.names), f"{name} to be read")
-
-
-def changes(cluster: RunningCluster, node: str) -> int:
-    return sum("keys have changed" in event["text"] for event in cluster.events(node, "message"))
 
 
 def client_named(cluster: RunningCluster, name: str) -> RaftClient:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import uv
 
-from tests.ansible.test_local_lab import processes_in
+from tests.ansible.processes import processes_in
 from tests.conftest import succeeds
 from tests.infra.named_tests import ROOT
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, PYTHONS, clone, installed_pythons, shell

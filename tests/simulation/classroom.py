@@ -17,7 +17,7 @@ from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import LANGUAGES
 from tests.simulation.designs import source
 from tests.simulation.mistakes import MISTAKES, ROOT, SOLUTION
-from tests.simulation.test_languages import whole_raft
+from tests.simulation.solutions import whole_raft
 
 # A single mistake leaves most points, although it can cost two thirds of each lesson in which it violates safety.
 KEPT = 0.5

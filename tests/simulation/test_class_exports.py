@@ -15,6 +15,7 @@ from raftlab.learning.classroom.archives import Space, unpack
 from raftlab.learning.classroom.exports import read_export
 from raftlab.learning.classroom.submissions import find_raft, fingerprint, gather
 from raftlab.learning.new import TEMPLATE
+from tests.simulation.archives import zipped
 
 RAFT = "class MyRaft:\n    def on_message(self, sender, message):\n        self.node.send(sender, message)\n"
 HELPER = "FIRST = 0\n"
@@ -37,17 +38,6 @@ def write(folder, files):
         file = folder / name
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_bytes(content if isinstance(content, bytes) else content.encode())
-
-
-def zipped(files, compression=zipfile.ZIP_STORED):
-    """A zip file with exactly these names."""
-    data = io.BytesIO()
-    with zipfile.ZipFile(data, "w") as archive:
-        for name, content in files.items():
-            entry = zipfile.ZipInfo("x")
-            entry.filename = name
-            archive.writestr(entry, content, compression)
-    return data.getvalue()
 
 
 def tarred(files, mode="w:gz"):

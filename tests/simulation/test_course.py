@@ -22,7 +22,7 @@ from raftlab.learning.lessons.marks import LessonMarks
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.new import TEMPLATE
 from tests.simulation.mistakes import SOLUTION
-from tests.simulation.test_ranking import ELECTIONS, FIGURE_2, SOURCES
+from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
 EMPTY = TEMPLATE.read_text(encoding="utf-8")
 

@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from raft_zmq.errors import SettingsError
 from raftlab.learning.classroom.course import course
 from raftlab.learning.classroom.gradebook import fill
-from tests.simulation.test_class_exports import zipped
+from tests.simulation.archives import zipped
 
 MARKS = "submission,points,possible,digest,id\n"
 MOODLE = """Identifier,"Full name",Status,Grade,"Maximum Grade"

@@ -1,7 +1,6 @@
 """The templates in other languages build, and can hold a whole Raft. `languages` has the code that a learner adds."""
 
 import os
-import re
 import shutil
 from pathlib import Path
 
@@ -15,18 +14,9 @@ from raftlab.learning.runtime.languages import TEMPLATES
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import ProgramError
 from tests.simulation.mistakes import results_of
+from tests.simulation.solutions import whole_raft
 
-SOLUTIONS = Path(__file__).with_name("languages")
-# The first and the last line of the part that a learner writes.
-BEGIN = re.compile(r"^ *(/\*\*|///) Called once at startup, after the persisted state has been loaded\.", re.MULTILINE)
-END = re.compile(r"^ *(// -- What the node does|// -- Messages|/// Add an entry to the log)", re.MULTILINE)
 SCENARIOS = ("BasicAgree", "FailAgree", "Backup")
-RUST_FIELDS = {
-    "    node: Node,\n}": "    node: Node,\n    votes: Vec<String>,\n    next_index: Numbers,\n"
-    "    match_index: Numbers,\n}\ntype Numbers = std::collections::HashMap<String, u64>;\n",
-    "node: Node::default(),\n    }": "node: Node::default(),\n"
-    "        votes: vec![],\n        next_index: Numbers::new(),\n        match_index: Numbers::new(),\n    }",
-}
 
 
 GO, JAVA, RUST, TYPESCRIPT = (
@@ -45,17 +35,6 @@ def test_template_builds_and_gets_the_first_explanation(suffix):
     source = Path(shutil.copy(TEMPLATES / f"my_raft{suffix}", f"my_raft{suffix}"))
     (result,) = results_of(source, LESSONS[0])
     assert result.failure.problem == "current_term is 3; expected 5, because the message has term 5."
-
-
-def whole_raft(suffix):
-    """The template with a Raft that has the rules of lessons 1 and 2."""
-    template = (TEMPLATES / f"my_raft{suffix}").read_text()
-    begin, end = BEGIN.search(template).start(), END.search(template).start()
-    source = template[:begin] + (SOLUTIONS / f"my_raft{suffix}").read_text() + "\n" + template[end:]
-    for old, new in RUST_FIELDS.items() if suffix == ".rs" else ():
-        assert old in source
-        source = source.replace(old, new, 1)
-    return source
 
 
 @pytest.mark.parametrize("suffix", [JAVA, RUST, TYPESCRIPT])

@@ -23,7 +23,7 @@ from raftlab.checker.lines import read_lines
 from raftlab.history import Operation
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
-from tests.infra.test_install import CHART, Releases, wait_for
+from tests.infra.releases import CHART, Releases, wait_for
 from tests.performance.figures import Figure, Measured
 from tests.performance.plan import ROOT, Plan
 

@@ -7,7 +7,7 @@ import pytest
 
 from raft_zmq import RejectedError, StructMachine, events
 from raft_zmq.wire import commands
-from tests.unit.state_machine.test_extended_store import Subclass, Wrapper
+from tests.unit.state_machine.extended_stores import Subclass, Wrapper
 
 OPERATIONS = (
     commands.Put(b"a", b"1"),

@@ -11,49 +11,19 @@ from click.testing import CliRunner
 from raftlab.checker import findings
 from raftlab.checker.check import check_run
 from raftlab.checker.command import verify
-from raftlab.checker.facts import Expectation, Fault, Histories, Primary, Run
+from raftlab.checker.facts import Expectation, Histories, Primary, Run
 from raftlab.checker.finding_text import KINDS, headline
 from raftlab.checker.lines import write_lines
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import utc
-from raftlab.history import Operation
 from raftlab.report.command import report
+from tests.unit.finding_samples import BEGIN_S, NODES, fault, get, operation, put
 from tests.unit.histories import recorded
-
-NODES = ("n1", "n2", "n3")
-BEGIN_S = 1_900_000_000
-
-
-def put(node, key, at, took=0.01, result="ok", value=""):
-    return operation("put", node, key, at, took, result, value=value or f"{key}@{at}")
-
-
-def get(node, key, at, output):
-    return operation("get", node, key, at, 0.01, "ok", output=output)
-
-
-def operation(op, node, key, at, took, result, **more):
-    call = int((BEGIN_S + at) * 1e9)
-    return Operation(
-        client=f"{op}-{node}-{key}",
-        id=str(at),
-        op=op,
-        key=key,
-        call=call,
-        return_=None if result == "unknown" else call + int(took * 1e9),
-        result=result,
-        node=node,
-        **more,
-    )
 
 
 def lost(write, at):
     """The reads of all nodes that do not show the write."""
     return [get(node, write.key, at + 0.1 * number, None) for number, node in enumerate(NODES)]
-
-
-def fault(action, nodes, begin, end, target="leader"):
-    return Fault(utc(BEGIN_S + begin), action, target, nodes, "both" * (action == "partition"), utc(BEGIN_S + end))
 
 
 def append(node, at, value):

@@ -10,7 +10,7 @@ from raftlab.checker.facts import Histories, Run
 from raftlab.experiments import catalog, expectations, judge
 from raftlab.experiments.describe import Step
 from raftlab.experiments.targets import Fault
-from tests.unit.checker.test_findings import BEGIN_S, NODES, get, put
+from tests.unit.finding_samples import BEGIN_S, NODES, get, put
 
 DONE = 'status 200: {"Ok": {"index": %d}}'
 FORWARD = 'status 200: {"Err": {"ForwardToLeader": {"leader_id": %d}}}'

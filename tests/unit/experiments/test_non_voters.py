@@ -13,7 +13,7 @@ from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.situations import Limits, Seen
 from raftlab.experiments.targets import Effect, Fault, links
-from tests.unit.experiments.test_situations import NODES, get, put
+from tests.unit.experiments.operations import NODES, get, put
 
 STEP = Step(action="partition")
 

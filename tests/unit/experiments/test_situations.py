@@ -1,7 +1,6 @@
 """A run passes only if its evidence shows the situations that it declares. No test here has a clock."""
 
 import random
-from itertools import count
 
 import pytest
 from msgspec.structs import replace
@@ -14,26 +13,7 @@ from raftlab.experiments.judge import check
 from raftlab.experiments.situations import SITUATIONS, Election, Install, Limits, Seen, find_installs, proof
 from raftlab.experiments.steps import play
 from raftlab.experiments.targets import Effect, Fault
-from raftlab.history import Operation
-
-NODES = ("n1", "n2", "n3")
-_numbers = count(1)
-
-
-def operation(op, node, at_s, key="k", result="ok", took_s=0.01, **fields):
-    number, call = next(_numbers), int(at_s * 1e9)
-    end = None if result == "unknown" else call + int(took_s * 1e9)
-    value = f"v{number}" if op != "get" else None
-    given = {"client": "c", "value": value} | fields
-    return Operation(id=number, op=op, key=key, call=call, return_=end, result=result, node=node, **given)
-
-
-def put(node, at_s, **fields):
-    return operation("put", node, at_s, **fields)
-
-
-def get(node, at_s, **fields):
-    return operation("get", node, at_s, **fields)
+from tests.unit.experiments.operations import NODES, get, operation, put
 
 
 def fault(action="pause", nodes=("n1",), target="leader", **fields):

@@ -7,25 +7,18 @@ from pathlib import Path
 
 import click
 import pytest
-from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
-from raftlab.cli import raftlab
 from raftlab.experiments.server_command import TEMPLATES
 from raftlab.foreign import image, sources
 from raftlab.foreign.file import read_server
 from tests.simulation import mit
-
-NODE = Path(__file__).parents[2] / "servers" / "lin_kv_node.py"
+from tests.unit.foreign.commands import NODE, run
 
 
 @pytest.fixture(autouse=True)
 def in_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-
-
-def run(*arguments):
-    return CliRunner().invoke(raftlab, [*map(str, arguments)], catch_exceptions=False, standalone_mode=False).output
 
 
 def test_image_gets_a_node_for_its_own_platform(monkeypatch):

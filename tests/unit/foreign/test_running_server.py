@@ -26,7 +26,7 @@ from raftlab.foreign.running import containers_of, database_of, owners_of
 from raftlab.remote import pod_log
 from raftlab.remote.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
-from tests.unit.checker.test_findings import BEGIN_S, fault, put
+from tests.unit.finding_samples import BEGIN_S, fault, put
 from tests.unit.histories import operation
 
 S = 1_000_000_000

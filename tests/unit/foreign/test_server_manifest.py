@@ -9,7 +9,7 @@ from raftlab.foreign.kubernetes import in_utc, pod_links
 from raftlab.foreign.layout import plan_pods
 from raftlab.foreign.own_manifest import read_settings
 from raftlab.foreign.pod import PodNode
-from tests.chart.test_security import violations
+from tests.chart.pod_security import violations
 
 OWN = """
 apiVersion: v1

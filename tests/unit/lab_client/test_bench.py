@@ -13,16 +13,9 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.wire.client_messages import Done, Read, Rejected, Response, Write
 from raft_zmq.wire.commands import Command, OpenSession, Outcome, Scan
 from tests.unit.client_fakes import FakeNode, Leader, config
-from tests.waiting import TIMEOUT_S
+from tests.unit.lab_client.bench_samples import KEYS, load
 
-LATENCIES = ["p50_ms", "p90_ms", "p99_ms", "p999_ms", "max_ms"]
-KEYS = ["op", "clients", "size", "seconds", "ops", "ops_per_s", *LATENCIES, "errors", "unknown"]
 KEYS += ["errors_by_kind", "connections", "client_cores"]
-
-
-def load(op: str = "write", **changes) -> Load:
-    plan = {"clients": 4, "size": 32, "seconds": 0.2, "warmup_s": 0.1, "timeout_s": TIMEOUT_S}
-    return Load(op=op, **{**plan, **changes})
 
 
 def measure(node: FakeNode, plan: Load) -> dict[str, Any]:

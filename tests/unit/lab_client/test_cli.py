@@ -11,7 +11,7 @@ from client.cli import client
 from raft_zmq.wire.client_messages import Done, Write
 from raft_zmq.wire.commands import Outcome
 from tests.unit.client_fakes import FakeNode, Follower, Leader
-from tests.unit.lab_client.test_bench import KEYS
+from tests.unit.lab_client.bench_samples import KEYS
 from tests.waiting import TIMEOUT_S
 
 

@@ -9,7 +9,7 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import NotDoneError, RejectedError
 from raft_zmq.wire.client_messages import Busy, Done, Read, Write
 from tests.unit.client_fakes import Leader, config
-from tests.unit.lab_client.test_bench import KEYS, load
+from tests.unit.lab_client.bench_samples import KEYS, load
 
 
 def measure(node, **changes):

@@ -8,19 +8,9 @@ from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.wire.commands import ClaimLock, Get, GetMany, Put, Transact
 from tests.unit.applied_log import AppliedLog, encode
+from tests.unit.state_machine.extended_stores import Subclass, Wrapper
 
 WRITES = ((b"a", b"1"),)
-
-
-class Subclass(KeyValueStore):
-    def apply(self, operation):
-        return super().apply(operation)
-
-
-class Wrapper:
-    def __init__(self):
-        store = KeyValueStore()
-        self.apply, self.query, self.snapshot, self.restore = store.apply, store.query, store.snapshot, store.restore
 
 
 @pytest.fixture(params=[Subclass, Wrapper])
