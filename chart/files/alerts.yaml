@@ -98,8 +98,7 @@ groups:
         annotations:
           runbook: docs/operations.md#react-to-an-alert
           summary: "{{ $value | humanize }} elections in ten minutes. Each one briefly blocks writes."
-      # Eight days suits weekly backups. The chart adjusts the number to its schedule, and expects this rule to come
-      # last.
+      # Eight days suits weekly backups. The chart adjusts the number to its schedule.
       - alert: RaftBackupTooOld
         expr: >-
           time() - max by (cluster, namespace) (raft:backup_timestamp_seconds:max{job="raft"}) > 8 * 86400
