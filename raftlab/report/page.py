@@ -29,7 +29,7 @@ SCRIPTS = (
     "run", "view", "palette", "rows", "draw_axis", "draw_nodes", "draw_messages", "draw_clients", "hit", "filter",
     "panels", "pointer", "page",
 )  # fmt: skip
-_IMPORT_OR_EXPORT = re.compile(r"^import .+\n|^export ", re.MULTILINE)
+_IMPORT_OR_EXPORT = re.compile(r"^import [^;]+;\n|^export ", re.MULTILINE)  # an import can span several lines
 
 
 def write_report(folder: Path, run: Run, verdict: Verdict) -> None:

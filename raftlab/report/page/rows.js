@@ -15,7 +15,7 @@ function build() {
   add("overview", 18);
   add("axis", 24);
   if (faults.length) add("faults", 24);
-  nodes.forEach((node, number) => add("node", 66, { node, number }));
+  for (const [number, node] of nodes.entries()) add("node", 66, { node, number });
   if (operations.length) {
     const each = Math.max(1, Math.min(9, CLIENTS_HEIGHT_MAX / clients.length));
     add("operations", Math.max(56, each * clients.length + 12), { each });

@@ -78,7 +78,9 @@ export class Drawing {
       const y = CENTER.y + RADIUS.y * Math.sin(angle);
       this.servers.set(name, { x, y, parts: this.#node(name, x, y) });
     });
-    names.forEach((first, number) => names.slice(number + 1).forEach((second) => this.#link(first, second)));
+    for (const [number, first] of names.entries()) {
+      for (const second of names.slice(number + 1)) this.#link(first, second);
+    }
   }
 
   #link(first, second) {

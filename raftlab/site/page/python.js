@@ -64,7 +64,10 @@ export class Python {
 
   #receive({ id, result, error, progress, line }) {
     this.#silent = 0;
-    if (line !== undefined) return (this.#line = line);
+    if (line !== undefined) {
+      this.#line = line;
+      return;
+    }
     if (progress !== undefined) return this.onProgress(progress);
     const { resolve, reject } = this.#waiting.get(id);
     this.#waiting.delete(id);

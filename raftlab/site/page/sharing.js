@@ -1,6 +1,6 @@
 // URL handling for runs, course tasks and the editor, and file downloads.
 
-const inAscii = (text) => text.replace(/[^\x00-\x7f]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`);
+const inAscii = (text) => text.replace(/[\u0080-\uffff]/g, (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`);
 const encode = (text) => btoa(inAscii(text)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 const decode = (text) => atob(text.replaceAll("-", "+").replaceAll("_", "/"));
 

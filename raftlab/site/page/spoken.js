@@ -15,7 +15,8 @@ export class Spoken {
 
   /** Called in each frame. @param {import("./recording.js").Event[]} events The newest ones, the last one first */
   show(sentence, events) {
-    const commit = (this.#commit = events.find(({ name }) => name === "committed") ?? this.#commit);
+    this.#commit = events.find(({ name }) => name === "committed") ?? this.#commit;
+    const commit = this.#commit;
     const isNews = commit?.at !== this.#said.at;
     const now = performance.now();
     if ((sentence === this.#said.sentence && !isNews) || now - this.#last < PAUSE_MS) return;

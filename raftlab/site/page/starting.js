@@ -20,7 +20,11 @@ export async function startPython({ interpreter, description, content: packed })
   };
 
   let end = 0;
-  const next = (bytes, length) => bytes.subarray(end, (end += length));
+  const next = (bytes, length) => {
+    const start = end;
+    end += length;
+    return bytes.subarray(start, end);
+  };
   const added = content.then((bytes) => new Map(libraries.map(([path, length]) => [path, next(bytes, length)])));
   const createPyodideModule = async (settings) => {
     const module = await createModule({ ...settings, preRun: [...settings.preRun, addLibraries(added)] });

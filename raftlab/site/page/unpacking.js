@@ -4,5 +4,11 @@
 export function unpack(bytes) {
   let end = bytes.indexOf("\n".charCodeAt()) + 1;
   const sizes = JSON.parse(new TextDecoder().decode(bytes.subarray(0, end)));
-  return new Map(sizes.map(([name, size]) => [`/lab/${name}`, bytes.subarray(end, (end += size))]));
+
+  const files = new Map();
+  for (const [name, size] of sizes) {
+    files.set(`/lab/${name}`, bytes.subarray(end, end + size));
+    end += size;
+  }
+  return files;
 }

@@ -19,7 +19,8 @@ let complete = null;
 async function withModules() {
   const alive = setInterval(() => postMessage({ line: 0 }), ALIVE_MS); // a slow download is not an infinite loop
   try {
-    return await (complete ??= started.then(addModules).then(nameLines));
+    complete ??= started.then(addModules).then(nameLines);
+    return await complete;
   } catch (error) {
     complete = null; // the network may return
     throw error;
@@ -49,7 +50,7 @@ function lastLine(error) {
   return (lines.findLast((line) => /^[\w.]+Error: /.test(line)) ?? lines.at(-1)).replace(/^(\w+\.)+\w+: /, "");
 }
 
-onmessage = async ({ data: { id, method, values, part, value } }) => {
+self.onmessage = async ({ data: { id, method, values, part, value } }) => {
   if (part) return use[part](value);
   try {
     const object = await target;
