@@ -32,7 +32,7 @@ REGISTRY ?=
 # A command that `make test` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
 
-CODE := raft_zmq raftlab client tools tests examples
+CODE := raft_zmq raftlab client playbooks roles tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
 CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
 OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/*/test_*.py))
@@ -43,30 +43,7 @@ BESIDE_KIND := test-lab
 TIMED = TIMEFORMAT='make $(1): %0lR'; time $(MAKE) --no-print-directory $(1)
 VENV := .venv/installed
 DEV := .venv/installed-dev
-# Shows pip's progress: one updating line on a terminal, otherwise one line per phase. Not awk, because Debian's awk
-# buffers its input.
-define SHOW_INSTALLATION
-while read -r first second third rest; do
-  case "$$first $$second" in
-    Collecting*) part=Downloading detail=$$second ;;
-    "Installing collected") part=Unpacking detail="$$(set -- $$rest; echo $$#) packages" ;;
-    *) continue ;;
-  esac
-  if [ -t 1 ]; then printf '\r\033[K  %s %s' $$part "$$detail"; elif [ $$part != "$$last" ]; then echo "  $$part"; fi
-  last=$$part
-done
-if [ -t 1 ]; then printf '\r\033[K'; fi
-endef
-export SHOW_INSTALLATION
-PIP_OPTIONS := --disable-pip-version-check --no-compile
-PIP_INSTALL := .venv/bin/python -m pip install $(PIP_OPTIONS)
-INSTALL = PYTHONUNBUFFERED=1 $(PIP_INSTALL) --requirement $(1) | bash -c "$$SHOW_INSTALLATION"
-# venv spends 10 s on compiling pip and setuptools, so pip is installed by the pip of that Python, if it has a recent one.
-CREATE_VENV = { "$$python" -m venv --clear --without-pip .venv && \
-  "$$python" -m pip --python .venv/bin/python install $(PIP_OPTIONS) --retries=0 pip; } </dev/null >/dev/null 2>&1 || \
-  "$$python" -m venv --clear .venv
-# Uses the second processor while pip installs the package. Tests and local nodes would otherwise wait for it.
-WRITE_BYTE_CODE := import raft_zmq.cli.node, raft_zmq.cli.ctl, ansible.cli.playbook, rich.progress
+BIOME := .venv/biome/installed
 # The last step of an installation writes this file. The programs in .venv contain its path, so a moved or copied folder
 # needs a new one, and so does an interrupted installation.
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
@@ -74,7 +51,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 # build/kind.yaml exists as long as the lab has a cluster.
 NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
 
-.PHONY: unusable help lab destroy publish quick test test-slow test-root test-deployment check check-python check-yaml test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
+.PHONY: unusable help lab destroy publish quick test test-slow test-root test-deployment check check-python check-yaml check-javascript test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -110,8 +87,8 @@ test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 	echo "$(BESIDE_KIND):"; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
 	$(NAME_LAB); [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 
-check: $(DEV) ## check format, lint, types, import contracts, YAML and Ansible
-	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
+check: $(DEV) ## lint Python, JavaScript and Ansible; check types and imports
+	@$(MAKE) --no-print-directory --jobs 3 check-python check-yaml check-javascript
 
 # Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker. The
 # plugin checks that each test belongs to a target.
@@ -125,6 +102,15 @@ check-python:
 check-yaml:
 	yamllint .
 	ansible-lint -q
+
+# Node.js is optional, except in CI.
+ifeq ($(shell command -v npm)$(filter true,$(CI)),)
+check-javascript:
+	@echo 'check-javascript: skipped, because npm is not on PATH. Install Node.js.'
+else
+check-javascript: $(BIOME)
+	.venv/biome/node_modules/.bin/biome lint --error-on-warnings
+endif
 
 test-code: $(DEV) ## run the unit, simulation and integration tests
 	coverage erase
@@ -194,23 +180,15 @@ clean: ## delete all generated files; first run `make destroy`
 dev: $(DEV) ## also install the test tools and linters
 
 $(VENV): requirements.txt pyproject.toml chart/Chart.yaml $(UNUSABLE)
-	@for python in $(PYTHON) python3 $(addprefix python3.,15 14 13 12 11); do \
-	  if "$$python" -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; then break; fi; python=; \
-	done; \
-	if [ -z "$$python" ]; then \
-	  echo "make: expected Python 3.11 or newer, found $$(python3 --version 2>&1 || true)." \
-	    "Install one, or select it: make PYTHON=/path/to/python3" >&2; \
-	  exit 2; \
-	fi; \
-	echo "Installing the lab into .venv."; \
-	$(if $(UNUSABLE),$(CREATE_VENV))
-	@grep -v '^--editable' requirements.txt > .venv/requirements.txt
-	@$(call INSTALL,.venv/requirements.txt)
-	@.venv/bin/python -c '$(WRITE_BYTE_CODE)' >/dev/null 2>&1 & \
-	$(PIP_INSTALL) --quiet --no-build-isolation --editable .; wait
+	@/bin/bash tools/install.sh $(if $(UNUSABLE),create $(PYTHON),update)
 	@echo "$(CURDIR)" > $@
 
 $(DEV): requirements-dev.txt $(VENV)
-	@echo "Installing the test tools and linters into .venv."
-	@$(call INSTALL,requirements-dev.txt)
+	@/bin/bash tools/install.sh dev
+	@touch $@
+
+$(BIOME): tools/biome/package.json tools/biome/package-lock.json
+	@mkdir -p $(@D)
+	@cp $^ $(@D)
+	cd $(@D) && npm ci --ignore-scripts --no-audit --no-fund
 	@touch $@

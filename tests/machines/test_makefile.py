@@ -41,7 +41,8 @@ def test_help_fits_80_columns() -> None:
 
 def copy_build_files(folder: Path) -> None:
     (folder / "chart").mkdir()
-    for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml"):
+    (folder / "tools").mkdir()
+    for name in ("Makefile", "requirements.txt", "pyproject.toml", "chart/Chart.yaml", "tools/install.sh"):
         shutil.copy(ROOT / name, folder / name)
 
 
@@ -55,9 +56,9 @@ def test_unusable_environment_is_replaced(tmp_path: Path) -> None:
         installed.write_text(f"{path}\n")
         return subprocess.run(["make", "--dry-run", ".venv"], cwd=tmp_path, capture_output=True, text=True).stdout
 
-    assert "-m venv --clear .venv" in planned("/elsewhere")
-    assert "-m venv" not in planned(str(tmp_path))
-    assert "-m venv --clear .venv" in planned("")
+    assert "install.sh create" in planned("/elsewhere")
+    assert "install.sh" not in planned(str(tmp_path))
+    assert "install.sh create" in planned("")
 
 
 PYTHON = """#!/bin/sh

@@ -12,6 +12,7 @@ def test_lab_is_written_beside_a_virtual_environment(tmp_path):
     init.main([str(tmp_path)], standalone_mode=False)
 
     assert (tmp_path / "site.yml").is_file()
+    assert (tmp_path / "tools" / "install.sh").is_file()
     assert (tmp_path / "chart" / ".helmignore").is_file()
     assert not list(tmp_path.rglob("*.pyc"))
 
