@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 SOLUTION = Path(__file__).with_name("mit_solution")
-BUG_VARIABLE = "INJECTED_BUG"
+BUG_VARIABLE = "INJECTED_BUG"  # the names of the active bugs, joined with "+"
 
 Sources = dict[str, str]
 
@@ -274,9 +274,9 @@ BUGS = [
 
 SELECTOR = f"""package raft
 
-import "os"
+import ("os"; "slices"; "strings")
 
-func bug(name string) bool {{ return os.Getenv("{BUG_VARIABLE}") == name }}
+func bug(name string) bool {{ return slices.Contains(strings.Split(os.Getenv("{BUG_VARIABLE}"), "+"), name) }}
 """
 
 # As a student may have extended it: a snapshot of nil keeps the old one.

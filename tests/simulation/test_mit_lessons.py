@@ -5,6 +5,7 @@ import inspect
 import json
 import re
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from click.testing import CliRunner
@@ -16,6 +17,7 @@ from raftlab.learning.lessons.marks import marks_of
 from raftlab.learning.lessons.mit import examine as examine_module
 from raftlab.learning.lessons.mit import wording
 from raftlab.learning.lessons.mit.examine import OTHER_LESSONS, Examiner
+from raftlab.learning.lessons.mit.probes import unreachable
 from raftlab.learning.lessons.mit.simulation import FRAME
 from raftlab.learning.lessons.scenarios import election, replication
 from raftlab.learning.lessons.solo import SAVES, Solo
@@ -73,12 +75,13 @@ STICKY = Bug(
 )
 TERM_1 = Bug("starts in term 1", *adding("rf.restore()", "rf.currentTerm = 1"), "", "")
 REJECTS = Bug("rejects entries", *adding("isCurrent := ", "if len(args.Entries) > 1 { return }"), "CommitOwnTerm", "")
+PART_A = Bug("has no log", *adding("rf.log = append(rf.log, Entry{rf.currentTerm", "return 0, 0, false"), "", "")
 
 
 @pytest.fixture(scope="module")
 def program(tmp_path_factory):
     folder = mit.write(
-        tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY, TERM_1, REJECTS)
+        tmp_path_factory.mktemp("mit") / "raft1", mit.with_bugs(*BUGS, *HABITS, SPINS, STICKY, TERM_1, REJECTS, PART_A)
     )
     build(require_solution(folder), "lessons", folder.with_name("lessons"))
     return folder.with_name("lessons")
@@ -101,7 +104,7 @@ def test_correct_solution_passes_each_scenario_that_it_can_experience(program, m
     assert [(each.scenario, each.failure.problem) for each in results if each.failure] == []
     left_out = [each.scenario for each in results if each.not_applicable and each.lesson not in OTHER_LESSONS]
     assert left_out == ["FollowerAmongBuiltInNodes", "FollowerCopiesLog", "LateReplies"]
-    assert not any(each.unreadable or each.excused for each in results)
+    assert not any(each.unreadable or each.excused or each.incomplete for each in results)
     assert all(each.not_applicable for each in results if each.lesson in OTHER_LESSONS)
 
 
@@ -159,6 +162,37 @@ def test_solution_that_starts_in_term_1_is_graded(program, monkeypatch):
     monkeypatch.setenv(BUG_VARIABLE, TERM_1.name)
     (result,) = run_all(Examiner(program).examine, LESSONS, only="MajorityCommits")
     assert (result.failure, result.not_applicable) == (None, "")
+
+
+@pytest.mark.parametrize(
+    "name", ["commits with a minority", "commits entries of earlier terms", "votes twice", "does not save its vote"]
+)
+def test_unsafe_solution_that_starts_in_term_1_fails(program, monkeypatch, name):
+    bug = next(bug for bug in BUGS if bug.name == name)
+    failure = examine(program, monkeypatch, bug._replace(name=f"{name}+{TERM_1.name}")).failure
+    assert failure.unsafe
+    assert bug.problem in failure.problem
+
+
+@pytest.mark.parametrize(("habit", "scenario"), [(REJECTS, "OlderTerm"), (STICKY, "NewerTerm")])
+def test_skipped_cases_are_flagged_for_review(program, monkeypatch, habit, scenario):
+    result = examine(program, monkeypatch, habit._replace(scenario=scenario))
+    (marks,) = marks_of([result], [LESSONS[0]], scenario)
+    assert marks.points == 1
+    assert f"some of their cases could not run: {scenario}." in marks.warning
+
+
+def test_skipped_late_replies_are_flagged_for_review(program, monkeypatch):
+    monkeypatch.setattr(examine_module, "late_replies", Mock(side_effect=unreachable()))
+    results = run_all(Examiner(program).examine, LESSONS, only="MajorityCommits")
+    (marks,) = marks_of(results, [LESSONS[1]], "MajorityCommits")
+    assert "could not run: MajorityCommits. The solution cannot be brought" in marks.warning
+
+
+def test_solution_for_part_a_needs_no_cases_with_a_log(program, monkeypatch):
+    result = examine(program, monkeypatch, PART_A._replace(scenario="StepDown"))
+    (marks,) = marks_of([result], [LESSONS[0]], "StepDown")
+    assert (marks.points, marks.warning) == (1, "")
 
 
 def test_scenario_that_cannot_be_set_up_stays_in_the_maximum(program, monkeypatch):

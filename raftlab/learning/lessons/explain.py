@@ -62,6 +62,7 @@ class Result(msgspec.Struct, kw_only=True):
     not_applicable: str = ""  # why the scenario has neither passed nor failed
     unreadable: bool = False  # it could not run, so it still counts toward the maximum
     excused: bool = False  # not applicable only because of this program's design
+    incomplete: str = ""  # why it passed without running all its cases
     printed: list[str] = []  # the last lines of output, starting with … if truncated
 
 

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 from raftlab.learning import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, UnreadableError
+from raftlab.learning.runtime.failure import NotApplicableError, NotRunError, RuleBrokenError, UnreadableError
 from raftlab.texts import Text, said
 
 OLDER, TERM, NEWER = 5, 6, 8
@@ -68,8 +68,11 @@ def check_all(lab: Lab, selected: Iterable[Case], check: Check, *, needs_log: bo
         if isinstance(error, RuleBrokenError):
             _outcome(lab, case, check, unreached)  # the explanation shows the events of the latest server
             raise error
-    if len(skipped := [error for _, error in outcomes if error]) == len(outcomes):
+
+    skipped = [error for _, error in outcomes if isinstance(error, NotApplicableError)]
+    if len(skipped) == len(outcomes):
         raise skipped[0]
+    lab.skipped += skipped
 
 
 def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBrokenError | NotApplicableError | None:
@@ -79,8 +82,10 @@ def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBro
         if _reaches(server, case):
             log = tuple(entry.term for entry in server.raft.log[1:])  # a leader may have added a no-op
             _check(server, case._replace(log=log, vote=case.vote or server.raft.voted_for), check)
-        elif case.vote == ME:
-            unreached.add(case.role)
+        else:
+            lab.skipped.append(NotRunError(Text("The solution cannot be brought into this scenario's initial state.")))
+            if case.vote == ME:
+                unreached.add(case.role)
     except (RuleBrokenError, NotApplicableError) as error:
         return error
     return None

@@ -17,6 +17,7 @@ from raftlab.learning.lessons.service_cluster import Services
 from raftlab.learning.lessons.solo import REACTION_S, TIMER_S, Solo
 from raftlab.learning.runtime.adapter import Adapter
 from raftlab.learning.runtime.bootstrap import factory
+from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.program import Program, ProgramError
 from raftlab.rules import COMMITTED_ENTRIES_STAY, SNAPSHOT_KEEPS_WHAT_MATCHES, TRUNCATES_ONLY_A_CONFLICT
 
@@ -93,6 +94,7 @@ class Lab:
     def __init__(self, program: Any, lesson: int, scenario: Scenario, *, watched: bool = False) -> None:
         self.scenario = scenario
         self.made: list[Solo | Cluster | Services] = []
+        self.skipped: list[NotApplicableError] = []  # why single cases of the scenario did not run
         self.program = program.with_record(watched=watched)
         self.milliseconds: list[float] = []  # values of node.set_timer that were treated as milliseconds
         self._starts_timer = lesson > ELECTION_LESSON

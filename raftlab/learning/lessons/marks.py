@@ -1,7 +1,7 @@
 """Scoring by lesson, shared by the terminal, the grade table, the grading platforms and the web page."""
 
 import math
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 
@@ -26,12 +26,20 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
     why_not_run: str = ""  # the reason for the first of them
     stalls: bool = False  # whether it fails all of the lesson's `basics`
     excused: tuple[str, ...] = ()  # scenarios that this program's design rules out
+    incomplete: tuple[str, ...] = ()  # scenarios that passed without running all their cases
+    why_incomplete: str = ""  # the reason for the first of them
 
     @property
     def warning(self) -> str:
         """Why a teacher should review this score, or ""."""
+        joined = ""
+        for warning in self._warnings():
+            joined = Text("{0} {1}", joined, warning) if joined else warning
+        return joined
+
+    def _warnings(self) -> Iterator[str]:
         if self.not_run:
-            return Text(
+            yield Text(
                 "Scenarios that could not run earn no points ({0} in lesson {1}). {2} If they still do not run, ask "
                 "your teacher to review the grade.",
                 len(self.not_run),
@@ -39,13 +47,19 @@ class LessonMarks(msgspec.Struct, frozen=True, kw_only=True):
                 self.why_not_run,
             )
         if self.excused:
-            return Text(
+            yield Text(
                 "These scenarios of lesson {0} do not apply to this solution's design, so they are excluded from the "
                 "maximum and their rules are unchecked: {1}.",
                 self.lesson,
                 ", ".join(self.excused),
             )
-        return ""
+        if self.incomplete:
+            yield Text(
+                "These scenarios of lesson {0} earned their points, but some of their cases could not run: {1}. {2}",
+                self.lesson,
+                ", ".join(self.incomplete),
+                self.why_incomplete,
+            )
 
     @property
     def remark(self) -> str:
@@ -73,6 +87,7 @@ def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
     not_failed = {each.scenario for each in results if attempted and not each.failure}
     failed = tuple(name for name in names if name not in not_failed)
     not_run = {each.scenario: each.not_applicable for each in results if attempted and each.unreadable}
+    incomplete = {each.scenario: each.incomplete for each in results if attempted and each.incomplete}
     stalls = (
         attempted and bool(lesson.basics) and {each.scenario for each in results if each.failure} >= {*lesson.basics}
     )
@@ -88,6 +103,8 @@ def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
         excused=tuple(each.scenario for each in results if attempted and each.excused),
         not_run=tuple(not_run),
         why_not_run=next(iter(not_run.values()), ""),
+        incomplete=tuple(incomplete),
+        why_incomplete=next(iter(incomplete.values()), ""),
     )
 
 

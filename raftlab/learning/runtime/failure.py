@@ -36,8 +36,16 @@ class UnreadableError(NotRunError):
     """The program's RPCs were not recognized."""
 
 
+class NoLogError(UnreadableError):
+    """The program's RPCs have no recognizable field for its log, which is normal until it replicates commands."""
+
+
 class ExcusedError(NotApplicableError):
     """This program's design rules out a scenario that other programs of its kind must pass."""
+
+
+class ImpossibleCaseError(ExcusedError):
+    """The program can never receive this message, so skipping the case leaves no rule unchecked."""
 
 
 class TooManyMessagesError(RaftLabError):

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from raftlab.learning import AppendEntries, Entry, RequestVote
 from raftlab.learning.lessons.mit.simulation import Applied, Body, Called, Replied, Simulation, StateChanged
-from raftlab.learning.runtime.failure import UnreadableError
+from raftlab.learning.runtime.failure import NoLogError, UnreadableError
 from raftlab.texts import Text
 
 OBSERVE_S = 10.0  # for an election and one command
@@ -77,7 +77,7 @@ class Rpc:
             raise UnreadableError(problem)
         for name, value in values.items():
             if value and name not in self.fields:
-                raise _missing(self.method, name)
+                raise _missing(self.method, name, UnreadableError if name == "term" else NoLogError)
         values |= {"sender": sender, "receiver": receiver}
         return self._args | {field: values[name] for name, field in self.fields.items()}
 
@@ -100,7 +100,7 @@ class Rpc:
 class Dialect:
     """Raises UnreadableError unless the solution's first election and first command look like Figure 2."""
 
-    def __init__(self, exchanges: Sequence[Exchange], leader: int) -> None:
+    def __init__(self, exchanges: Sequence[Exchange], leader: int, *, has_applied: bool = False) -> None:
         methods = list(dict.fromkeys(each.call.method for each in exchanges))
         if leader < 0:
             raise UnreadableError(Text("The solution does not elect a leader yet, so its RPCs are unknown."))
@@ -112,6 +112,7 @@ class Dialect:
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
+        self.replicates = has_applied or bool(self._entry)  # a solution for part A does not
         # Scenarios count terms from 0, as the paper does. Some solutions start in term 1.
         first_election_term = min(self.vote.number(each.call.args, "term") for each in votes)
         self.first_term = max(0, first_election_term - 1)
@@ -163,7 +164,7 @@ class Dialect:
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
-            raise UnreadableError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
+            raise NoLogError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
         encoded = self._entry | {_term_field(self._entry): entry.term + self.first_term}
         for field, observed in self._entry.items():
             if observed == COMMAND:
@@ -223,6 +224,7 @@ def observe(simulation: Simulation) -> Dialect:
     instances = [simulation.make(me, 3) for me in range(3)]
     handling: dict[int, list[tuple[int, Called]]] = {instance: [] for instance in instances}
     exchanges, leader, end_s = [], -1, OBSERVE_S
+    has_applied = False
     while simulation.now_s < end_s:
         simulation.run(0.001 if simulation.events else end_s - simulation.now_s, until_event=not simulation.events)
         for event in simulation.take():
@@ -238,7 +240,8 @@ def observe(simulation: Simulation) -> Dialect:
                 simulation.start(event.instance, COMMAND)
             elif isinstance(event, Applied):
                 end_s = min(end_s, simulation.now_s + SETTLE_S)
-    return Dialect(exchanges, leader)
+                has_applied = True
+    return Dialect(exchanges, leader, has_applied=has_applied)
 
 
 def _plain(field: str) -> str:
@@ -254,8 +257,8 @@ def _entry_with_command(args: Body) -> Body:
     return next((entry for entry in entries if isinstance(entry, dict) and COMMAND in entry.values()), {})
 
 
-def _missing(method: str, name: str) -> UnreadableError:
-    return UnreadableError(Text("{0} has no field whose name resembles Figure 2's {1}.", method, name))
+def _missing(method: str, name: str, kind: type[UnreadableError] = UnreadableError) -> UnreadableError:
+    return kind(Text("{0} has no field whose name resembles Figure 2's {1}.", method, name))
 
 
 def _unknown_numbering() -> UnreadableError:

@@ -28,6 +28,8 @@ from raftlab.learning.lessons.mit.solo import MitSolo
 from raftlab.learning.lessons.scenarios.replication import late_replies
 from raftlab.learning.lessons.solo import SAVES
 from raftlab.learning.runtime.failure import (
+    ImpossibleCaseError,
+    NoLogError,
     NotApplicableError,
     RuleBrokenError,
     TooManyMessagesError,
@@ -85,6 +87,14 @@ class Examiner:
             self._results[key] = self._run(lesson, scenario)
         return self._results[key]
 
+    def _why_incomplete(self, skipped: list[NotApplicableError]) -> str:
+        """The reason for the first skipped case that could hide a bug of this solution, or ""."""
+        for error in skipped:
+            has_no_log = isinstance(error, NoLogError) and not self.dialect().replicates
+            if not has_no_log and not isinstance(error, ImpossibleCaseError):
+                return said(error)
+        return ""
+
     def _run(self, lesson: Lesson, scenario: Scenario) -> Result:
         result = Result(lesson=lesson.number, scenario=scenario.name)
         if lesson.number in OTHER_LESSONS:
@@ -95,6 +105,7 @@ class Examiner:
                 if len(self._stops) == FAILURES_MAX:  # each takes seconds
                     raise self._stops[0]
                 _play(scenario, lesson.number, lab)
+                result.incomplete = self._why_incomplete(lab.skipped)
             except (RuleBrokenError, TooManyMessagesError, CrashError) as error:
                 if isinstance(error, ClockStoppedError) and error not in self._stops:
                     self._stops.append(error)
@@ -118,6 +129,7 @@ class MitLab:
         self._seeds = random.Random(f"/{scenario.name}")
         self._open = contextlib.ExitStack()
         self.made: MitSolo | MitCluster | None = None  # the last one
+        self.skipped: list[NotApplicableError] = []
 
     def close(self) -> None:
         self._open.close()
@@ -154,8 +166,10 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
     try:
         scenario.run(cast("Lab", lab))
         if scenario.name == "MajorityCommits":
-            with contextlib.suppress(NotApplicableError):
+            try:
                 late_replies(cast("Lab", lab))
+            except NotApplicableError as error:
+                lab.skipped.append(error)
     except NotApplicableError:
         if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
             raise

@@ -31,7 +31,7 @@ from raftlab.learning.lessons.mit.simulation import (
 )
 from raftlab.learning.lessons.mit.wording import DEADLOCK, PERSIST
 from raftlab.learning.lessons.solo import COPY_S, HEARTBEAT_S, ME, MESSAGE_S, REACTION_S, SAVES, Solo, append, show
-from raftlab.learning.runtime.failure import ExcusedError, expect
+from raftlab.learning.runtime.failure import ExcusedError, ImpossibleCaseError, expect
 from raftlab.texts import Text
 
 SETTLE_S = 0.4  # until a committed entry is on the apply channel, even if the solution polls
@@ -259,12 +259,15 @@ class MitSolo(Solo):
         elif isinstance(reply, AppendReply) and reply.success and reply.term == self.raft.current_term:
             self._acknowledge(sender, reply.term, reply.match_index)
         elif not self.wait(first_call_s, partial(self._peers.was_asked, sender, kind, reply.term)):
-            raise ExcusedError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
+            raise _never_called()
         elif isinstance(reply, VoteReply) and (call := self._peers.newest(sender, kind, reply.term)):
             self._answer(Answer(call, reply, rival_term=0 if reply.vote_granted else reply.term))
 
     def _report_newer_term(self, sender: str, term: int) -> None:
         """Reply to a call made in the current role, because a solution may ignore replies from an earlier role."""
+        if self.raft.role == "follower" and not self._peers.was_asked(sender, RequestVote, self.raft.current_term):
+            raise _never_called()
+
         leads = self.raft.role == "leader"
         newest = partial(self._peers.newest, sender, AppendEntries if leads else RequestVote, self.raft.current_term)
         self.wait(HEARTBEAT_S, newest)
@@ -370,6 +373,10 @@ class MitSolo(Solo):
         problem = "n1's log ends with entry {0} from term {1}; expected entry {2} from term {3}, because {4}."
         is_equal = (found.index, found.term) == (last.index, last.term)
         expect(is_equal, problem, found.index, found.term, last.index, last.term, because, unsafe=True)
+
+
+def _never_called() -> ImpossibleCaseError:
+    return ImpossibleCaseError(Text("With RPCs, a server cannot receive a reply to a call that it never made."))
 
 
 def _show(message: Message, *, names_entries: bool = False) -> str:

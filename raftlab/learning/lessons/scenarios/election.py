@@ -9,7 +9,7 @@ from raftlab.learning.lessons import cluster as clusters
 from raftlab.learning.lessons.figure_2 import LOG, NEWER, OLDER, TERM, Case, cases, check_all, may_ignore
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.solo import ELECTION_S, ME, REACTION_S, Solo, append
-from raftlab.learning.runtime.failure import NotApplicableError, RuleBrokenError, expect
+from raftlab.learning.runtime.failure import ExcusedError, NotApplicableError, RuleBrokenError, expect
 from raftlab.texts import Text
 
 ISOLATED_S = 3.0  # several election timeouts
@@ -249,8 +249,12 @@ def step_down(lab: Lab) -> None:
     """
     selected = [*cases(Message, NEWER), *cases(AppendEntries, TERM)]
     check_all(lab, (case for case in selected if case.role != "follower"), _follows)
-    with contextlib.suppress(NotApplicableError):  # an MIT solution for part A has no log yet
+
+    try:
         _isolated_leader_keeps_vote(lab)
+    except NotApplicableError as error:  # an MIT solution for part A has no log yet
+        lab.skipped.append(error)
+
     server = lab.server(servers=5)
     server.elect()
     server.receive("n3", VoteReply(7, False))
@@ -266,7 +270,7 @@ def step_down(lab: Lab) -> None:
 def _isolated_leader_keeps_vote(lab: Lab) -> None:
     """A leader without a quorum may step down within its term (thesis 6.2), in which it has voted for itself."""
     server = lab.server(1, term=TERM - 1)
-    with contextlib.suppress(RuleBrokenError, NotApplicableError):  # other scenarios check how it leads
+    with contextlib.suppress(RuleBrokenError, ExcusedError):  # other scenarios check how it leads
         server.elect()
         server.wait(ISOLATED_S, lambda: server.raft.role != "leader")
     if (server.raft.role, server.raft.current_term) != ("follower", TERM):

@@ -1,7 +1,5 @@
 """Lesson 2: log replication (§5.3), and the election restriction (§5.4.1)."""
 
-import contextlib
-
 from msgspec.structs import replace
 
 from raftlab.learning import AppendEntries, AppendReply, RequestVote, VoteReply
@@ -177,8 +175,11 @@ def majority_commits(lab: Lab) -> None:
 
     Hint: match_index tracks what each follower has replicated. Count the leader's own copy too.
     """
-    with contextlib.suppress(NotApplicableError):  # the remaining checks may still apply
+    try:
         _plurality_commits_nothing(lab)
+    except NotApplicableError as error:  # the remaining checks may still apply
+        lab.skipped.append(error)
+
     server = lab.server(servers=5)
     _lead_through(server, 3)
     server.acknowledge("n3", 3)
