@@ -159,7 +159,7 @@ class Anomalies:
         return bool(self.misrouted or self._wrong_value(read))
 
     def _of_key(self, found: Explanation) -> Finding:
-        if wrong := next(filter(None, map(self._misrouted, self._reads(found.key))), None):
+        if self.misrouted and (wrong := next(filter(None, map(self._misrouted, self._reads(found.key))), None)):
             return wrong
         read = found.loss.read if found.loss else found.stuck
         specific: Finding | None = self._wrong_value(read)
@@ -209,13 +209,19 @@ class Anomalies:
         return findings.AbortedRead(read, writers[0]) if is_aborted else None
 
     def _misrouted(self, read: Operation) -> findings.MisroutedResponse | None:
-        writers = self._writers.get(str(read.output), [])
-        if read.output is None or self._writes(read.key).kinds & {"append", "incr"}:
+        if read.output is None:
             return None
-        if len(writers) == 1 and writers[0].key != read.key:  # a non-unique value may be a coincidence
-            return findings.MisroutedResponse(read, writers[0])
-        write = None if writers else self._by_response.get(str(read.output))
-        return findings.MisroutedResponse(read, write) if write else None
+
+        writers = self._writers.get(str(read.output))
+        write: Operation | None = None
+        if not writers:
+            write = self._by_response.get(str(read.output))
+        elif len(writers) == 1 and writers[0].key != read.key:  # a non-unique value may be a coincidence
+            write = writers[0]
+
+        if write is None or self._writes(read.key).kinds & {"append", "incr"}:
+            return None
+        return findings.MisroutedResponse(read, write)
 
     def _reads(self, key: str) -> Iterator[Operation]:
         return (read for read in self._histories.by_key[key] if read.op == "get" and read.result == "ok")

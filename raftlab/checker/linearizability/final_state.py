@@ -1,7 +1,7 @@
 """The model for durability: a key has kept its writes if they are linearizable together with one of its final reads."""
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec import UNSET
@@ -54,7 +54,7 @@ def final_quorum_read(operations: Sequence[Operation], settled_ns: int) -> list[
 def final_state(operations: Sequence[Operation], reads: Sequence[Operation], last_write_ns: float) -> FinalState:
     """Compare a key's final `reads` with its writes. `operations` are in call order."""
     writes = [write for write in operations if write.is_write and write.result != "fail"]
-    if _written_until_ns(writes) == -math.inf:
+    if not any(_acknowledged(writes)):
         return FinalState(reads)
     if not reads:
         return FinalState(doubt=_doubt_without_final_reads(operations, writes))
@@ -146,8 +146,9 @@ def _written_until_ns(operations: Sequence[Operation]) -> float:
     return max((write.end for write in _acknowledged(operations)), default=-math.inf)
 
 
-def _acknowledged(operations: Sequence[Operation]) -> list[Operation]:
-    return [write for write in operations if write.result == "ok" and not write.changed_nothing]
+def _acknowledged(operations: Sequence[Operation]) -> Iterator[Operation]:
+    """The acknowledged changes, latest first, because most questions concern the end of the history."""
+    return (write for write in reversed(operations) if write.result == "ok" and not write.changed_nothing)
 
 
 def _reads(operations: Sequence[Operation]) -> list[Operation]:

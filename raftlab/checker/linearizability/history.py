@@ -48,9 +48,8 @@ def read_history(lines: Iterable[tuple[str, str]]) -> list[Operation]:
             raise HistoryError(f"{place}: {operation.name} ({operation.op}): {contradiction}.")
         if operation.result == "unknown":  # it may take effect at any time since the call
             force_setattr(operation, "return_", None)
-        for field in ("client", "key"):
-            name = getattr(operation, field)
-            force_setattr(operation, field, names.setdefault(name, name))
+        force_setattr(operation, "client", names.setdefault(operation.client, operation.client))
+        force_setattr(operation, "key", names.setdefault(operation.key, operation.key))
         first_place = places[operation.client].setdefault(operation.id, place)
         if first_place != place:
             raise HistoryError(

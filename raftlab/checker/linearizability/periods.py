@@ -60,8 +60,11 @@ class Period:
         for append in self.unobserved:
             yield [append]
         yield [self.writer] if self.writer else []
-        yield [reader for reader in self.readers if reader.changed_nothing]
-        yield [reader for reader in self.readers if not reader.changed_nothing]  # at most one
+
+        observers = [reader for reader in self.readers if reader.op == "get" or reader.changed_nothing]
+        yield observers
+        if len(observers) < len(self.readers):
+            yield [reader for reader in self.readers if not reader.changed_nothing]  # at most one
 
 
 class Chain:
@@ -74,14 +77,18 @@ class Chain:
         while period := self.periods[-1].next:
             self.periods.append(period)
         first_end, last_call = math.inf, -math.inf
-        for operations in chain.from_iterable(period.steps() for period in self.periods):
-            call_before = last_call
-            for operation in operations:
-                end = operation.end
-                if end < call_before:  # it finished before an operation that it must follow started
-                    raise ContradictionError
-                first_end = min(first_end, end)
-                last_call = max(last_call, operation.call)
+        for period in self.periods:
+            for operations in period.steps():
+                call_before = last_call
+                for operation in operations:
+                    end = operation.end
+                    if end < call_before:  # it finished before an operation that it must follow started
+                        raise ContradictionError
+                    # This runs for every operation, and comparisons are several times faster than min and max.
+                    if end < first_end:
+                        first_end = end
+                    if operation.call > last_call:
+                        last_call = operation.call
         self.first_end = first_end if first.writer else -math.inf
         self.last_call = last_call
 
@@ -209,7 +216,7 @@ class _WriterIndex:
         self._replacing: Writers = {}
         self._appending: Writers = {}
         for operation in operations:
-            if not operation.changed_nothing and operation.op != "incr":
+            if operation.op not in ("get", "incr") and not operation.changed_nothing:
                 writers = self._appending if operation.op == "append" else self._replacing
                 value = None if operation.op == "delete" else str(operation.value)
                 writers[value] = None if value in writers else operation
@@ -316,7 +323,8 @@ def _periods(readers: Readers, writers: Writers) -> dict[State, Period]:
             continue  # the key may have this value several times, or is missing again after a delete
         if value is not None and writer is None:
             raise ContradictionError(min(reader.end for reader in found_by))  # no operation wrote this value
-        if sum(not reader.changed_nothing for reader in found_by) > 1:
+        changes = [reader for reader in found_by if reader.op != "get" and not reader.changed_nothing]
+        if len(changes) > 1:
             raise ContradictionError  # several swaps replaced this value
         periods[value] = Period(value, writer, found_by)
     return periods

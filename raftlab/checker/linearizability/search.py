@@ -268,15 +268,20 @@ def tied_predecessors(operations: Sequence[Operation]) -> dict[int, set[int]]:
     """
     ends = {operation.return_ for operation in operations}
     tied = {operation.call for operation in operations if operation.call in ends}
+    if not tied:
+        return {}
+
     ended: dict[tuple[object, int | None], list[int]] = {}
-    for number, operation in enumerate(operations if tied else ()):
+    for number, operation in enumerate(operations):
         if operation.return_ in tied:
             ended.setdefault((operation.client, operation.return_), []).append(number)
-    found = {
-        number: {at for at in ended.get((later.client, later.call), ()) if _was_sent_before(operations[at], later)}
-        for number, later in enumerate(operations if tied else ())
-    }
-    return {number: earlier for number, earlier in found.items() if earlier}
+
+    predecessors: dict[int, set[int]] = {}
+    for number, later in enumerate(operations):
+        for earlier in ended.get((later.client, later.call), ()):
+            if _was_sent_before(operations[earlier], later):
+                predecessors.setdefault(number, set()).add(earlier)
+    return predecessors
 
 
 def _was_sent_before(earlier: Operation, later: Operation) -> bool:
