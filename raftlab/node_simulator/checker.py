@@ -63,17 +63,20 @@ class Checker:
         return self.disks[node.name, incarnation]
 
     def check_end(self) -> None:
-        """The clients have stopped. A request that is never answered would count against the limits forever."""
+        """After the clients have stopped, every node must match the model and hold no request or byte count."""
         for node in self.cluster:
             self.model.compare(node.name, node.replica, with_values=True)
 
+        def is_idle(node: SimulatedNode) -> bool:
+            if node.node is None or node.node._admission.pending:
+                return False
+            return not cast(Raft, node.core).state.uncommitted_bytes
+
         def are_idle() -> bool:
-            return all(
-                node.node and not node.node._admission.pending and not cast(Raft, node.core).state.uncommitted_bytes
-                for node in self.cluster
-            )
+            return all(map(is_idle, self.cluster))
 
         self.cluster.run_until(are_idle, "all requests to be answered, and no uncommitted bytes")
+
         for node in self.cluster:
             assert node.node is not None
             bulk = node.node._requests._writes.bulk
@@ -81,15 +84,16 @@ class Checker:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of bulk writes")
 
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
-        """Its values are compared only when a node loads them, because that is slow."""
-        meta, replica = snapshot.meta, Replica(cast(StateMachine, _NoValues()))
+        """Check sessions, locks and metadata. Comparing values is slow, so it waits until a node loads them."""
+        meta = snapshot.meta
+        replica = Replica(cast(StateMachine, _NoValues()))
         replica.restore(snapshot.chunks(), meta.membership)
         self.model.compare(f"{name}'s snapshot", replica, with_values=False)
-        term, membership = (
-            self.rules.seen.committed[meta.index - 1].entry_term,
-            self.model.states[meta.index].membership,
-        )
-        if meta != (expected := SnapshotMeta(meta.index, term or meta.term, membership)):
+
+        term = self.rules.seen.committed[meta.index - 1].entry_term
+        membership = self.model.states[meta.index].membership
+        expected = SnapshotMeta(meta.index, term or meta.term, membership)
+        if meta != expected:
             raise InvariantError(f"{name} has a snapshot with {meta}, but the log says {expected}")
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
@@ -113,9 +117,14 @@ class CheckedRaft(Raft):
         self, checker: Checker, node: SimulatedNode, config: Config, stored: Stored, uniform: Uniform, now_s: float
     ) -> None:
         super().__init__(config, stored, uniform, now_s)
-        self.node_id, self.core, self.disk = node.name, self, checker.disk_of(node, config.incarnation)
-        self._checker, self._rules, self._node = checker, checker.rules, node
+        self.node_id = node.name
+        self.core = self
+        self.disk = checker.disk_of(node, config.incarnation)
+        self._checker = checker
+        self._rules = checker.rules
+        self._node = node
         self._server = cast(CheckedServer, self)
+
         self._round: Ready | None = None  # the current Ready, if it changes anything
         self._status: Status | None = None  # while the invariants run, which ask for it repeatedly
         self._checked: tuple[object, ...] = ()  # role, term and commit index in the last checked round
@@ -123,22 +132,24 @@ class CheckedRaft(Raft):
         self._heard_s = now_s if config.lease_reads else -math.inf  # it may have extended a lease before it restarted
         self._reads_s: dict[int, float] = {}  # when each read without a lease arrived, by ticket
         self._replaced: set[int] = set()  # indexes in the current Ready at which a client waits for another command
-        found, synced = (
-            (stored.hard_state, (self.log.last_index, self.log.last_term)),
-            (self.disk.hard_state, self.disk.last),
-        )
+
+        found = (stored.hard_state, (self.log.last_index, self.log.last_term))
+        synced = (self.disk.hard_state, self.disk.last)
         if found != synced:
             raise InvariantError(f"{node.name} started with {found}, but has synced {synced}")
         self._rules.started(self._server, stored)
 
     def step(self, now_s: float, item: inputs.CoreInput) -> None:
-        state, last_index = self.state, self.state.log.last_index
+        state = self.state
+        last_index = self.state.log.last_index
         if type(item) is inputs.LogKept:
             self._check_log_is_kept(item.first_index or state.log.first_index)
+
         if isinstance(item, inputs.Received):
             self._step_message(now_s, item)
         else:
             super().step(now_s, item)
+
         if type(item) is inputs.Propose:
             for index in range(last_index + 1, state.log.last_index + 1):
                 self._checker.proposed_s[index, state.current_term] = self._checker.cluster.now_s
@@ -146,6 +157,7 @@ class CheckedRaft(Raft):
             self._rules.read_asked(self.node_id, item.ticket)
             if now_s >= state.lease_until_s:
                 self._reads_s[item.ticket] = self._checker.cluster.now_s
+
         if state.lease_until_s > self._lease_until_s:
             self._lease_until_s = state.lease_until_s
             # Until the lease ends, a majority must ignore candidates (thesis 6.4.1).
@@ -155,20 +167,24 @@ class CheckedRaft(Raft):
             self.check_lease_has_ended(state.transfer.target)
 
     def ready(self) -> Ready:
-        ready, state = super().ready(), self.state
+        ready = super().ready()
+        state = self.state
         view = state.role, state.current_term, state.commit_index
         has_writes = ready.hard_state or ready.entries or ready.reset_log_to
         if has_writes or ready.committed or ready.events or ready.reads or view != self._checked:
-            self._round, self._checked = ready, view
+            self._round = ready
+            self._checked = view
             self._status = super().status()
             self._rules.round(self._server, ready)
             self._status = None
             self._rules.written(self._server, ready)
+
         for event in ready.events:
             if isinstance(event, events.BecamePreCandidate | events.BecameCandidate):
                 self._check_voters_are_asked(ready)
         for read in ready.reads:
             self._check_heard(self._reads_s.pop(read.ticket, -math.inf), 0.0, "served a read without confirmation")
+
         model = self._checker.model
         for entry in ready.committed:
             if entry.index == model.revision + 1:
@@ -178,15 +194,18 @@ class CheckedRaft(Raft):
         return ready
 
     def advance(self, sync_s: float = 0.0) -> None:
-        ready, self._round = self._round, None
+        ready = self._round
+        self._round = None
         if ready is not None:
             self._rules.synced(self._server, ready)
             if ready.entries and any(isinstance(event, events.LogTruncated) for event in ready.events):
                 self._check_read_back(ready.entries[0])
             if ready.committed and self.state.role is Role.LEADER:
                 self._checker.model.compare(self.node_id, self._node.replica, with_values=False)
+
         while self._replaced:
-            if self._awaited_command(index := self._replaced.pop()) is None:
+            index = self._replaced.pop()
+            if self._awaited_command(index) is None:
                 raise InvariantError(f"{self.node_id} responded to a write with the result of another, entry {index}")
         super().advance(sync_s)
 
@@ -202,7 +221,10 @@ class CheckedRaft(Raft):
         return pending.request.command if pending and isinstance(pending.request, Write) else None
 
     def _check_read_back(self, entry: Entry) -> None:
-        """The segments still hold the entry that this one replaced. Few seeds have a follower that asks for it."""
+        """Read a new entry back from the segments, which also still hold the entry that it replaced.
+
+        The check reads it directly, because few seeds have a follower that requests it.
+        """
         assert self._node.node is not None
         segments = self._node.node._storage.wal.segments
         cursor = LogCursor(offline(self._node.disk.files))
@@ -216,9 +238,11 @@ class CheckedRaft(Raft):
 
     def _check_log_is_kept(self, first_index: int) -> None:
         """With enough disk space, no limit in docs/storage.md drops a backlog that fits into one window."""
-        node, disk = self._node.node, self._node.disk
+        node = self._node.node
+        disk = self._node.disk
         if node is None or disk.damage or disk.is_filled or disk.capacity_bytes < math.inf:
             return
+
         for follower in self.status().followers:
             is_dropped = 0 < follower.needs_from < first_index
             if is_dropped and node._storage.wal.bytes_from(follower.needs_from) <= self.state.config.inflight_bytes_max:
@@ -227,26 +251,33 @@ class CheckedRaft(Raft):
                 )
 
     def _step_message(self, now_s: float, item: inputs.Received) -> None:
-        checker, message = self._checker, item.message
+        checker = self._checker
+        message = item.message
         for observe in checker.before_receive:
             observe(self._node, item)
         self._rules.sent(item.sender, self.node_id, message, cast(Disk, checker.disks[item.sender, item.incarnation]))
+
         if isinstance(message, VoteRequest | VoteReply):
             self._step_vote(now_s, item)
             return
         if isinstance(message, AppendEntries | InstallSnapshot) and message.term >= self.state.current_term:
-            checker.heard_s[self.node_id, message.term], self._heard_s = checker.cluster.now_s, now_s
+            checker.heard_s[self.node_id, message.term] = checker.cluster.now_s
+            self._heard_s = now_s
         super().step(now_s, item)
 
     def _step_vote(self, now_s: float, item: inputs.Received) -> None:
         """Compare each reply to a candidate with Figure 2 and rule 11."""
-        before, replies, request = self.status(), self.state.outbox.messages_after_sync, item.message
+        before = self.status()
+        replies = self.state.outbox.messages_after_sync
+        request = item.message
         count = len(replies)
         super().step(now_s, item)
         self._rules.stepped(self._server, item, before)
         if not isinstance(request, VoteRequest) or len(replies) == count:
             return
-        offered, own = (request.last_log_term, request.last_log_index), (self.log.last_term, self.log.last_index)
+
+        offered = (request.last_log_term, request.last_log_index)
+        own = (self.log.last_term, self.log.last_index)
         is_newer = request.term > before.term
         is_free = request.term == before.term and not request.pre_vote and before.voted_for in ("", item.sender)
         granted = cast(VoteReply, replies[-1][1]).granted
@@ -255,13 +286,15 @@ class CheckedRaft(Raft):
                 f"{self.node_id} {'granted' if granted else 'rejected'} {item.sender}'s {request} in term "
                 f"{before.term}, with the vote {before.voted_for!r} and the last (term, index) {own}"
             )
+
         has_leader = before.role is Role.LEADER or now_s < self._heard_s + self.state.config.election_timeout_s_min
         if granted and is_newer and has_leader and not request.transfer:
             raise InvariantError(f"{self.node_id} granted {item.sender}'s {request}, although it has a leader")
 
     def _check_voters_are_asked(self, ready: Ready) -> None:
         """A joint configuration needs a majority of the old voters too (§6)."""
-        state, messages = self.state, (*ready.messages, *ready.messages_after_sync)
+        state = self.state
+        messages = (*ready.messages, *ready.messages_after_sync)
         asked = {self.node_id, *(to for to, message in messages if isinstance(message, VoteRequest))}
         omitted = {member.node_id for member in (*state.membership.voters, *state.membership.outgoing)} - asked
         if omitted and state.role in (Role.PRE_CANDIDATE, Role.CANDIDATE):
@@ -269,18 +302,20 @@ class CheckedRaft(Raft):
 
     def _check_heard(self, moment_s: float, before_s: float, problem: str) -> None:
         """A majority must have heard this leader at most `before_s`, on their clocks, before that moment."""
-        state, cluster = self.state, self._checker.cluster
+        state = self.state
+        cluster = self._checker.cluster
         if state.role is not Role.LEADER:
             return
-        heard = [
-            node.name
-            for node in cluster
-            if node is self._node
-            or self._checker.heard_s.get((node.name, state.current_term), -math.inf) + before_s / node.clock_rate
-            >= moment_s
-        ]
+
+        heard = []
+        for node in cluster:
+            heard_s = self._checker.heard_s.get((node.name, state.current_term), -math.inf)
+            if node is self._node or heard_s + before_s / node.clock_rate >= moment_s:
+                heard.append(node.name)
+
         recent = [membership for _, membership in state.memberships[-3:]]  # a change may have overtaken the replies
-        if all(any(won_by_a_majority(self.node_id, 0, membership, heard)) for membership in recent):
+        lacks_majority = [any(won_by_a_majority(self.node_id, 0, membership, heard)) for membership in recent]
+        if all(lacks_majority):  # the invariant yields its violations
             raise InvariantError(f"{self.node_id} {problem}: only {', '.join(heard)} heard from it recently enough")
 
     def _true_s(self, own_s: float) -> float:

@@ -75,16 +75,19 @@ class SimulatedCluster:
         self._machine = machine
         self._settings = settings
         self._ips = (f"127.0.1.{number}" for number in itertools.count(1))  # loopback, in case a real client gets one
+
         self._client_machine = Machine(CLIENTS)
         self.client_hosts: list[SimulatedHost] = []
         self.client_errors: Counter[str] = Counter()  # workload errors, by class name
         self.workloads: dict[Workload, list[SimulatedHost]] = {}  # with the processes of their clients
         self._wakeups: dict[SimulatedHost, Wakeup] = {}  # of each client's latest pause between two steps
         self._stopped: set[Workload] = set()
+
         initial = [self.add_node(f"n{number}") for number in range(1, nodes + 1)]
         self._settings = {"members": ",".join(node.member for node in initial), **settings}
         for node in initial:
             node.settings |= self._settings
+
         if start:
             self.form()
 
@@ -161,8 +164,9 @@ class SimulatedCluster:
         """Give the node's machine a new IP address. No settings change."""
         node = self[name]
         self.network.reset_connections(name)
-        self.network.routes[new := next(self._ips)] = self.network.routes.pop(node.ip)
-        node.ip = new
+        new_ip = next(self._ips)
+        self.network.routes[new_ip] = self.network.routes.pop(node.ip)
+        node.ip = new_ip
 
     def partition(self, *groups: Iterable[str]) -> None:
         """Block all traffic between machines in different groups. All clients run on the machine CLIENTS."""
@@ -220,7 +224,8 @@ class SimulatedCluster:
 
     def stop_workloads(self, after_steps: int = 0) -> None:
         """Stop the workloads in the order of their start, each after at least this many more successful steps."""
-        for workload, wanted in [(workload, workload.steps + after_steps) for workload in self.workloads]:
+        goals = {workload: workload.steps + after_steps for workload in self.workloads}
+        for workload, wanted in goals.items():
             self.wait_for_steps(workload, wanted - workload.steps)
             self._stop(workload)
 
@@ -245,6 +250,7 @@ class SimulatedCluster:
             except CLIENT_ERRORS as error:
                 self.client_errors[type(error).__name__] += 1
                 host.sleep(RETRY_S)
+
             self._wakeups[host] = Wakeup()
             host.process.wait(self._wakeups[host], host.uniform(0, 2 * workload.pause_s))
         client.close()
@@ -275,6 +281,7 @@ class SimulatedCluster:
         core = self[leader].core if leader else None
         if core is None:
             return None
+
         status = core.status()
         is_current = core.log.term_at(status.last_applied) == status.term
         is_committed = is_current and core.membership_at(status.last_applied) == status.membership
@@ -282,18 +289,23 @@ class SimulatedCluster:
 
     def are_voters(self, *names: str) -> bool:
         """Whether exactly these nodes (default: all) are voters with their current disks, know it, and are ready."""
-        members, leader, wanted = self.committed_members(), self.current_leader(), sorted(names or self.nodes)
+        members = self.committed_members()
+        leader = self.current_leader()
+        wanted = sorted(names or self.nodes)
         if members is None or len(members.voters) != len(wanted) or leader not in wanted:
             return False
+
         statuses = self.statuses()
         if not statuses.keys() >= set(wanted):
             return False
+
         term = statuses[leader].term
-        return {(member.node_id, member.incarnation) for member in members.voters} == {
-            (name, status.incarnation)
-            for name in wanted
-            if (status := statuses[name]).ready and status.term == term and status.every_voter() == wanted
-        }
+        ready = set()
+        for name in wanted:
+            status = statuses[name]
+            if status.ready and status.term == term and status.every_voter() == wanted:
+                ready.add((name, status.incarnation))
+        return ready == {(member.node_id, member.incarnation) for member in members.voters}
 
     def wait_for_voters(self, *names: str, within_s: float = WAIT_S) -> None:
         self.run_until(partial(self.are_voters, *names), f"the voters {', '.join(names or self.nodes)}", within_s)
@@ -314,11 +326,13 @@ class SimulatedCluster:
         """Stop the workloads and check their results. These nodes (default: all) must reach the same state."""
         self.stop_workloads()
         self.wait_until_equal(*names)
+
         nodes = [self[name] for name in names or self.nodes]
         for node in nodes:
             self._invariants.applied(node, node.status.last_applied, node.status.digest)
         if len({b"".join(node.replica.snapshot()) for node in nodes}) > 1:
             raise InvariantError("the nodes have applied the same entries, but their data, sessions or locks differ")
+
         with self.client() as client:
             for workload in self.workloads:
                 workload.check(client)
@@ -333,7 +347,10 @@ class SimulatedCluster:
 
     def _describe_process(self, node: SimulatedNode, leader: str) -> str:
         if node.node is None:
-            return f"down: {node.error}" if node.error else "starting" if node.host else "down"
+            if node.error:
+                return f"down: {node.error}"
+            return "starting" if node.host else "down"
+
         status = node.status
         text = (
             f"{'' if node.is_up else 'paused '}{status.role} in term {status.term}, applied {status.last_applied} of "
@@ -345,9 +362,12 @@ class SimulatedCluster:
         return text
 
     def _describe_machine(self, node: SimulatedNode, leader: str) -> str:
-        network, link = self.network, (leader, node.name)
+        network = self.network
+        link = (leader, node.name)
         disk = "disk hung" if node.disk.is_hung else f"disk {node.disk.bytes_per_s / 1024:.0f} KiB/s"
         if leader in ("", node.name):
             return disk
-        speed = "blocked" if {link, link[::-1]} & network.blocked else f"{network.bandwidth(*link) / 1024:.0f} KiB/s"
+
+        is_blocked = link in network.blocked or (node.name, leader) in network.blocked
+        speed = "blocked" if is_blocked else f"{network.bandwidth(*link) / 1024:.0f} KiB/s"
         return f"{disk}, link {speed} with {network.queued_bytes(*link) >> 10} KiB queued"

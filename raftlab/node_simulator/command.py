@@ -39,17 +39,22 @@ def simulate(context: click.Context, seeds: int, first_seed: int, jobs: int, cor
     if core:
         context.invoke(core_command.simulate, seeds=seeds, first_seed=first_seed, jobs=jobs)
         return
+
     began_s = time.monotonic()
     results = _replay(first_seed) if seeds == 1 else _run(range(first_seed, first_seed + seeds), jobs)
     missing = _show_counts(sum((result.counts for result in results), Counter[str]()))
+
     failed = [result for result in results if result.failure]
     for result in failed[:FAILURES_SHOWN]:
         _explain(result, shows_events=seeds > 1)
     if len(failed) > FAILURES_SHOWN:
         click.echo("\n" + textwrap.fill(f"Failed seeds: {' '.join(str(result.seed) for result in failed)}", COLUMNS))
-    simulated_s, real_s = sum(result.simulated_s for result in results), time.monotonic() - began_s
+
+    simulated_s = sum(result.simulated_s for result in results)
+    real_s = time.monotonic() - began_s
     click.echo("\nReal nodes and clients ran on simulated clocks, disks and networks.")
     click.echo(f"{len(failed)} of {seeds} seeds failed. {simulated_s:,.0f} simulated seconds took {real_s:.1f} s.")
+
     is_inconclusive = bool(missing) and seeds >= LARGE_BATCH
     if is_inconclusive:
         click.echo(textwrap.fill(f"Inconclusive. Never occurred: {'; '.join(missing)}.", COLUMNS))
@@ -65,7 +70,8 @@ def _run(seeds: range, jobs: int) -> list[Result]:
 
 
 def _replay(seed: int) -> list[Result]:
-    result, trace = run_plan(plan := draw(seed))
+    plan = draw(seed)
+    result, trace = run_plan(plan)
     click.echo("\n".join([str(plan), *as_text(trace), ""]))
     return [result]
 
@@ -77,17 +83,21 @@ def _show_counts(counts: Counter[str]) -> list[str]:
         "Lasting faults of a minority": {kind: counts[f"fault {kind}"] for kind in LASTING_KINDS},
         "Situations": {situation: counts[situation] for situation in SITUATIONS},
     }
+
     for title, table in tables.items():
         click.echo(f"{title}:")
         for name, count in table.items():
-            click.echo(f"  {name:<56} {f'{count:,}' if count else 'never':>9}")
+            shown = f"{count:,}" if count else "never"
+            click.echo(f"  {name:<56} {shown:>9}")
     return [name for table in tables.values() for name, count in table.items() if not count]
 
 
 def _explain(result: Result, shows_events: bool) -> None:
     if shows_events:
         click.echo(f"\nLast events for seed {result.seed}:")
-        click.echo("\n".join(as_text(run_plan(draw(result.seed))[1][-LAST_EVENTS:])))
+        _, trace = run_plan(draw(result.seed))
+        click.echo("\n".join(as_text(trace[-LAST_EVENTS:])))
+
     click.echo(f"\nSeed {result.seed} FAILED:")
     for line in result.failure.splitlines():
         click.echo(textwrap.fill(line, COLUMNS, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False))

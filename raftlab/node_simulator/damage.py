@@ -11,7 +11,10 @@ from raftlab.simulator.simulation import Steps
 
 
 def damage_until_repaired(node: SimulatedNode, rng: Random) -> Steps:
-    """A follower or a backup may need the file first. Otherwise, the scrub starts early, because seeds are short."""
+    """Damage a file, and wait until the node has replaced it or exited.
+
+    A follower or a backup may hit the damage first. Otherwise, the scrub is started early, because seeds are short.
+    """
     process = node.node
     assert process is not None
     path = _choose_file(node, rng)
@@ -36,5 +39,7 @@ def _choose_offset(node: SimulatedNode, path: Path, rng: Random) -> int:
     """Avoid padding and white space, where a change does no harm."""
     file = node.disk.files[path]
     if path.suffix == ".log":
-        return rng.choice(rng.choice(record_offsets(file, int(path.stem[4:]))))
+        records = record_offsets(file, int(path.stem.removeprefix("wal-")))
+        record = rng.choice(records)
+        return rng.choice(record)
     return rng.randrange(file.size_bytes - 1)

@@ -70,7 +70,9 @@ class File:
             for sector in range(start, end, SECTOR_BYTES):
                 if rng.random() < share:
                     _write_at(self.durable, self.cached[sector : sector + SECTOR_BYTES], sector)
-        self.size_bytes = self.size_bytes if rng.random() < share else self.durable_size_bytes
+
+        if rng.random() >= share:
+            self.size_bytes = self.durable_size_bytes
         self.durable_size_bytes = self.size_bytes
         del self.durable[self.size_bytes :]
         self.cached = self.durable.copy()
@@ -83,7 +85,7 @@ class File:
 
 
 def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
-    """Assigning to a slice of the bytearray itself would copy the data twice."""
+    """Overwrite or extend `content`. Assigning to a slice without a memoryview would copy the data twice."""
     if offset > len(content):
         content += bytes(offset - len(content))
     inside = min(len(data), len(content) - offset)
@@ -132,10 +134,12 @@ class SimulatedDisk:
         self.read_bytes_per_s = math.inf  # a further limit for each reader, as without readahead
         self.sync_s = (0.0005, 0.002)  # minimum and maximum sync latency, excluding transfer time
         self.extra_sync_s = 0.0
+
         self.before_call: list[Callable[[str, Path], None]] = []
         self.is_filled = False
         self.is_hung = False
         self.auditor: Auditor | None = None
+
         self.has_directory = False
         self.files: dict[Path, File] = {}
         self.opened: dict[int, tuple[File, Path]] = {}  # by descriptor; a deleted file takes space until it is closed
@@ -146,7 +150,8 @@ class SimulatedDisk:
 
     @property
     def used_bytes(self) -> int:
-        return sum(file.size_bytes for file in {*self.files.values(), *(file for file, _ in self.opened.values())})
+        open_files = {file for file, _ in self.opened.values()}
+        return sum(file.size_bytes for file in open_files.union(self.files.values()))
 
     @property
     def has_unsynced_log(self) -> bool:
@@ -167,7 +172,8 @@ class SimulatedDisk:
     def delete_directory(self) -> None:
         """Delete all files. A running node can still use those that it has opened."""
         self.replace_files({})
-        self.has_directory, self.auditor = False, None
+        self.has_directory = False
+        self.auditor = None
 
     def copy_files(self) -> dict[Path, File]:
         return copy.deepcopy(self.files)
@@ -194,6 +200,7 @@ class Mount(Disk):
                 raise os_error(errno.ENOENT)
             disk.files[path] = File()
             disk.journal.append(disk.files.copy())
+
         descriptor = next(self._descriptors)
         disk.opened[descriptor] = self._file_at(path), path
         return descriptor
@@ -217,6 +224,7 @@ class Mount(Disk):
         data = file.read(length, offset)
         if damage := self._disk.damage.get(file):
             data = damage.distort(data, offset)
+
         self._disk.read_bytes += len(data)
         if len(data) >= TIMED_READ_BYTES:
             self._on_read()
@@ -242,6 +250,7 @@ class Mount(Disk):
         except OSError:
             file.dirty.clear()
             raise
+
         latency_s = self._disk.rng.uniform(*self._disk.sync_s) + self._disk.extra_sync_s
         self._transfer(sum(end - start for start, end in file.dirty), latency_s)
         file.sync()
@@ -281,7 +290,10 @@ class Mount(Disk):
         disk = self._begin("rename", target)
         file = disk.files[target] = self._file_at(source)
         del disk.files[source]
-        disk.opened.update({number: (file, target) for number, (found, _) in disk.opened.items() if found is file})
+        for descriptor, (opened, _) in disk.opened.items():
+            if opened is file:
+                disk.opened[descriptor] = file, target
+
         disk.journal.append(disk.files.copy())
         if disk.auditor:
             disk.auditor.renamed(target)
@@ -312,7 +324,8 @@ class Mount(Disk):
         return self._disk.files[path]
 
     def _reserve(self, file: File, size_bytes: int) -> None:
-        disk, growth_bytes = self._disk, size_bytes - file.size_bytes
+        disk = self._disk
+        growth_bytes = size_bytes - file.size_bytes
         if growth_bytes > 0 and (disk.is_filled or disk.used_bytes + growth_bytes > disk.capacity_bytes):
             raise os_error(errno.ENOSPC)
 
@@ -320,7 +333,9 @@ class Mount(Disk):
         """Wait for the disk, whose bandwidth all threads share."""
         while self._disk.is_hung:
             self._process.sleep(HUNG_POLL_S)
-        disk, now_s = self._disk, self._process.scheduler.now_s
+
+        disk = self._disk
+        now_s = self._process.scheduler.now_s
         disk.busy_until_s = max(now_s, disk.busy_until_s) + size_bytes / disk.bytes_per_s
         self._process.sleep(disk.busy_until_s - now_s + latency_s)
 

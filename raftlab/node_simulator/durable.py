@@ -26,9 +26,15 @@ class Durable:
         self.incarnation = incarnation
         self.hard_state = HardState()
         self.log = Log()
-        self._name, self._disk, self._directory = node.name, node.disk, Path(node.settings["data_dir"])
+        self._name = node.name
+        self._disk = node.disk
+        self._directory = Path(node.settings["data_dir"])
         self._on_snapshot = on_snapshot
-        self._segment, self._path, self._offset = 1, segment_path(self._directory, 1), 0
+
+        # The position of the next record to read
+        self._segment = 1
+        self._path = segment_path(self._directory, 1)
+        self._offset = 0
         self._next_path = segment_path(self._directory, 2)
         self._starts: dict[Path, int] = {}  # the last entry before each segment
 
@@ -46,9 +52,12 @@ class Durable:
                     with frame.body:
                         self._add(records.decode(frame.body))
                     self._offset = frame.end
+
             if self._next_path not in files:
                 return
-            self._segment, self._path, self._offset = self._segment + 1, self._next_path, 0
+            self._segment += 1
+            self._path = self._next_path
+            self._offset = 0
             self._next_path = segment_path(self._directory, self._segment + 1)
 
     def before_unlink(self, path: Path) -> None:
@@ -56,7 +65,8 @@ class Durable:
         if path.suffix in (".log", ".snap"):
             left = {other: file for other, file in self._disk.files.items() if other != path}
             first = min((self._starts[other] for other in left if other in self._starts), default=0)
-            if first > (covered := _newest_snapshot(left).index):
+            covered = _newest_snapshot(left).index
+            if first > covered:
                 raise InvariantError(f"{self._name} deletes {path.name}, and so entries {covered + 1} to {first}")
 
     def renamed(self, path: Path) -> None:
@@ -71,10 +81,12 @@ class Durable:
         log = self.log
         if self._offset == 0:
             self._starts[self._path] = log.last_index
-            found, state = (record.hard_state, record.start), (self.hard_state, self.last)
+            found = (record.hard_state, record.start)
+            state = (self.hard_state, self.last)
             if found != state:
                 raise InvariantError(f"{self._name} began {self._path.name} with {found}, but its state is {state}")
             return
+
         self.hard_state = record.hard_state or self.hard_state
         if record.start is not None:
             log.reset(*record.start)

@@ -18,7 +18,8 @@ class EventLoop(asyncio.BaseEventLoop):
 
     def __init__(self, process: Process, now_s: Callable[[], float]) -> None:
         super().__init__()
-        self._process, self._now_s = process, now_s
+        self._process = process
+        self._now_s = now_s
         self._selector = self
         self._wakeup = Wakeup()
         self._outer_hooks = sys.get_asyncgen_hooks()
@@ -38,6 +39,7 @@ class EventLoop(asyncio.BaseEventLoop):
         hooks = sys.get_asyncgen_hooks()
         sys.set_asyncgen_hooks(*self._outer_hooks)
         asyncio._set_running_loop(None)
+
         self._wakeup = Wakeup()
         try:
             self._process.wait(self._wakeup, math.inf if timeout_s is None else max(timeout_s, zeromq.POLL_S))
@@ -57,6 +59,7 @@ class EventLoop(asyncio.BaseEventLoop):
             for task in tasks:
                 task.cancel()
             self.run_until_complete(asyncio.wait(tasks))
+
         self.set_exception_handler(lambda *_: None)  # a killed process leaves pending tasks
         self.close()
         for task in tasks:
@@ -70,7 +73,8 @@ class LoopPoller(zeromq.Poller):
 
     def __init__(self, process: Process, loop: asyncio.AbstractEventLoop, on_signal: Callable[[], None]) -> None:
         super().__init__(process)
-        self._loop, self._on_signal = loop, on_signal
+        self._loop = loop
+        self._on_signal = on_signal
 
     def wake(self) -> None:
         if not self._loop.is_closed():

@@ -30,6 +30,14 @@ SLOW_SNAPSHOT_S = 0.7
 SUPERVISE_S = 0.2  # interval between attempts to restart a node that has exited
 # Half of the faults wait for one of these events and then target the node that logged it.
 TRIGGERS = (events.BecameLeader, events.VoteGranted, events.NodeStarted, events.SnapshotSendStarted, events.DiskFull)
+_TRIGGERED_SHARE = 0.5
+_TRIGGER_DELAYS_S = (0.0, 0.003, 0.05)
+_JOINT_SNAPSHOT_SHARE = 0.3  # of the nodes that enter a joint configuration during a fault
+_JOINT_ISOLATION_SHARE = 0.5  # of the leaders that write a joint configuration
+_LOST_MESSAGES_SHARE = 0.7  # of the isolated leaders; the messages of the others arrive late
+_EXTRA_SYNC_S = (0.02, 0.15, 0.6)
+_STALLED_BYTES_PER_S = (500, 5000, 100_000)
+_POLL_S = 0.05
 
 Fault = Callable[["Faults", SimulatedNode], Steps]
 KINDS: dict[str, Fault] = {}
@@ -56,6 +64,7 @@ class Faults:
         self._failed_syncs: set[str] = set()  # nodes that are expected to exit after a failed sync
         self._removing = self._is_frozen = False
         self._joint: object = None  # the latest joint configuration of a leader
+
         for node in cluster:
             node.observers.append(self._observe)
             node.disk.before_call.append(partial(self._interrupt_change, node))
@@ -64,11 +73,14 @@ class Faults:
     def inject(self, kind: str) -> None:
         """Start a fault on a random node, often the leader, or at the next trigger."""
         cluster = self.cluster
-        if self.rng.random() < 0.5 and not self._waiting:
+        if self.rng.random() < _TRIGGERED_SHARE and not self._waiting:
             self._waiting.append(kind)
-        else:
-            names = [*cluster.nodes, *filter(None, [cluster.current_leader()])]
-            self.begin(kind, cluster[self.rng.choice(names)])
+            return
+
+        names = list(cluster.nodes)
+        if leader := cluster.current_leader():
+            names.append(leader)
+        self.begin(kind, cluster[self.rng.choice(names)])
 
     def begin(self, kind: str, node: SimulatedNode) -> None:
         def steps() -> Steps:
@@ -82,24 +94,29 @@ class Faults:
     def end(self) -> None:
         """Wait until all faults have ended."""
         self._waiting.clear()
-        self.cluster.run_until(lambda: not self.active, "all faults to end", 60.0)
+        self.cluster.run_until(lambda: not self.active, "all faults to end", within_s=60.0)
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
         if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):
             raise InvariantError(f"{node.name} is missing acknowledged entries: {event}")
+
         if self._waiting and isinstance(event, TRIGGERS):
-            self.cluster.scheduler.at(self.rng.choice((0.0, 0.003, 0.05)), self.begin, self._waiting.pop(), node)
-        if self.active and isinstance(event, events.MembershipChanged) and event.outgoing and self.rng.random() < 0.3:
+            delay_s = self.rng.choice(_TRIGGER_DELAYS_S)
+            self.cluster.scheduler.at(delay_s, self.begin, self._waiting.pop(), node)
+
+        is_joint = isinstance(event, events.MembershipChanged) and event.outgoing
+        if self.active and is_joint and self.rng.random() < _JOINT_SNAPSHOT_SHARE:
             self.begin("snapshot", node)  # of a state that is older than the configuration
 
     def _interrupt_change(self, node: SimulatedNode, _call: str, _path: Path) -> None:
         """Isolate some leaders while they write a joint configuration, so that it reaches only some nodes, or none."""
         if not (self._removing and node.core and node.name == self.cluster.current_leader()):
             return
+
         membership = node.core.status().membership
         if membership.joint and membership != self._joint:
             self._joint = membership
-            if self.rng.random() < 0.5:
+            if self.rng.random() < _JOINT_ISOLATION_SHARE:
                 self.begin("isolate", node)
                 self.cluster.network.reset_connections(node.name, *self.cluster.nodes)
 
@@ -111,12 +128,12 @@ class Faults:
                     self._start(node)
 
     def _start(self, node: SimulatedNode) -> None:
+        """Restart the node. Only a full disk or an injected sync failure may have made it exit."""
         error = node.error
-        has_failed_sync = (
-            node.name in self._failed_syncs and getattr(error and error.__cause__, "errno", 0) == errno.EIO
-        )
-        if error is not None and not isinstance(error, DiskFullError) and not has_failed_sync:
-            raise InvariantError(f"{node.name} has exited: {error}")
+        if error is not None and not isinstance(error, DiskFullError):
+            is_io_error = getattr(error.__cause__, "errno", 0) == errno.EIO
+            if not is_io_error or node.name not in self._failed_syncs:
+                raise InvariantError(f"{node.name} has exited: {error}")
         node.start()
 
     def _missed(self, kind: str, node: SimulatedNode) -> None:
@@ -129,7 +146,8 @@ class Faults:
 
     def _as_administrator(self, request: Callable[[RaftClient], object], *names: str) -> Steps:
         """Send a request from a separate client, and wait until it completes or fails."""
-        client, host = self.cluster.client(*names, timeout_s=2.0), self.cluster.client_hosts[-1]
+        client = self.cluster.client(*names, timeout_s=2.0)
+        host = self.cluster.client_hosts[-1]
 
         def send() -> None:
             with client, contextlib.suppress(*CLIENT_ERRORS, NotLeaderError):
@@ -137,7 +155,7 @@ class Faults:
 
         host.start_thread("administrator", send)
         while host.process.threads:
-            yield 0.05
+            yield _POLL_S
 
     def _has_spare_disk(self) -> bool:
         """Whether it is safe to lose a disk. Two disks lost in a row could hold the only replicas of a write."""
@@ -172,14 +190,16 @@ class Faults:
     def crash_at_disk_call(self, node: SimulatedNode) -> Steps:
         """Crash between any two disk operations, or during a sync."""
         first = self.rng.choice(("wal-", "wal.spare", "snapshot", "received"))  # start counting calls at this file
-        calls, calls_max = 0, self.rng.randint(1, 8)
+        calls = 0
+        calls_max = self.rng.randint(1, 8)
         if first == "received":  # the node is sent a snapshot if it falls behind
             yield from self._crash([node], SimulatedNode.kill, DURATION_S[1])
         how = self.rng.choice((SimulatedNode.kill, SimulatedNode.cut_power, SimulatedNode.cut_power))
 
         def count(call: str, path: Path) -> None:
             nonlocal calls
-            calls += bool(calls) or path.name.startswith(first)
+            if calls or path.name.startswith(first):
+                calls += 1
             if calls == calls_max and call == "fdatasync":
                 self.cluster.scheduler.at(self.rng.uniform(0, node.disk.sync_s[1]), how, node)
             elif calls == calls_max:
@@ -196,7 +216,7 @@ class Faults:
         node.stop()
         process = node.host
         while process is not None and node.host is process:
-            yield 0.05
+            yield _POLL_S
         self._start(node)
 
     @_fault
@@ -207,30 +227,40 @@ class Faults:
 
     @_fault
     def freeze_leader(self, node: SimulatedNode) -> Steps:
-        """It hangs in a sync with writes in flight, and then gets all messages of its successor in one turn."""
+        """The leader hangs in a sync with writes in flight, and then gets all its successor's messages at once."""
         cluster = self.cluster
         if self._is_frozen or not cluster.current_leader():  # two frozen nodes would have no successor
             self._missed("freeze_leader", node)
             return
-        node, self._is_frozen = cluster[cluster.current_leader()], True
+
+        node = cluster[cluster.current_leader()]
+        self._is_frozen = True
         links = {(node.name, name) for name in cluster.nodes}
         cluster.network.blocked |= links
         cluster.hurry_clients(0.0)
         yield 0.02
+
         node.disk.is_hung = True
         cluster.scheduler.play(self._write_to(node.name))
         yield DURATION_S[1] / 3
-        if (successor := cluster.current_leader()) not in ("", node.name):  # the other clients are still waiting
+        successor = cluster.current_leader()
+        if successor not in ("", node.name):  # the other clients are still waiting
             yield from self._write_to(successor)
             yield from self._await_maintenance(cluster[successor])
+
         cluster.network.blocked -= links
         cluster.network.reset_connections(node.name, *cluster.nodes)  # the successor probes with its newest entries
         yield 0.25
-        node.disk.is_hung = self._is_frozen = False
+        node.disk.is_hung = False
+        self._is_frozen = False
 
     def _await_maintenance(self, node: SimulatedNode) -> Steps:
-        """A connection that breaks right afterwards is back before the node notices, so it loses no retransmission."""
-        last_s, until_s = node.node and node.node._maintained_s, self.cluster.now_s + 0.2
+        """Wait until the node has done its periodic maintenance.
+
+        A connection that breaks right afterwards is back before the node notices, so it loses no retransmission.
+        """
+        last_s = node.node and node.node._maintained_s
+        until_s = self.cluster.now_s + 0.2
         while node.node and node.node._maintained_s == last_s and self.cluster.now_s < until_s:
             yield 0.005
 
@@ -243,7 +273,7 @@ class Faults:
         until_s = self.cluster.now_s + DURATION_S[1]
         node.disk.before_call.append(watch)
         while not done() and self.cluster.now_s < until_s:
-            yield 0.05
+            yield _POLL_S
         node.disk.before_call.remove(watch)
 
     @_fault
@@ -261,7 +291,8 @@ class Faults:
 
     @_fault
     def slow_disk(self, node: SimulatedNode) -> Steps:
-        node.disk.extra_sync_s += (extra_s := self.rng.choice((0.02, 0.15, 0.6)))
+        extra_s = self.rng.choice(_EXTRA_SYNC_S)
+        node.disk.extra_sync_s += extra_s
         yield self._duration_s()
         node.disk.extra_sync_s = max(0.0, node.disk.extra_sync_s - extra_s)
 
@@ -279,6 +310,7 @@ class Faults:
         yield from self._watch_disk(node, fail, lambda: bool(failed))
         if not failed:
             self._missed("failed_sync", node)
+
         yield self._duration_s() / 2
         yield from self.power_failure(node)
 
@@ -304,6 +336,11 @@ class Faults:
 
     # -- the network ---------------------------------------------------------------------------------------------------
 
+    def _other_machine(self, node: SimulatedNode) -> str:
+        """Choose another node or, with twice the weight, the clients' machine."""
+        peers = [name for name in self.cluster.nodes if name != node.name]
+        return self.rng.choice([*peers, CLIENTS, CLIENTS])
+
     def _block(self, links: set[tuple[str, str]]) -> Steps:
         self.cluster.network.blocked |= links
         yield self._duration_s() * self.rng.choice((1, 1, 3))  # sometimes until TCP gives up
@@ -311,7 +348,7 @@ class Faults:
 
     @_fault
     def isolate(self, node: SimulatedNode) -> Steps:
-        """Clients can still reach the node."""
+        """Partition the node from its peers. Clients can still reach it."""
         others = [name for name in self.cluster.nodes if name != node.name]
         if not others:
             self._missed("isolate", node)
@@ -319,21 +356,24 @@ class Faults:
 
     @_fault
     def block_one_direction(self, node: SimulatedNode) -> Steps:
-        other = self.rng.choice([name for name in (*self.cluster.nodes, CLIENTS, CLIENTS) if name != node.name])
+        other = self._other_machine(node)
         return self._block({self.rng.choice([(node.name, other), (other, node.name)])})
 
     @_fault
     def isolate_leaders(self, _: SimulatedNode) -> Steps:
         """Isolate each new leader shortly after its election, and let the one before it return (Figure 8)."""
-        cluster, links = self.cluster, set[tuple[str, str]]()
+        cluster = self.cluster
+        links: set[tuple[str, str]] = set()
         for _round in range(self.rng.randint(2, 4)):
-            leader, until_s = cluster.current_leader(), cluster.now_s + DURATION_S[1] / 2
+            leader = cluster.current_leader()
+            until_s = cluster.now_s + DURATION_S[1] / 2
             cluster.network.blocked -= links
             links = {link for link in itertools.permutations(cluster.nodes, 2) if leader in link}
             cluster.network.blocked |= links
             cluster.hurry_clients(0.0)
-            if self.rng.random() < 0.7:  # otherwise, its messages arrive late
+            if self.rng.random() < _LOST_MESSAGES_SHARE:
                 cluster.network.reset_connections(leader, *cluster.nodes)
+
             while cluster.current_leader() in ("", leader) and cluster.now_s < until_s:
                 yield 0.004
             yield self.rng.choice((0.0, 0.002, 0.05))
@@ -363,8 +403,8 @@ class Faults:
     @_fault
     def late_messages(self, node: SimulatedNode) -> Steps:
         """One direction of a link almost stalls, often that of the responses to clients."""
-        other = self.rng.choice([name for name in (*self.cluster.nodes, CLIENTS, CLIENTS) if name != node.name])
-        self.cluster.network.set_bandwidth(node.name, other, self.rng.choice((500, 5000, 100_000)))
+        other = self._other_machine(node)
+        self.cluster.network.set_bandwidth(node.name, other, self.rng.choice(_STALLED_BYTES_PER_S))
         yield self._duration_s()
         self.cluster.network.set_bandwidth(node.name, other, None)
 
@@ -377,7 +417,8 @@ class Faults:
     @_fault
     def unreliable_messages(self, node: SimulatedNode) -> Steps:
         """TCP delivers messages in order, so the node itself has to drop, delay or duplicate them."""
-        kind, duration_s = self.rng.choice(("drop", "delay", "duplicate")), self._duration_s()
+        kind = self.rng.choice(("drop", "delay", "duplicate"))
+        duration_s = self._duration_s()
         yield from self._as_administrator(
             lambda client: client.fault(node.address, kind, share=0.3, seconds=0.2, duration_s=duration_s)
         )
@@ -399,6 +440,7 @@ class Faults:
         if not self._has_spare_disk():
             self._missed("remove_member", node)
             return
+
         self._removing = True
         yield from self._change(lambda client: client.change_members(remove=[node.name]), node, is_member=False)
         yield self._duration_s()
@@ -406,5 +448,9 @@ class Faults:
         self._removing = False
 
     def _change(self, request: Callable[[RaftClient], object], node: SimulatedNode, *, is_member: bool) -> Steps:
-        while (members := self.cluster.committed_members()) is None or bool(members.member(node.name)) != is_member:
+        """Repeat the request until its change is committed."""
+        while True:
+            members = self.cluster.committed_members()
+            if members is not None and bool(members.member(node.name)) == is_member:
+                return
             yield from self._as_administrator(request)

@@ -52,7 +52,8 @@ class Invariants:
         """A node logs a vote only after syncing it, so the vote must survive any crash (Figure 2)."""
         if node.core is None:
             return
-        status, (term, candidate) = node.core.status(), self._last_votes.get(incarnation, (0, ""))
+        status = node.core.status()
+        term, candidate = self._last_votes.get(incarnation, (0, ""))
         if status.term < term or (status.term == term and status.voted_for != candidate):
             raise InvariantError(f"{node.name} has forgotten its vote for {candidate} in term {term}")
 

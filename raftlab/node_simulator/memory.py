@@ -49,15 +49,19 @@ class SimulatedMemory(MemoryGauge):
     def used_bytes(self) -> int:
         """Raises InvariantError above the limit, where the kernel would kill the node."""
         limit_bytes = self.limit_bytes()
-        if limit_bytes and (self._clock() >= self._measure_at_s or self._input_bytes() >= self._measure_at_bytes):
-            self._measure_at_s = self._clock() + MEASURE_S
-            self._measure_at_bytes = self._input_bytes() + MEASURE_SHARE * limit_bytes
-            self._used_bytes = held_bytes(self._roots())
-            self.peak_bytes = max(self.peak_bytes, self._used_bytes)
-            if self._used_bytes > limit_bytes:
-                raise InvariantError(
-                    f"{self._name} is out of memory: it is using {self._used_bytes} of {limit_bytes} bytes"
-                )
+        is_due = self._clock() >= self._measure_at_s or self._input_bytes() >= self._measure_at_bytes
+        if not limit_bytes or not is_due:
+            return self._used_bytes
+
+        self._measure_at_s = self._clock() + MEASURE_S
+        self._measure_at_bytes = self._input_bytes() + MEASURE_SHARE * limit_bytes
+
+        self._used_bytes = held_bytes(self._roots())
+        self.peak_bytes = max(self.peak_bytes, self._used_bytes)
+        if self._used_bytes > limit_bytes:
+            raise InvariantError(
+                f"{self._name} is out of memory: it is using {self._used_bytes} of {limit_bytes} bytes"
+            )
         return self._used_bytes
 
     def allocated_blocks(self) -> int:
@@ -83,6 +87,7 @@ def held_bytes(roots: Iterable[object]) -> int:
         by_id = dict(zip(map(id, found), found, strict=True))
         new = [*map(by_id.get, by_id.keys() - seen.keys())]
         seen |= by_id
+
         found = []
         for item in new:
             if isinstance(item, _STRINGS):

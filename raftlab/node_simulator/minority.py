@@ -13,6 +13,7 @@ import itertools
 import math
 from collections.abc import Callable
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 
@@ -28,7 +29,8 @@ from raftlab.node_simulator.store_workloads import LockCycles
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
 from raftlab.simulator.simulation import Steps, TooSlowError
 
-KIB, MIB = 1 << 10, 1 << 20
+KIB = 1 << 10
+MIB = 1 << 20
 GAP_S_MAX = 1.0
 BASELINE_S = 1.5
 LAG_S_MAX = 2.0  # for a node that has caught up, plus the time that it needs for one write of each client
@@ -39,13 +41,33 @@ SLOW_BYTES_PER_S = (256 * KIB, MIB, 2 * MIB, 3 * MIB)
 AMPLIFICATION = 6  # a node writes each byte to its log, with zeros ahead of it, and to snapshots (SNAPSHOT_RATIO)
 BULK_CLIENTS = 7  # each has one key; together, their writes take longer than an election timeout to send
 FAST_NETWORK_SHARE = 0.3  # of the seeds; the disks are their bottleneck, and a snapshot takes seconds to read
-FAST_BYTES_PER_S, READ_BYTES_PER_S, BALLAST_BYTES = 1000 * MIB, 8 * MIB, 12 * MIB
+FAST_BYTES_PER_S = 1000 * MIB
+READ_BYTES_PER_S = 8 * MIB
+BALLAST_BYTES = 12 * MIB
 SLOW = ("slow_link", "throttled_disk")
 SILENT = ("hung_disk", "one_way_link")
 FLAPPING = ("repeated_pauses", "repeated_crashes", "repeated_resets")
 LASTING_KINDS = (*SLOW, *SILENT, *FLAPPING)
+
+_ALL_SLOW_SHARE = 0.5  # of the minorities with two nodes; both then catch up, from different positions
+_LEADER_SHARE = 0.25  # of the seeds: the leader is in the minority when the faults begin
+_WIPED_SHARE = 0.7  # of the minority's followers
+_CALM_PAUSE_S = 1.0  # between a client's steps while throughput is not measured
+_FLAP_DOWN_S = (0.1, 2.5)  # minimum and maximum
+_FLAP_UP_S = (0.05, 0.6)
+
+
+class _DiskCall(NamedTuple):
+    call: str = ""
+    file_prefix: str = ""
+
+
 # A fault begins at once, or at this disk call of a snapshot transfer.
-MOMENTS = {"at once": ("", ""), "in a transfer": ("create", "received"), "in an installation": ("rename", "snapshot")}
+MOMENTS = {
+    "at once": _DiskCall(),
+    "in a transfer": _DiskCall("create", file_prefix="received"),
+    "in an installation": _DiskCall("rename", file_prefix="snapshot"),
+}
 
 
 class _Transfer(msgspec.Struct):
@@ -58,19 +80,26 @@ class _Transfer(msgspec.Struct):
     has_entries: bool = True  # whether entries have arrived since
 
     def add(self, name: str, chunk: InstallSnapshot) -> None:
-        """The leader may repeat or replace the first chunk once, as only the reply shows that the disk is new."""
+        """Record a chunk, and raise TooSlowError if the leader has repeated work.
+
+        The leader may repeat or replace the first chunk once, because only the reply tells it that the disk is new.
+        """
         is_same = chunk.last_index == self.index
         if is_same and chunk.offset < self.end_bytes and self.chunks > 1:
             raise TooSlowError(f"{name} is only slow, but received the chunk at {chunk.offset} twice")
-        if chunk.offset not in (0, self.end_bytes if is_same else 0):
+        is_next = is_same and chunk.offset == self.end_bytes
+        if chunk.offset != 0 and not is_next:
             return  # from a transfer to its previous disk
         if not is_same and not self.is_complete and self.chunks > 1:
             raise TooSlowError(f"{name} is only slow, but its transfer was restarted after {self.end_bytes} bytes")
         if not is_same and self.is_complete and not self.has_entries:
             raise TooSlowError(f"{name} is only slow, but gets another snapshot instead of the entries after the first")
+
         self.has_entries = False
-        self.index, self.chunks = chunk.last_index, 1 if self.is_complete else self.chunks + 1
-        self.end_bytes, self.is_complete = chunk.offset + len(chunk.data), chunk.done
+        self.index = chunk.last_index
+        self.chunks = 1 if self.is_complete else self.chunks + 1
+        self.end_bytes = chunk.offset + len(chunk.data)
+        self.is_complete = chunk.done
 
 
 class Minority:
@@ -79,30 +108,29 @@ class Minority:
     def __init__(self, checker: Checker) -> None:
         self._cluster = cluster = checker.cluster
         self._rng = rng = cluster.random("minority")
+
         # With a minority of one in five, the healthy followers can depose their leader without any other vote.
-        self._nodes = rng.sample(list(cluster), cluster.random("minority size").randint(1, len(cluster.nodes) // 2))
+        size = cluster.random("minority size").randint(1, len(cluster.nodes) // 2)
+        self._nodes = rng.sample(list(cluster), size)
         self._majority = [node.name for node in cluster if node not in self._nodes]
-        self._kinds = {node: rng.sample(LASTING_KINDS + SLOW, rng.choice((1, 1, 2))) for node in self._nodes}
-        if len(self._nodes) > 1 and rng.random() < 0.5:  # both catch up, at different positions
-            self._kinds = {node: [rng.choice(SLOW)] for node in self._nodes}
-        self._ballast_bytes = BALLAST_BYTES if cluster.random("network speed").random() < FAST_NETWORK_SHARE else 0
-        self._slow = [node for node, kinds in self._kinds.items() if {*kinds} <= {*SLOW}]
+        self._kinds = self._draw_kinds()
+        self._slow = [node for node, kinds in self._kinds.items() if set(kinds).issubset(SLOW)]
+
+        has_fast_network = cluster.random("network speed").random() < FAST_NETWORK_SHARE
+        self._ballast_bytes = BALLAST_BYTES if has_fast_network else 0  # data that makes snapshots slow to read
         self._link_bytes_per_s = rng.choice(SLOW_BYTES_PER_S)
-        self._bulk = Writes(
-            clients=BULK_CLIENTS, value_bytes=rng.choice((128, 256)) * KIB, keys=BULK_CLIENTS, pause_s=0.02
-        )
-        has_slow_link = any("slow_link" in kinds for kinds in self._kinds.values())
-        if self._ballast_bytes or (has_slow_link and self._link_bytes_per_s < MIB):
-            self._bulk.value_bytes, self._bulk.pause_s = 64 * KIB, 0.4  # a larger backlog would take minutes
+        self._bulk = self._draw_bulk_writes()
         self._loads: dict[str, Workload] = {
             "bulk writes": self._bulk,
             "small writes": Writes(clients=1, value_bytes=100, keys=1, pause_s=0.1),
             "locks": LockCycles(),
         }
+
         self._notes: list[str] = []  # the faults so far
         self._term = 0  # while rule 1 applies
         self._is_over = False
         self._transfers = {node: _Transfer() for node in self._slow}
+
         checker.before_receive.append(self._check_message)
         for node in cluster:
             node.observers.append(self._check_event)
@@ -112,6 +140,7 @@ class Minority:
             self._make_disks_the_bottleneck()
         for workload in self._loads.values():
             self._cluster.start_workload(workload)
+
         try:
             baseline = self._measure_baseline()
             self._begin_faults()
@@ -125,32 +154,62 @@ class Minority:
             problem = str(error).splitlines()[0]
             faults = "; ".join(self._notes) or "none yet"
             raise TooSlowError(f"{problem}\nLasting faults: {faults}\n{self._cluster.describe()}") from error
+
         self._end_faults()
+
+    def _draw_kinds(self) -> dict[SimulatedNode, list[str]]:
+        """Choose one or two faults for each node of the minority. The slow kinds have twice the weight."""
+        rng = self._rng
+        kinds = {}
+        for node in self._nodes:
+            count = rng.choice((1, 1, 2))
+            kinds[node] = rng.sample(LASTING_KINDS + SLOW, count)
+
+        if len(self._nodes) > 1 and rng.random() < _ALL_SLOW_SHARE:
+            return {node: [rng.choice(SLOW)] for node in self._nodes}
+        return kinds
+
+    def _draw_bulk_writes(self) -> Writes:
+        value_bytes = self._rng.choice((128, 256)) * KIB
+        pause_s = 0.02
+
+        has_slow_link = any("slow_link" in kinds for kinds in self._kinds.values())
+        if self._ballast_bytes or (has_slow_link and self._link_bytes_per_s < MIB):
+            # A larger backlog would take minutes to send.
+            value_bytes = 64 * KIB
+            pause_s = 0.4
+        return Writes(clients=BULK_CLIENTS, value_bytes=value_bytes, keys=BULK_CLIENTS, pause_s=pause_s)
 
     # -- rule 1 --------------------------------------------------------------------------------------------------------
 
     def _measure_baseline(self) -> dict[str, float]:
+        """The throughput of each workload while the minority is down."""
         cluster = self._cluster
         for node in self._nodes:
             node.kill()
         self._wait_for_own_leader()
         rates = self._measure(BASELINE_S)
+
         self._term = 0
         cluster.start(*(node.name for node in self._nodes))
         return rates
 
     def _wait_for_own_leader(self) -> None:
-        """A node that reached a higher term during the failover will cause another election."""
+        """Wait until a node of the majority leads in the highest term. A higher one would cause another election."""
         cluster = self._cluster
 
         def own_term() -> int:
             terms = {node.name: node.core.status().term for node in cluster if node.core is not None}
             leader = cluster.current_leader()
-            if leader and leader not in self._majority and not {*self._kinds[cluster[leader]]} & {*SILENT}:
+            if leader in self._majority:
+                return terms[leader] if terms[leader] == max(terms.values()) else 0
+
+            if leader and set(self._kinds[cluster[leader]]).isdisjoint(SILENT):
                 cluster[leader].pause()
-            return terms[leader] if leader in self._majority and terms[leader] == max(terms.values()) else 0
+            return 0
 
         self._term = cluster.run_until(own_term, "the healthy majority to elect one of its nodes")
+
         for node in self._nodes:
             if "repeated_pauses" not in self._kinds[node]:
                 node.resume()
@@ -165,6 +224,8 @@ class Minority:
         return {name: (workload.steps - before[name]) / seconds for name, workload in self._loads.items()}
 
     def _watch_gaps(self, condition: Callable[[], bool], what: str, within_s: float) -> None:
+        """Wait for the condition. Meanwhile, every workload must keep making progress."""
+
         def check() -> bool:
             for name, workload in self._loads.items():
                 if self._cluster.now_s - workload.stepped_s > GAP_S_MAX + 2 * workload.pause_s:
@@ -188,8 +249,12 @@ class Minority:
     # -- rule 2 --------------------------------------------------------------------------------------------------------
 
     def _check_slow_nodes_catch_up(self) -> None:
-        """The limit allows for sending the state and every byte written so far, at half the node's speed."""
-        cluster, bulk = self._cluster, self._bulk
+        """Reduce the load, and wait until the slow nodes have caught up.
+
+        The timeout allows for sending the state and every byte written so far at half the slowest node's speed.
+        """
+        cluster = self._cluster
+        bulk = self._bulk
         leader = cluster[cluster.leader()]
         read_speed = leader.disk.read_bytes_per_s * READ_SHARE / len(self._nodes)
         speeds = [
@@ -197,38 +262,54 @@ class Minority:
             for node in self._slow
         ]
         bytes_per_s = min(speeds, default=MIB)
+
         for workload in self._loads.values():
-            workload.pause_s = 1.0  # saves CPU time
-        bulk.pause_s = 4 * bulk.clients * bulk.value_bytes / bytes_per_s
-        within_s = CATCH_UP_S + 2 * (self._ballast_bytes + (bulk.clients + bulk.steps) * bulk.value_bytes) / bytes_per_s
-        goal, since_s = leader.replica.last_applied, cluster.now_s
+            workload.pause_s = _CALM_PAUSE_S  # saves CPU time
+        round_s = bulk.clients * bulk.value_bytes / bytes_per_s  # to replicate one write of each client
+        bulk.pause_s = 4 * round_s
+
+        backlog_bytes = self._ballast_bytes + (bulk.clients + bulk.steps) * bulk.value_bytes
+        within_s = CATCH_UP_S + 2 * backlog_bytes / bytes_per_s
+        goal = leader.replica.last_applied
+        since_s = cluster.now_s
 
         def have_caught_up() -> bool:
             """A node that is steadily behind also reaches any fixed entry, so it must reach a recent one."""
             nonlocal goal, since_s
             if not all(node.node and node.replica.last_applied >= goal for node in self._slow):
                 return False
-            lag_s, goal, since_s = cluster.now_s - since_s, leader.replica.last_applied, cluster.now_s
-            return lag_s < LAG_S_MAX + bulk.clients * bulk.value_bytes / bytes_per_s
+            lag_s = cluster.now_s - since_s
+            goal = leader.replica.last_applied
+            since_s = cluster.now_s
+            return lag_s < LAG_S_MAX + round_s
 
         names = ", ".join(node.name for node in self._slow)
         self._watch_gaps(have_caught_up, f"{names} to catch up at {bytes_per_s / KIB:.0f} KiB/s", within_s)
 
     def _check_message(self, node: SimulatedNode, received: Received) -> None:
-        transfer, message = self._transfers.get(node), received.message
+        transfer = self._transfers.get(node)
+        message = received.message
         if transfer is None or node.core is None or message.term != self._term:
             return
+
         if isinstance(message, AppendEntries) and message.entries:
-            first, last, transfer.has_entries = message.entries[0].index, message.entries[-1], True
+            transfer.has_entries = True
+            first = message.entries[0]
+            last = message.entries[-1]
             if last.term == self._term and node.core.log.term_at(last.index) == last.term:
-                raise TooSlowError(f"{node.name} is only slow, but received entries {first} to {last.index} twice")
+                raise TooSlowError(
+                    f"{node.name} is only slow, but received entries {first.index} to {last.index} twice"
+                )
         elif isinstance(message, InstallSnapshot) and message.data:
             transfer.add(node.name, message)
 
     # -- rule 3 --------------------------------------------------------------------------------------------------------
 
     def _check_lag_is_reported(self, index: int) -> None:
-        """A node that stays without this entry must be reported. The leader times a new disk from its first reply."""
+        """The leader must report each node that still lacks this entry.
+
+        This can take longer than LAG_S, because the lag of a node with a new disk counts from its first reply.
+        """
         leader = self._cluster[self._cluster.leader()]
 
         def are_reported() -> bool:
@@ -247,19 +328,24 @@ class Minority:
         with cluster.client() as client:
             for number in range(self._ballast_bytes // self._bulk.value_bytes):
                 client.put(b"ballast/%d" % number, bytes(self._bulk.value_bytes))
+
         for name in self._majority:
             cluster[name].disk.read_bytes_per_s = READ_BYTES_PER_S
         self._notes.append("the network is faster than the disks")
 
     def _begin_faults(self) -> None:
-        """The nodes have missed the writes of the baseline. One of them may catch up and become the leader first."""
-        cluster, rng = self._cluster, self._rng
+        """Start the minority's faults. Beforehand, one node may become the leader, and the others may be wiped."""
+        cluster = self._cluster
+        rng = self._rng
         first = self._nodes[0]
-        if leads := rng.random() < 0.25 and not self._ballast_bytes:
+        leads = rng.random() < _LEADER_SHARE and not self._ballast_bytes
+        if leads:
             self._make_leader(first)
+
         for node in self._nodes:
             moment = "at once"
-            if not (leads and node is first) and (rng.random() < 0.7 or self._ballast_bytes):
+            is_leader = leads and node is first
+            if not is_leader and (rng.random() < _WIPED_SHARE or self._ballast_bytes):
                 node.wipe()
                 node.start()
                 self._notes.append(f"{node.name} was wiped")
@@ -267,12 +353,15 @@ class Minority:
             if node in self._transfers:
                 self._transfers[node] = _Transfer()
             cluster.scheduler.play(self._begin_at(moment, node))
+
         if leads:
             cluster.run_for(1.0)
 
     def _make_leader(self, node: SimulatedNode) -> None:
         cluster = self._cluster
-        pause_s, self._bulk.pause_s = self._bulk.pause_s, 1.0
+        pause_s = self._bulk.pause_s
+        self._bulk.pause_s = _CALM_PAUSE_S
+
         until_s = cluster.now_s + CATCH_UP_S
         with cluster.client() as client:
             while cluster.current_leader() != node.name:
@@ -281,19 +370,26 @@ class Minority:
                 cluster.run_for(0.3)
                 with contextlib.suppress(*CLIENT_ERRORS):
                     client.transfer(node.name)
+
         self._bulk.pause_s = pause_s
         cluster.wake_clients(0.1)
         self._notes.append(f"{node.name} was the leader")
 
     def _begin_at(self, moment: str, node: SimulatedNode) -> Steps:
-        """Without a transfer, the faults begin after a window."""
+        """Start the node's faults at this moment of a snapshot transfer, or after WINDOW_S if it does not come."""
         kinds = list(dict.fromkeys(self._kinds[node]))
 
         def begin(call: str = "", path: Path = Path()) -> None:
-            while kinds and call == MOMENTS[moment][0] and path.name.startswith(MOMENTS[moment][1]):
-                self._cluster.scheduler.note(node.name, f"fault {kinds[0]}")
-                self._notes.append(f"{node.name}: {kinds[0]} {moment}")
-                self._cluster.scheduler.play(getattr(self, f"_{kinds.pop(0)}")(node))
+            trigger = MOMENTS[moment]
+            if call != trigger.call or not path.name.startswith(trigger.file_prefix):
+                return
+
+            while kinds:
+                kind = kinds.pop(0)
+                self._cluster.scheduler.note(node.name, f"fault {kind}")
+                self._notes.append(f"{node.name}: {kind} {moment}")
+                fault = getattr(self, f"_{kind}")
+                self._cluster.scheduler.play(fault(node))
 
         begin()
         node.disk.before_call.append(begin)
@@ -303,14 +399,19 @@ class Minority:
         begin()
 
     def _end_faults(self) -> None:
-        self._term, self._is_over, self._bulk.pause_s = 0, True, 1.0
+        self._term = 0
+        self._is_over = True
+        self._bulk.pause_s = _CALM_PAUSE_S
+
         self._cluster.heal()
         for node in self._cluster:
             node.disk.read_bytes_per_s = math.inf
+
         healthy = self._cluster[self._majority[0]].disk
         for node in self._nodes:
             self._cluster.set_bandwidth(node.name, healthy.bytes_per_s)  # saves CPU time
-            node.disk.bytes_per_s, node.disk.is_hung = healthy.bytes_per_s, False
+            node.disk.bytes_per_s = healthy.bytes_per_s
+            node.disk.is_hung = False
 
     def _slow_link(self, node: SimulatedNode) -> Steps:
         self._cluster.set_bandwidth(node.name, self._link_bytes_per_s)
@@ -325,8 +426,8 @@ class Minority:
         yield 0.0
 
     def _one_way_link(self, node: SimulatedNode) -> Steps:
-        ends = self._rng.sample([[node.name], self._majority], 2)
-        self._cluster.network.blocked.update(itertools.product(ends[0], ends[1]))
+        senders, receivers = self._rng.sample([[node.name], self._majority], 2)
+        self._cluster.network.blocked.update(itertools.product(senders, receivers))
         yield 0.0
 
     def _repeated_pauses(self, node: SimulatedNode) -> Steps:
@@ -344,6 +445,6 @@ class Minority:
         yield self._rng.uniform(0, 0.5)
         while not self._is_over:
             down()
-            yield self._rng.uniform(0.1, 2.5)
+            yield self._rng.uniform(*_FLAP_DOWN_S)
             up()
-            yield self._rng.uniform(0.05, 0.6)
+            yield self._rng.uniform(*_FLAP_UP_S)

@@ -56,7 +56,8 @@ class Model:
         self.renewed_s: dict[bytes, float] = {}  # when a leader accepted the last claim, by owner
         self._membership = Membership()
         self._values: dict[bytes, bytes] = {}
-        self._values_hash = self._time_ms = 0
+        self._values_hash = 0
+        self._time_ms = 0
         self._sessions: dict[int, Session] = {}
         self._locks: dict[tuple[bytes, bytes], Claim] = {}
 
@@ -91,12 +92,14 @@ class Model:
         }
         values_hash = _hash_values(replica) if with_values else expected.values_hash
         found = ModelState(expected.membership, values_hash, replica.cluster_time_ms, sessions, locks)
+
         for part, right, own in zip(ModelState._fields, expected, found, strict=True):
             if own != right:
                 raise InvariantError(f"after entry {replica.last_applied}, {name} has {part} {own} instead of {right}")
 
     def _command(self, command: commands.Command, index: int, proposed_s: float) -> None:
-        sessions, locks = self._sessions, self._locks
+        sessions = self._sessions
+        locks = self._locks
         match command:
             case commands.SessionCommand():
                 if command.session_id in sessions:
@@ -107,7 +110,8 @@ class Model:
             case commands.CloseSession(session_id):
                 sessions.pop(session_id, None)
             case commands.ClaimLock(name, owner, ttl_ms):
-                locks[name, owner] = Claim(locks[name, owner].token if (name, owner) in locks else index, ttl_ms)
+                token = locks[name, owner].token if (name, owner) in locks else index
+                locks[name, owner] = Claim(token, ttl_ms)
                 self.renewed_s[owner] = proposed_s
             case commands.ReleaseLock(name, owner):
                 locks.pop((name, owner), None)
@@ -125,7 +129,8 @@ class Model:
                 self._locks[name, owner] = claim._replace(expires_ms=self._time_ms + claim.ttl_ms)
             elif claim.expires_ms <= self._time_ms:
                 del self._locks[name, owner]
-                if (age_s := now_s - self.renewed_s[owner]) * (1 + CLOCK_DRIFT_MAX) < claim.ttl_ms / 1000:
+                age_s = now_s - self.renewed_s[owner]
+                if age_s * (1 + CLOCK_DRIFT_MAX) < claim.ttl_ms / 1000:
                     raise InvariantError(f"a claim for {claim.ttl_ms} ms expired {age_s:.3f} s after its renewal")
 
     def _session_command(self, command: commands.SessionCommand) -> None:

@@ -63,11 +63,15 @@ class Network:
         other = self.routes.get(ip)
         if other is None or not (self.passes(machine, other) and self.passes(other, machine)):
             return None
+
         accept = other.listeners.get(int(port))
-        there, back = Stream(self, machine, other), Stream(self, other, machine)
-        there.reverse, back.reverse = back, there
+        there = Stream(self, machine, other)
+        back = Stream(self, other, machine)
+        there.reverse = back
+        back.reverse = there
         if accept is None or not accept(back):
             return None
+
         self.streams[there] = self.streams[back] = None
         return there
 
@@ -106,7 +110,8 @@ class _Link:
             self._set_timer()
 
     def _advance(self) -> None:
-        elapsed_s, self._updated_s = self._scheduler.now_s - self._updated_s, self._scheduler.now_s
+        elapsed_s = self._scheduler.now_s - self._updated_s
+        self._updated_s = self._scheduler.now_s
         for stream in self._left_bytes:
             self._left_bytes[stream] -= elapsed_s * self._bytes_per_s / len(self._left_bytes)
 
@@ -114,7 +119,8 @@ class _Link:
         self._timer += 1
         if left := self._left_bytes:
             first = min(left, key=left.__getitem__)
-            self._scheduler.at(max(0.0, left[first]) * len(left) / self._bytes_per_s, self._finish, first, self._timer)
+            delay_s = max(0.0, left[first]) * len(left) / self._bytes_per_s
+            self._scheduler.at(delay_s, self._finish, first, self._timer)
 
     def _finish(self, stream: "Stream", timer: int) -> None:
         if timer == self._timer:
@@ -150,12 +156,15 @@ class Stream:
 
     def is_full(self, messages_max: int) -> bool:
         """Whether the socket has reached its high-water mark."""
-        return 0 < messages_max <= len(self._unsent) + len(self._in_flight) and self.queued_bytes > KERNEL_BUFFER_BYTES
+        queued_messages = len(self._unsent) + len(self._in_flight)
+        return 0 < messages_max <= queued_messages and self.queued_bytes > KERNEL_BUFFER_BYTES
 
     def send(self, message: Message | None) -> None:
-        network, packet = self._network, _Packet(sum(map(len, message or ())), message)
+        network = self._network
+        packet = _Packet(sum(map(len, message or ())), message)
         network.sent_bytes[self.link] += packet.size_bytes
         self.queued_bytes += packet.size_bytes
+
         bytes_per_s = network.bandwidth(*self.link)
         if self._unsent:
             self._unsent.append(packet)
@@ -203,16 +212,19 @@ class Stream:
             network.scheduler.at(delay_s, self._deliver)
 
     def _deliver(self) -> None:
-        scheduler, queue = self._network.scheduler, self._in_flight
+        scheduler = self._network.scheduler
+        queue = self._in_flight
         while queue:
             wait_s = queue[0].arrives_s - scheduler.now_s
             if wait_s > 1e-9:
                 scheduler.at(wait_s, self._deliver)
                 return
+
             is_blocked = not self._network.passes(*self._ends)
             if is_blocked and -wait_s < GIVE_UP_S:
                 scheduler.at(RETRANSMIT_S, self._deliver)
                 return
+
             packet = queue.popleft()
             self.queued_bytes -= packet.size_bytes
             if is_blocked or packet.message is None:

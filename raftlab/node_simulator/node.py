@@ -23,7 +23,8 @@ from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.memory import SimulatedMemory, local_variables
 from raftlab.node_simulator.network import Machine, Network
 
-CLIENT_PORT, PEER_PORT = 6000, 6001
+CLIENT_PORT = 6000
+PEER_PORT = 6001
 RESTART_S = 0.3  # how long a node takes to restart itself
 
 _E = TypeVar("_E", bound=events.Event)
@@ -53,6 +54,7 @@ class SimulatedNode:
         self.disk = SimulatedDisk(rng)
         self.memory_limit_bytes = 0
         self.clock_rate = 1.0
+
         self.error: Exception | None = None
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
@@ -61,6 +63,7 @@ class SimulatedNode:
         self.core: RaftCore | None = None  # a node with outdated data has none
         self.new_core: RaftFactory = Raft
         self.state_machine = new_machine()
+
         self._events: list[events.Event] = []
         self._network = network
         self._rng = rng
@@ -104,13 +107,14 @@ class SimulatedNode:
         """Start `raft-node` unless it is already running. With `recovers`, run `raft-node --recover` first."""
         if self.host is not None:
             return
+
         for inspect in self.before_start:
             inspect(self)
         self.error = None
         self.machine.powered = True
-        self.host = host = SimulatedHost(
-            self._network, self.machine, self._rng, self._rng.uniform(1, 1000), self.clock_rate
-        )
+
+        clock_offset_s = self._rng.uniform(1, 1000)
+        self.host = host = SimulatedHost(self._network, self.machine, self._rng, clock_offset_s, self.clock_rate)
         host.on_event = self._log
         host.memory = SimulatedMemory(
             self.name,
@@ -120,6 +124,7 @@ class SimulatedNode:
             host.now_s,
         )
         host.sockets.on_receive = host.memory.used_bytes  # a stalled node does not check, but its sockets still fill
+
         host.process.start_thread(partial(self._run, host, recovers), after_s)
 
     def stop(self) -> None:
@@ -180,7 +185,11 @@ class SimulatedNode:
 
     def _end(self, how: str) -> None:
         self._note(how)
-        host, self.host, self.node, self.core = self.host, None, None, None
+        host = self.host
+        self.host = None
+        self.node = None
+        self.core = None
+
         if host is not None:
             host.kill()
         self.disk.opened.clear()

@@ -13,6 +13,9 @@ from raftlab.node_simulator.workloads import Workload
 
 SMALL = b"random/"  # the keys of RandomOperations
 FAR_BYTES = 1 << 20
+_STALL_SHARE = 0.15  # of the steps
+_NEW_WATCH_SHARE = 0.25  # of the other steps
+_PREFIX_READ_SHARE = 0.5  # of the reads; the others are scans
 
 
 class Observer(Workload):
@@ -28,36 +31,49 @@ class Observer(Workload):
         self._cursor = WatchCursor(prefix, 0)
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
-        if rng.random() < 0.15:
+        if rng.random() < _STALL_SHARE:
             client.host.sleep(rng.uniform(0, 2))
-        elif rng.random() < 0.25:  # a new watch, which starts in the past
+        elif rng.random() < _NEW_WATCH_SHARE:  # it starts in the past
             self._watched = rng.choice((self._prefix, SMALL, SMALL + b"t0", SMALL + b"n"))
             self._cursor = WatchCursor(self._watched, rng.randint(0, self._model.revision))
         self._follow(client)
+
         first = self._model.revision
-        if rng.random() < 0.5:
+        if rng.random() < _PREFIX_READ_SHARE:
             self._check_values(client.get_prefix(SMALL), SMALL, first)
-            return
-        after, limit = SMALL + rng.choice((b"", b"n0", b"t0", b"t")), rng.randint(1, 4)
-        pairs = client.scan(SMALL, limit=limit, after=after)
-        states = (self._model.values_at(revision, SMALL) for revision in range(first, self._model.revision + 1))
-        if all(pairs != sorted(pair for pair in state.items() if pair[0] > after)[:limit] for state in states):
-            raise InvariantError(f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong")
+        else:
+            self._scan(client, rng, first)
 
     def check(self, client: RaftClient) -> None:
         """Watch from far behind once more, now that the history is long."""
         for revision in (0, self._model.revision // 2):
-            self._watched, self._cursor = self._prefix, WatchCursor(self._prefix, revision)
+            self._watched = self._prefix
+            self._cursor = WatchCursor(self._prefix, revision)
             self._follow(client)
 
+    def _scan(self, client: RaftClient, rng: Random, first: int) -> None:
+        """The result must match the model at revision `first`, or at a later one."""
+        after = SMALL + rng.choice((b"", b"n0", b"t0", b"t"))
+        limit = rng.randint(1, 4)
+        pairs = client.scan(SMALL, limit=limit, after=after)
+
+        for revision in range(first, self._model.revision + 1):
+            values = self._model.values_at(revision, SMALL)
+            expected = sorted((key, value) for key, value in values.items() if key > after)
+            if pairs == expected[:limit]:
+                return
+        raise InvariantError(f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong")
+
     def _follow(self, client: RaftClient) -> None:
-        after, first = self._cursor.revision or 0, self._model.revision
+        after = self._cursor.revision or 0
+        first = self._model.revision
         try:
             changes = run(client.engine, self._cursor.next_changes(Store(client.engine), self.timeout_s))
         except CompactedError as error:
             self._check_values(error.values, self._watched, first)
             self._cursor = WatchCursor(self._watched, error.values.revision)
             return
+
         until = self._cursor.revision or 0
         later = [
             change for change in self._model.changes if change.revision > after and change.key.startswith(self._watched)
@@ -65,6 +81,7 @@ class Observer(Workload):
         if until < after or changes != [change for change in later if change.revision <= until]:
             revisions = sorted({change.revision for change in changes})
             raise InvariantError(f"a watch from revision {after} to {until} has wrong changes, at {revisions}")
+
         backlog_bytes = sum(len(change.value or b"") for change in later if change.revision <= first)
         self.reached[situations.WATCH_BEHIND] += bool(changes) and backlog_bytes > FAR_BYTES
 

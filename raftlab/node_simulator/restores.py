@@ -19,40 +19,49 @@ from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.workloads import Workload
 
 START_DELAYS_S = (0.0, 0.3)  # clients wake just before a fault, but backups must also start during one
+_RECOVERY_SHARE = 0.3  # of the rebuilds; the others restore a backup
 
 
 class Restores(Workload):
-    """One administrator."""
+    """An administrator who takes backups, and later rebuilds the cluster."""
 
     clients = 1
     pause_s = 1.0
     only_reads = True
 
     def __init__(self, checker: Checker) -> None:
-        self._checker, self._cluster, self._model = checker, checker.cluster, checker.model
+        self._checker = checker
+        self._cluster = checker.cluster
+        self._model = checker.model
         self._backups: list[bytes] = []
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         client.host.sleep(rng.choice(START_DELAYS_S))
         acknowledged = self._model.revision
         self._backups.append(b"".join(part.data for part in download(client)))
-        if (index := meta_in(self._backups[-1]).index) < acknowledged:
+        index = meta_in(self._backups[-1]).index
+        if index < acknowledged:
             raise InvariantError(f"a backup that started after entry {acknowledged} ends at entry {index}")
 
     def check(self, client: RaftClient) -> None:
         self.step(client, "reader", self._cluster.random("backup"))
 
     def run(self) -> None:
-        """A restore discards committed entries, so it ends the checks of Raft's invariants."""
-        cluster, rng = self._cluster, self._cluster.random("restores")
+        """Rebuild the cluster twice. Raft's invariants no longer apply, as a restore discards committed entries."""
+        cluster = self._cluster
+        rng = self._cluster.random("restores")
         for node in cluster:
             node.new_core = Raft
             node.observers.remove(self._checker._observe)
+
         with cluster.client() as client:
             for _ in range(2):
-                token, before = _new_token(client), client.get_prefix(b"")
+                token = _new_token(client)
+                before = client.get_prefix(b"")
                 cluster.wait_until_equal()
-                values = self._recover(rng, before) if rng.random() < 0.3 else self._restore(rng, client)
+
+                recovers = rng.random() < _RECOVERY_SHARE
+                values = self._recover(rng, before) if recovers else self._restore(rng, client)
                 cluster.wait_for_voters()
                 _check_rebuilt(client, values, max(token, before.revision))
 
@@ -83,11 +92,14 @@ def _new_token(client: RaftClient) -> int:
 
 
 def _check_rebuilt(client: RaftClient, values: dict[bytes, bytes], issued: int) -> None:
-    found, token = client.get_prefix(b""), _new_token(client)
+    """The cluster must have these values, and reuse no revision or fencing token up to `issued`."""
+    found = client.get_prefix(b"")
+    token = _new_token(client)
     if found != values:
         raise InvariantError("a restored or recovered cluster has wrong values")
     if min(found.revision, token) <= issued:
         raise InvariantError(f"revision {found.revision} and token {token} were issued after {issued}")
+
     client.put(b"rebuilt", b"")
     try:
         change = next(client.watch(after=issued))

@@ -25,14 +25,26 @@ from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
-KIB, MIB = 1 << 10, 1 << 20
+KIB = 1 << 10
+MIB = 1 << 20
 FAULTS_S = 3.0  # duration of the faults
 OTHER_FAULTS_S = {"filling": 5.5, "minority": 1.0}  # by load; filling the memory takes 4 s
 CALM_PAUSE_S = 1.0  # after the faults, no client saturates the network, or a node could never catch up
 PREEMPTED_SHARE = 0.1
 DAMAGES = 4  # per seed with small files
 BURST_S = 0.005  # about the duration of a write: all clients start a step within this time before a fault
-LOADS = (*["light"] * 10, *["large"] * 5, *["store"] * 4, *["minority"] * 3, "heavy", "filling")
+_LOAD_WEIGHTS = Counter(light=10, large=5, store=4, minority=3, heavy=1, filling=1)
+LOADS = tuple(_LOAD_WEIGHTS.elements())
+_SEGMENT_BYTES_MIN = {  # by load
+    "light": 4 * KIB,
+    "large": 64 * KIB,
+    "heavy": 256 * KIB,
+    "filling": MIB,
+    "store": 4 * KIB,
+    "minority": 512 * KIB,
+}
+_CLUSTER_SIZES = (1, 3, 3, 3, 3, 3, 3, 5)  # repeated by weight
+_MINORITY_CLUSTER_SIZES = (3, 3, 5)
 # These kinds of faults occur in a fixed share of the seeds. Only the store load takes backups.
 FAULT_SHARES = {"damage_file": 0.5, "overtaken_vote_requests": 0.25, "slow_snapshots": 0.05}
 STORE_FAULT_SHARES = {"slow_snapshots": 0.75}
@@ -79,15 +91,10 @@ class Result(msgspec.Struct):
 def draw(seed: int, load: str = "") -> Plan:
     """The plan of a seed, optionally with this load."""
     rng = Random(f"{seed}/plan")
-    load = rng.choice((load,) * len(LOADS) if load else LOADS)
-    scale = {
-        "light": 4 * KIB,
-        "large": 64 * KIB,
-        "heavy": 256 * KIB,
-        "filling": MIB,
-        "store": 4 * KIB,
-        "minority": 512 * KIB,
-    }[load]
+    drawn_load = rng.choice(LOADS)  # even if a load is given, so that the later draws stay the same
+    load = load or drawn_load
+
+    scale = _SEGMENT_BYTES_MIN[load]
     settings = {
         "segment_bytes": scale * rng.choice((1, 2)),
         "snapshot_log_bytes": scale * rng.choice((2, 4, 8)),
@@ -96,8 +103,10 @@ def draw(seed: int, load: str = "") -> Plan:
         "session_ttl_s": rng.choice((2.0, 900.0)),
         "fault_injection": True,
     }
-    faults = tuple(rng.sample(sorted(KINDS.keys() - FAULT_SHARES.keys()), rng.randint(2, 8)))
-    nodes = rng.choice((3, 3, 5) if load == "minority" else (1, 3, 3, 3, 3, 3, 3, 5))
+
+    ordinary_kinds = sorted(KINDS.keys() - FAULT_SHARES.keys())
+    faults = tuple(rng.sample(ordinary_kinds, rng.randint(2, 8)))
+    nodes = rng.choice(_MINORITY_CLUSTER_SIZES if load == "minority" else _CLUSTER_SIZES)
     fault_interval_s = rng.choice((0.2, 0.4))
     client_timeout_s = rng.choice((0.5, 5.0))
 
@@ -107,7 +116,7 @@ def draw(seed: int, load: str = "") -> Plan:
 
 
 def run_seed(seed: int) -> Result:
-    """A cluster has reference cycles and holds many megabytes. One collection at the end is cheapest."""
+    """Run a seed, and collect its garbage once at the end: a cluster has reference cycles and holds megabytes."""
     gc.disable()
     try:
         return run_plan(draw(seed))[0]
@@ -121,6 +130,7 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
     limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
     options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
     result = Result(plan.seed)
+
     with SimulatedCluster(plan.seed, plan.nodes, start=False, **options) as cluster:
         situations = Situations(cluster)
         try:
@@ -132,39 +142,48 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
         except Exception as error:  # noqa: BLE001  # any exception in a node or client fails the run
             frame = traceback.extract_tb(error.__traceback__)[-1]
             result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
+
         faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
-        result.counts, result.simulated_s = situations.counts() + Counter(faults), cluster.now_s
+        result.counts = situations.counts() + Counter(faults)
+        result.simulated_s = cluster.now_s
         return result, cluster.scheduler.trace
 
 
 def _run(plan: Plan, cluster: SimulatedCluster) -> None:
-    checker, faults = Checker(cluster), Faults(cluster)
+    checker = Checker(cluster)
+    faults = Faults(cluster)
     for node in cluster:
         node.clock_rate = 1 + faults.rng.uniform(-CLOCK_DRIFT_MAX, CLOCK_DRIFT_MAX)
         node.machine.preempted_share = PREEMPTED_SHARE
     cluster.form()
+
     for workload in _workloads(plan, checker.model):
         cluster.start_workload(workload)
     restores = cluster.start_workload(Restores(checker)) if plan.load == "store" else None
+
     until_s = cluster.now_s + OTHER_FAULTS_S.get(plan.load, FAULTS_S)
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
         cluster.wake_clients(BURST_S)
         faults.inject(faults.rng.choice(plan.faults))
+
     for workload in cluster.workloads:
         workload.pause_s = workload.pause_s or CALM_PAUSE_S
     faults.end()
     _check_catch_up(cluster)
+
     if plan.load == "minority":
         cluster.stop_workloads()
         Minority(checker).run()
         _check_catch_up(cluster)
     elif plan.load != "filling":  # a node that is out of memory may reject all writes
         cluster.stop_workloads(after_steps=1)
+
     cluster.check()
     checker.check_end()
-    for _ in range(DAMAGES if plan.load in ("light", "store") else 0):
-        check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
+    if plan.load in ("light", "store"):
+        for _ in range(DAMAGES):
+            check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
     if restores:
         restores.run()
 
@@ -176,9 +195,12 @@ def _workloads(plan: Plan, model: Model) -> list[Workload]:
         workloads = [Watchers(), Transfers(), LockHolders(model)]
     elif plan.load in WATCHED:
         workloads.insert(0, Observer(model, WATCHED[plan.load]))
+
     for workload in workloads:
         workload.timeout_s = plan.client_timeout_s
-    return [*workloads, WRITES[plan.load]()] if plan.load in WRITES else workloads
+    if plan.load in WRITES:
+        workloads.append(WRITES[plan.load]())
+    return workloads
 
 
 def _check_catch_up(cluster: SimulatedCluster) -> None:

@@ -23,6 +23,10 @@ LOCK = b"job"
 LAST_WRITER = b"job/token"
 TTL_S = 1.0
 PAUSE_S = 0.3  # long, because steps count most during a fault, and all clients start one just before it
+_STALLED_HOLDER_SHARE = 0.3
+_RELEASE_SHARE = 0.9  # the other claims must expire
+_WHOLE_READ_SHARE = 0.3  # the other reads get only the accounts and the number of transfers
+_STALLED_WATCHER_SHARE = 0.2
 
 BANK = b"bank/"
 ACCOUNTS = (b"bank/a", b"bank/b", b"bank/y", b"bank/z")
@@ -48,26 +52,31 @@ class LockHolders(Workload):
         self._released: set[int] = set()  # tokens
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
-        store, lock = Store(client.engine), Lock(LOCK, TTL_S, client.host)
+        store = Store(client.engine)
+        lock = Lock(LOCK, TTL_S, client.host)
         try:
             run(store.engine, locking.acquire(lock, store, TTL_S, self.timeout_s))
             self._acquired(lock)
             self._check_validity(lock, client.host.now_s())
             last_writer = client.get(LAST_WRITER)
+
             for _ in range(rng.choice((0, 0, 1, 3))):
                 run(store.engine, locking.renew(lock, store))
                 self._check_validity(lock, client.host.now_s())
-            if rng.random() < 0.3:
+
+            if rng.random() < _STALLED_HOLDER_SHARE:
                 client.host.sleep(rng.uniform(0, 2 * TTL_S))
             self._write(client, lock, last_writer)
         except LockBusyError:
             pass
-        if rng.random() < 0.9:
+
+        if rng.random() < _RELEASE_SHARE:
             self._released.add(lock.token)
             run(store.engine, locking.release(lock, store, self.timeout_s))
 
     def check(self, client: RaftClient) -> None:
-        store, lock = Store(client.engine), Lock(LOCK, TTL_S, client.host)
+        store = Store(client.engine)
+        lock = Lock(LOCK, TTL_S, client.host)
         try:
             run(store.engine, locking.acquire(lock, store, 5 * TTL_S, self.timeout_s))
         except LockBusyError as error:
@@ -75,7 +84,8 @@ class LockHolders(Workload):
         self._acquired(lock)
 
     def _acquired(self, lock: Lock) -> None:
-        before, self._newest = self._newest, lock
+        before = self._newest
+        self._newest = lock
         if before is not None and before.held:
             raise InvariantError(f"two clients hold the lock, with tokens {before.token} and {lock.token}")
         if before is not None and before.token >= lock.token:
@@ -83,20 +93,26 @@ class LockHolders(Workload):
         self.reached[situations.LOCK_EXPIRED] += before is not None and before.token not in self._released
 
     def _check_validity(self, lock: Lock, now_s: float) -> None:
-        """The cluster may count from the moment it accepts a claim, however late its response arrives."""
-        if self._model is not None and lock.held:
-            accepted_s = self._model.renewed_s[lock.owner]
-            if lock.renewed_s > accepted_s or (now_s + lock.left_s - accepted_s) * (1 + CLOCK_DRIFT_MAX) > TTL_S:
-                raise InvariantError(
-                    f"the leader accepted a claim for {TTL_S:g} s at {accepted_s:.4f}, but its holder counts from "
-                    f"{lock.renewed_s:.4f} to {now_s + lock.left_s:.4f}"
-                )
+        """A holder must not rely on its lock for longer than the TTL after the leader accepted its claim."""
+        if self._model is None or not lock.held:
+            return
+
+        accepted_s = self._model.renewed_s[lock.owner]
+        until_s = now_s + lock.left_s
+        if lock.renewed_s > accepted_s or (until_s - accepted_s) * (1 + CLOCK_DRIFT_MAX) > TTL_S:
+            raise InvariantError(
+                f"the leader accepted a claim for {TTL_S:g} s at {accepted_s:.4f}, but its holder counts from "
+                f"{lock.renewed_s:.4f} to {until_s:.4f}"
+            )
 
     def _write(self, client: RaftClient, lock: Lock, last_writer: bytes | None) -> None:
         """Bypass the client-side check, like a process that stalls right after passing it."""
         has_passed_on = self._newest is not lock
         writes = ((LAST_WRITER, b"%d" % lock.token),)
-        output = client.write(Transact(((LOCK, lock.token),), ((LAST_WRITER, last_writer),), writes))
+        locks = ((LOCK, lock.token),)
+        expected = ((LAST_WRITER, last_writer),)
+        output = client.write(Transact(locks, expected, writes))
+
         if output == LOCK:
             self.reached[situations.FENCED] += 1
         elif has_passed_on:
@@ -111,7 +127,8 @@ class LockCycles(Workload):
     clients = 1
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
-        command = (ReleaseLock(b"cycle", b"owner"), ClaimLock(b"cycle", b"owner", 10_000))[self.steps % 2]
+        claims = self.steps % 2 == 1
+        command = ClaimLock(b"cycle", b"owner", ttl_ms=10_000) if claims else ReleaseLock(b"cycle", b"owner")
         client.send_command(msgspec.msgpack.encode(command))
 
     def check(self, client: RaftClient) -> None:
@@ -127,16 +144,19 @@ class Transfers(Workload):
         self._acknowledged = {-1}  # numbers of transfers; 0 opens the accounts
 
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
-        values = self._read(client, whole=rng.random() < 0.3)
+        values = self._read(client, whole=rng.random() < _WHOLE_READ_SHARE)
         if SEQUENCE not in values:
             client.transact(expect={min(PADDING): None}, put=PADDING)
             opening = {RECEIPT % 0: b"", **dict.fromkeys(ACCOUNTS, b"%d" % BALANCE)}
             self._transact(client, 0, {SEQUENCE: None}, opening)
             return
+
         source, target = rng.sample(ACCOUNTS, 2)
-        amount, number = rng.randint(1, 9), int(values[SEQUENCE]) + 1
+        amount = rng.randint(1, 9)
+        number = int(values[SEQUENCE]) + 1
         balances = {source: b"%d" % (int(values[source]) - amount), target: b"%d" % (int(values[target]) + amount)}
-        self._transact(client, number, {key: values[key] for key in (*balances, SEQUENCE)}, balances)
+        expected: dict[bytes, bytes | None] = {key: values[key] for key in (source, target, SEQUENCE)}
+        self._transact(client, number, expected, balances)
 
     def check(self, client: RaftClient) -> None:
         if SEQUENCE not in self._read(client, whole=True):
@@ -148,7 +168,8 @@ class Transfers(Workload):
         if int(values.get(SEQUENCE, -1)) < newest:
             raise InvariantError(f"a read at revision {values.revision} is missing acknowledged transfer {newest}")
         if SEQUENCE in values:
-            (_check_bank if whole else _check_total)(values, "a read")
+            check = _check_bank if whole else _check_total
+            check(values, "a read")
         return values
 
     def _transact(
@@ -178,7 +199,7 @@ class Watchers(Workload):
             self._follow(client, name)
         elif SEQUENCE in (values := client.get_prefix(BANK)):
             self._start(name, values)
-        if rng.random() < 0.2:
+        if rng.random() < _STALLED_WATCHER_SHARE:
             client.host.sleep(rng.uniform(0, 1.5))
 
     def check(self, client: RaftClient) -> None:
@@ -186,6 +207,7 @@ class Watchers(Workload):
         if not self._copies:
             self._start("reader", client.get_prefix(BANK))
         self._catch_up(client, b"first")
+
         gaps = self.reached[situations.WATCH_COMPACTED]
         self._catch_up(client, b"second")
         if self.reached[situations.WATCH_COMPACTED] > gaps:
@@ -213,6 +235,7 @@ class Watchers(Workload):
             self.reached[situations.WATCH_COMPACTED] += 1
             self._start(name, error.values)
             return
+
         for revision, group in groupby(changes, lambda change: change.revision):
             _apply_transaction(values, revision, list(group))
         if changes and (leader := client.engine.view.leader):
@@ -223,6 +246,7 @@ class Watchers(Workload):
 def _apply_transaction(values: Values, revision: int, changes: list[Change]) -> None:
     if revision <= values.revision:
         raise InvariantError(f"a watcher got revision {revision} after revision {values.revision}")
+
     before = int(values[SEQUENCE])
     for change in changes:
         if change.value is None:
@@ -230,13 +254,14 @@ def _apply_transaction(values: Values, revision: int, changes: list[Change]) -> 
         else:
             values[change.key] = change.value
     values.revision = revision
+
     if changes[0].key != MARKER and int(values[SEQUENCE]) != before + 1:
         raise InvariantError(f"a watcher got transfer {int(values[SEQUENCE])} after transfer {before}")
     _check_bank(values, "a watcher's copy")
 
 
 def _check_bank(values: Values, where: str) -> None:
-    """For values that contain the whole prefix."""
+    """A copy of the whole prefix must have the right total, and the receipt of only the latest transfer."""
     _check_total(values, where)
     number = int(values[SEQUENCE])
     keys = len(PADDING) + len(ACCOUNTS) + len((SEQUENCE, RECEIPT)) + (MARKER in values)

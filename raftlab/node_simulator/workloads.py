@@ -75,7 +75,8 @@ class RandomOperations(Workload):
                 raise InvariantError(f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}")
 
     def _execute(self, client: RaftClient, name: str, number: int, invocation: Invocation) -> None:
-        position, request = len(self.history), to_wire(invocation)
+        position = len(self.history)
+        request = to_wire(invocation)
         self.history.append(begin(name, number, invocation, _now_ns(client)))
 
         def end(**fields: object) -> None:
@@ -89,6 +90,7 @@ class RandomOperations(Workload):
             if result_of(invocation, error) == "fail":
                 end(result="fail")
             raise
+
         end(result="ok", output=output)
         self._keys.update(invocation, output)
 
@@ -108,6 +110,7 @@ class Writes(Workload):
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         number = self._numbers[name] = self._numbers.get(name, 0) + 1
         key = f"{name}/{number % self._keys_per_client}".encode()
+
         unknown = self._unknown.setdefault(key, [])
         unknown.append(number)
         try:
@@ -142,6 +145,7 @@ class ConcurrentWrites(Workload):
     def step(self, client: RaftClient, name: str, rng: Random) -> None:  # noqa: ARG002
         store = self._store = self._store or Store(client.engine)
         writes = [self._append(store, b"%d," % next(self._numbers)) for _ in range(rng.randint(2, 4))]
+
         waiting = {write: next(write) for write in writes}
         while waiting:
             store.engine.turn()
@@ -153,7 +157,8 @@ class ConcurrentWrites(Workload):
     def check(self, client: RaftClient) -> None:
         parts = re.findall(rb"\d+,", client.get(self.KEY) or b"")
         ends = dict(zip(parts, itertools.accumulate(map(len, parts)), strict=True))
-        if len(ends) < len(parts) or {part: ends[part] for part in ends.keys() - self._unknown} != self._ends:
+        known_ends = {part: end for part, end in ends.items() if part not in self._unknown}
+        if len(ends) < len(parts) or known_ends != self._ends:
             raise InvariantError("a concurrent write was lost, repeated, applied after an error, or misreported")
 
     def _append(self, store: Store, part: bytes) -> Steps[None]:

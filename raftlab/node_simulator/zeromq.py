@@ -19,7 +19,10 @@ POLL_S = 20e-6  # minimum duration of a poll, so that time advances even in a bu
 PREEMPTED_S = 0.003  # longer than a node reads from one socket (raft_zmq/transport/reader.py)
 RECONNECT_S = (0.02, 0.1)  # delay between connection attempts
 
-_EVENTS, _POLLIN, _SNDMORE, _SNDHWM = (int(name) for name in (zmq.EVENTS, zmq.POLLIN, zmq.SNDMORE, zmq.SNDHWM))
+_EVENTS = int(zmq.EVENTS)
+_POLLIN = int(zmq.POLLIN)
+_SNDMORE = int(zmq.SNDMORE)
+_SNDHWM = int(zmq.SNDHWM)
 _NEEDS_RECHECK = attrgetter("needs_recheck")
 _INBOX = attrgetter("inbox")
 _MONITOR_EVENT = struct.Struct("=Hi")
@@ -38,7 +41,8 @@ class Context:
         self.on_receive: Callable[[], object] = lambda: None
 
     def socket(self, kind: int) -> "Socket":
-        socket = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}[zmq.SocketType(kind)](self)
+        classes = {zmq.ROUTER: Router, zmq.DEALER: Dealer, zmq.PAIR: Monitor}
+        socket = classes[zmq.SocketType(kind)](self)
         self.sockets[socket] = None
         return socket
 
@@ -176,7 +180,8 @@ class Socket(Pollable):
         self.needs_recheck = True
         self._unfinished.append(data)
         if not flags & _SNDMORE:
-            message, self._unfinished = self._unfinished, []
+            message = self._unfinished
+            self._unfinished = []
             self.send_multipart(message)
 
     def send_multipart(self, message: Message, _flags: int = 0) -> None:
@@ -278,13 +283,15 @@ class Dealer(Socket):
         context = self.context
         if self not in context.sockets:
             return
-        self._stream = stream = (
-            None if context.process.paused else context.network.connect(context.machine, self._address)
-        )
+
+        stream = None if context.process.paused else context.network.connect(context.machine, self._address)
+        self._stream = stream
         if stream is None:
             self._connect_after(RECONNECT_S)
             return
-        stream.on_receive, stream.on_close = partial(self._receive, []), self._lost
+
+        stream.on_receive = partial(self._receive, [])
+        stream.on_close = self._lost
         self._report(zmq.EVENT_CONNECTED)
         self._report(zmq.EVENT_HANDSHAKE_SUCCEEDED)
         while self._waiting:
