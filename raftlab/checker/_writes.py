@@ -24,7 +24,7 @@ class KeyWrites:
         self._not_failed = {write.value for write in self.all if write.result != "fail"}
 
     def outside_all_sums(self, read: Operation) -> findings.CounterOutOfRange | None:
-        """A counter that merely lacks some increments is a stale read or a lost write instead."""
+        """Report a read that no subset of the increments explains. A merely stale or lossy counter is not reported."""
         is_wrong = any(self._sum.wrong(read, may_be_stale=True))
         return next(self._sum.wrong(read, may_be_stale=False)) if is_wrong else None
 
@@ -33,11 +33,13 @@ class KeyWrites:
         text = str(read.output)
         if not text or "append" not in self.kinds:
             return text in self.by_value and self.by_value[text][0].call <= read.end
+
         earliest = {0: -math.inf}  # when the key can first have held the prefix of each length
         for start, end, part in self._parts(text, self.by_value):
             since = earliest.get(start, math.inf)
             if since <= self._appended_until.get(part, -math.inf):
-                earliest[end] = min(earliest.get(end, math.inf), max(since, self.by_value[part][0].call))
+                written = max(since, self.by_value[part][0].call)
+                earliest[end] = min(earliest.get(end, math.inf), written)
         return earliest.get(len(text), math.inf) <= read.end
 
     def appended_twice(self, read: Operation) -> findings.DuplicateWrite | None:
@@ -51,9 +53,12 @@ class KeyWrites:
         text = str(read.output)
         if any(end == len(text) for _, end, _ in self._parts(text, self._not_failed)):
             return None
+
         parts = self._only_split(text) or (part for _, _, part in self._parts(text, self.by_value))
-        failed = (self.by_value[part][0] for part in parts if part not in self._not_failed)
-        return next((findings.AbortedRead(read, write) for write in failed), None)
+        for part in parts:
+            if part not in self._not_failed:
+                return findings.AbortedRead(read, self.by_value[part][0])
+        return None
 
     def _parts(self, text: str, values: Container[object]) -> Iterator[tuple[int, int, str]]:
         """Yield the start, end and text of each value that begins the text or follows another, from left to right."""
@@ -69,7 +74,9 @@ class KeyWrites:
         last_parts: dict[int, str | None] = {}  # by end; None if ambiguous
         for _, end, part in self._parts(text, self.by_value):
             last_parts[end] = None if end in last_parts else part
-        parts, end = [], len(text)
+
+        parts = []
+        end = len(text)
         while last := last_parts.get(end):
             parts.append(last)
             end -= len(last)

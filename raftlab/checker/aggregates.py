@@ -26,11 +26,17 @@ def check_aggregates(histories: Histories, allows_stale_reads: bool) -> list[Fin
     for operations in histories.by_key.values():
         reads = [read for read in operations if read.op == "get" and read.result == "ok"]
         additions = [addition for addition in operations if addition.is_write]
-        key = (Set if histories.model == "set" else Sum)(additions, initial)
+        model = Set if histories.model == "set" else Sum
+        key = model(additions, initial)
         last = final_read(operations) if allows_stale_reads else next(reversed(reads), None)
-        wrong = (finding for read in reads for finding in key.wrong(read, allows_stale_reads and read is not last))
-        found += filter(None, [next(wrong, None)])
-        found += key.lost(last) if last else ()
+
+        for read in reads:
+            may_be_stale = allows_stale_reads and read is not last
+            if wrong := next(key.wrong(read, may_be_stale), None):
+                found.append(wrong)
+                break
+        if last:
+            found += key.lost(last)
     return found
 
 
@@ -54,7 +60,8 @@ class Sum:
     """The increments of a counter."""
 
     def __init__(self, increments: Sequence[Operation], initial: str | None) -> None:
-        self._initial, self._increments = int(initial or 0), increments
+        self._initial = int(initial or 0)
+        self._increments = increments
         self._sent = [increment for increment in increments if increment.result != "fail"]
         self._acknowledged = sorted(
             (write for write in increments if write.result == "ok"), key=lambda write: write.end
@@ -71,10 +78,13 @@ class Sum:
     def lost(self, last: Operation) -> Iterator[Finding]:
         """Yield a finding if the counter only grows and the last read is too low. The lost increment is unknown."""
         required = self._required(last)
-        if required and not self._sent_down[-1] and int(str(last.output)) < self._bounds(last, required)[0]:
+        only_grows = not self._sent_down[-1]
+        low, _ = self._bounds(last, required)
+        if required and only_grows and int(str(last.output)) < low:
             yield findings.LostWrite(last, ())
 
     def _required(self, read: Operation) -> int:
+        """The number of increments that were acknowledged before the read began."""
         return bisect_left(self._acknowledged, read.call, key=lambda increment: increment.return_ or 0)
 
     def _bounds(self, read: Operation, required: int) -> tuple[int, int]:
@@ -87,7 +97,8 @@ class Sum:
 def _running_sums(increments: Sequence[Operation]) -> tuple[list[int], list[int]]:
     """Prefix sums of the positive amounts and of the negative amounts."""
     amounts = [int(increment.value or 0) for increment in increments]
-    up, down = (max(amount, 0) for amount in amounts), (min(amount, 0) for amount in amounts)
+    up = (max(amount, 0) for amount in amounts)
+    down = (min(amount, 0) for amount in amounts)
     return [0, *accumulate(up)], [0, *accumulate(down)]
 
 
@@ -111,6 +122,7 @@ class Set:
                 yield findings.AbortedRead(shown, sent[0]) if sent else findings.UnwrittenValue(shown)
             elif count > len(possible):
                 yield findings.DuplicateWrite(read, possible[0])
+
         if not may_be_stale and (missing := next(self._missing(read), None)):
             yield findings.StaleRead(read, (missing,))
 

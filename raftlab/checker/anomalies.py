@@ -26,7 +26,8 @@ class Anomalies:
     """The findings of one history."""
 
     def __init__(self, histories: Histories, allows_stale_reads: bool = False) -> None:
-        self._histories, self._allows_stale_reads = histories, allows_stale_reads
+        self._histories = histories
+        self._allows_stale_reads = allows_stale_reads
         self._writes_by_key: dict[str, KeyWrites] = {}
 
     def lost_writes(self) -> list[findings.LostWrite]:
@@ -161,13 +162,21 @@ class Anomalies:
     def _of_key(self, found: Explanation) -> Finding:
         if self.misrouted and (wrong := next(filter(None, map(self._misrouted, self._reads(found.key))), None)):
             return wrong
+
         read = found.loss.read if found.loss else found.stuck
-        specific: Finding | None = self._wrong_value(read)
-        if not specific and not self.misrouted and (reads := self._final_state(found.key).diverged):
+        if wrong_value := self._wrong_value(read):
+            return wrong_value
+
+        general = findings.NotLinearizable(found.stuck, found.involved, found.value)
+        if self.misrouted:
+            return general
+        if reads := self._final_state(found.key).diverged:
             return findings.DivergedReplicas(reads)
-        if not specific and not self.misrouted and found.key not in self._lost and not self._may_be_lost(found.loss):
-            specific = findings.StaleRead(read, found.loss.writes) if found.loss else self._older_than_a_read(read)
-        return specific or findings.NotLinearizable(found.stuck, found.involved, found.value)
+        if found.key in self._lost or self._may_be_lost(found.loss):
+            return general
+        if found.loss:
+            return findings.StaleRead(read, found.loss.writes)
+        return self._older_than_a_read(read) or general
 
     def _may_be_lost(self, loss: Loss | None) -> bool:
         """Whether a write never reappears in a run that lost earlier data. Overwriting the key hides such a loss."""
@@ -181,6 +190,7 @@ class Anomalies:
         writes = self._writes(read.key).all
         if read.op != "get" or any(write.op not in STORES_VALUE for write in writes):
             return None
+
         replaced_ns = max((write.end for write in writes if write.value == read.output), default=float("-inf"))
         counts = Counter(write.value for write in writes)
         newer = {write.value: write for write in writes if counts[write.value] == 1 and replaced_ns < write.call}
@@ -193,6 +203,7 @@ class Anomalies:
         """Detect a read whose value no order of the writes can produce, no matter how stale the node is."""
         if read.op != "get" or not isinstance(read.output, str):
             return None
+
         writes = self._writes(read.key)
         if writes.kinds == {"incr"}:
             return findings.UnwrittenValue(read) if integer(read.output) is None else writes.outside_all_sums(read)
@@ -204,6 +215,7 @@ class Anomalies:
             return self._misrouted(read) or findings.UnwrittenValue(read)
         if "append" in writes.kinds:
             return None
+
         writers = writes.by_value[read.output]
         is_aborted = all(write.result == "fail" or write.changed_nothing for write in writers)
         return findings.AbortedRead(read, writers[0]) if is_aborted else None

@@ -50,20 +50,17 @@ def check_run(run: Run) -> Verdict:
     untested: tuple[str, ...] = ()
     if run.period:
         done, untested = judge_period(run.period, done)
+
     results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
     if run.simulated and (broken := run.simulated.violation):
-        if broken.rule not in results:  # the logs do not show every rule
-            rule = Rule(broken.rule_id, broken.rule, broken.section, broken.claim, failure=broken.failure)
-            results[rule.title] = rule, results.pop(rules.SIMULATOR.title)[1]
-        _, checked = results[broken.rule]
-        checked.violations = checked.violations or [broken]
+        _add_simulated_violation(results, broken)
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
         not_checked = ()  # Raft's rules do not apply
+
     checks = tuple(to_check(rule, checked, fault_scenario.tested_by(run, rule)) for rule, checked in results.values())
     violations = [violation for found in results.values() for violation in _violations(run, *found)]
-    statuses = {check.status for check in checks}
-    result: Result = "failed" if "fail" in statuses else "inconclusive" if "inconclusive" in statuses else "passed"
+    result = _result({check.status for check in checks})
     return Verdict(
         ok=result == "passed",
         result=result,
@@ -77,9 +74,27 @@ def check_run(run: Run) -> Verdict:
     )
 
 
+def _add_simulated_violation(results: dict[str, tuple[Rule, Checked]], broken: Violation) -> None:
+    """File the violation under its rule. A rule that the logs cannot show replaces the simulator's own row."""
+    if broken.rule not in results:
+        rule = Rule(broken.rule_id, broken.rule, broken.section, broken.claim, failure=broken.failure)
+        _, steps = results.pop(rules.SIMULATOR.title)
+        results[rule.title] = rule, steps
+
+    _, checked = results[broken.rule]
+    checked.violations = checked.violations or [broken]
+
+
+def _result(statuses: set[str]) -> Result:
+    if "fail" in statuses:
+        return "failed"
+    return "inconclusive" if "inconclusive" in statuses else "passed"
+
+
 def _order(one: Violation, has_primary: bool) -> tuple[bool, str]:
     """Sort by time, because the first violation often causes the rest. For a database, lost writes come first."""
-    return has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id, one.ts or "later"  # digits come first
+    is_secondary = has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id
+    return is_secondary, one.ts or "later"  # a word sorts after every timestamp
 
 
 def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:

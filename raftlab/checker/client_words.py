@@ -39,18 +39,21 @@ def describe(operation: Operation) -> str:
         done = request
     elif operation.output is None or operation.output is False:
         done = FOUND_NOTHING.get(operation.op, done)
+
     text = Text(
         done,
         value=operation.value if operation.op == "incr" else short(operation.value),
         expected="the missing key" if operation.expected is None else short(operation.expected),
         output=short(operation.output) if operation.op == "get" else operation.output,
     )
+
     if operation.result == "unknown":
         text = Text("asked to {0}, no response", text)
     elif operation.result != "ok":
         text = Text("asked to {0}, which failed", text)
     elif done in GAVE and operation.output is not UNSET:  # other programs may not record it
         text = Text(GAVE[done], text, operation.output)
+
     if operation.node:
         return Text("client {0} {1} at {2}", operation.client, text, operation.node)
     return Text("client {0} {1}", operation.client, text)

@@ -43,7 +43,8 @@ def unread_leaders(run: Run) -> list[str]:
     reads = [
         operation.call for operation in run.histories.operations if operation.op == "get" and operation.result == "ok"
     ]
-    last_read, end = to_utc(run)(max(reads)) if reads else "", _end(run)
+    last_read = to_utc(run)(max(reads)) if reads else ""
+    end = _end(run)
     last = f"the clients' last read was at {clock(last_read)}" if last_read else "the clients performed no reads"
     return [
         f"{line.node} became the leader of term {line.term} at {clock(line.ts)}, but {last}. Keep a workload running "

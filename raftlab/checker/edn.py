@@ -20,6 +20,7 @@ _INTEGER = re.compile(r"[+-]?\d+N?")
 _NAMES: dict[str, Any] = {"nil": None, "true": True, "false": False}
 _ESCAPE = re.compile(r"\\(.)", re.DOTALL)
 _ESCAPED = {"t": "\t", "r": "\r", "n": "\n"}
+_CLOSING = {"[": "]", "(": ")", "{": "}", "#{": "}"}
 _SKIP = object()  # marks the next value as discarded
 
 
@@ -40,35 +41,44 @@ def read_edn(text: str) -> Iterator[Any]:
     while place < len(text):
         token = _TOKEN.match(text, place)
         if token is None:
-            raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: unterminated string")
+            raise ValueError(f"line {_line_at(text, place)}: unterminated string")
         place = token.end()
-        kind, values = token.lastgroup, open_[-1][1]
+
+        kind = token.lastgroup
+        _, values = open_[-1]
+        if kind == "space":
+            continue
+        if kind == "skip":
+            values.append(_SKIP)
+            continue
         if kind == "open":
             open_.append((token[0], []))
             continue
+
         if kind == "close":
-            bracket, values = open_.pop()
-            if {"[": "]", "(": ")", "": ""}.get(bracket, "}") != token[0]:
-                raise ValueError(f"line {1 + text.count(chr(10), 0, place)}: unmatched {token[0]}")
-            value: Any = _map(values) if bracket == "{" else values
-            values = open_[-1][1]
-        elif kind in ("space", "skip"):
-            values += [_SKIP] if kind == "skip" else []
-            continue
+            bracket, elements = open_.pop()
+            if _CLOSING.get(bracket) != token[0]:
+                raise ValueError(f"line {_line_at(text, place)}: unmatched {token[0]}")
+            value: Any = _map(elements) if bracket == "{" else elements
+            _, values = open_[-1]
+        elif kind == "text":
+            value = _ESCAPE.sub(lambda found: _ESCAPED.get(found[1], found[1]), token["text"])
         else:
-            value = (
-                _ESCAPE.sub(lambda found: _ESCAPED.get(found[1], found[1]), token["text"])
-                if kind == "text"
-                else _atom(token[0])
-            )
+            value = _atom(token[0])
+
         if values and values[-1] is _SKIP:
             values.pop()
         elif len(open_) == 1:
             yield value
         else:
             values.append(value)
+
     if len(open_) > 1:
         raise ValueError(f"{open_[-1][0]} is not closed")
+
+
+def _line_at(text: str, place: int) -> int:
+    return 1 + text.count("\n", 0, place)
 
 
 def _map(values: list[Any]) -> dict[str, Any]:

@@ -33,8 +33,10 @@ def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) 
         begin, end = fault.acted or ("", "")
         if begin >= end or not action_named(fault.action).stops:
             return fault
+
         ts = max(responded(fault, fault.ts, begin), default=fault.ts)
-        return replace(fault, ts=ts, end_ts=min(responded(fault, end, fault.end_ts), default=fault.end_ts))
+        end_ts = min(responded(fault, end, fault.end_ts), default=fault.end_ts)
+        return replace(fault, ts=ts, end_ts=end_ts)
 
     return [*map(shortened, faults)]
 
@@ -54,8 +56,11 @@ def describe(fault: Fault) -> str:
         return f"A leadership transfer was requested at {clock(fault.ts)}."
     if action_named(fault.action).cuts_links:
         return f"{_partition(fault)} {time}."
+
     if fault.action in ("kill", "lose_disk"):
-        time = f"at {clock(fault.ts)}" + (f" and restarted at {clock(fault.end_ts)}" if fault.end_ts else "")
+        time = f"at {clock(fault.ts)}"
+        if fault.end_ts:
+            time += f" and restarted at {clock(fault.end_ts)}"
     were = "was" if len(fault.nodes) == 1 else "were"
     return f"{listed(fault.nodes)} {were} {action_named(fault.action).done} {time}."
 

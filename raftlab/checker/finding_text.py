@@ -114,7 +114,8 @@ KINDS: dict[type[f.Finding], Kind] = {
 
 def render(finding: f.Finding, to_utc: Utc) -> Violation:
     """Render the finding as a violation. `to_utc` converts history timestamps."""
-    (title, causes), at_ns = KINDS[type(finding)], _moment_ns(finding)
+    title, causes = KINDS[type(finding)]
+    at_ns = _moment_ns(finding)
     return Violation(
         finding=finding,
         failure=title[0].lower() + title[1:],
@@ -160,7 +161,8 @@ def headline(finding: f.Finding) -> str:
         case f.DuplicateWrite(read, write):
             return f"Key {read.key} contains {short(write.value)} more often than it was appended."
         case f.CounterOutOfRange(read, low, high):
-            return f"{_read(read)}, but the increments add up to {low}{f' to {high}' * (high != low)}."
+            total = f"{low}" if low == high else f"{low} to {high}"
+            return f"{_read(read)}, but the increments add up to {total}."
         case f.NotLinearizable():
             return _contradiction(finding)
         case f.WriteWithoutQuorum(nodes, count):
@@ -178,11 +180,13 @@ def headline(finding: f.Finding) -> str:
 
 def _read(read: Operation) -> str:
     returned = "no value" if read.output is None else short(read.output)
-    return f"A read of key {read.key}{f' at {read.node}' * bool(read.node)} returned {returned}"
+    where = f" at {read.node}" if read.node else ""
+    return f"A read of key {read.key}{where} returned {returned}"
 
 
 def _contradiction(finding: f.NotLinearizable) -> Text:
-    action, key = capitalized(describe(finding.operation)), finding.operation.key
+    action = capitalized(describe(finding.operation))
+    key = finding.operation.key
     if finding.value is UNSET:
         return Text("{0}, which is inconsistent with every ordering of the operations on key {1}.", action, key)
     if finding.value is None:

@@ -56,6 +56,7 @@ def _read_folder(folder: Path, run: Run) -> None:
         run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
         if not run.outputs and not find_histories(folder):
             reject_misplaced(folder)
+
     for path in matching(folder, CLIENT_LOG) or filter(_is_client_log, matching(folder, "*.log")):
         run.client = [text for _, text in read_lines(path, blank=True)]
     run.faults = between_responses(read_faults(folder), run.histories.operations)
@@ -65,8 +66,10 @@ def _read_folder(folder: Path, run: Run) -> None:
     run.allows_stale_reads |= any(found.stale_reads for found in _decode_lines(folder / PROMISES_FILE, Promises))
     run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario)), None)
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
+
     if (folder / EXPERIMENT_FILE).exists():
-        run.zero_ts = str((json_object(read_text(folder / EXPERIMENT_FILE)) or {}).get("zero_ts", ""))
+        experiment = json_object(read_text(folder / EXPERIMENT_FILE)) or {}
+        run.zero_ts = str(experiment.get("zero_ts", ""))
     if (folder / REPEAT_FILE).exists():
         run.repeat = read_text(folder / REPEAT_FILE).strip()
 
@@ -139,13 +142,17 @@ def read_node_log(node: str, lines: Iterable[TextLine], container_starts: Collec
                 log.invalid_events.append(problem)
             log.other_lines.append(place)
             continue
+
         if isinstance(line.event, StorageRepaired | NodeStarted) and not repaired:
             processes += 1
             process = processes
         if isinstance(line.event, NodeStarted):
             incarnation = line.event.incarnation
         repaired = isinstance(line.event, StorageRepaired)  # a process logs this before node_started
-        line.place, line.process, line.incarnation = place, process, incarnation
+
+        line.place = place
+        line.process = process
+        line.incarnation = incarnation
         log.events.append(line)
     return log
 

@@ -26,6 +26,7 @@ def reject_misplaced(folder: Path) -> None:
     """Raise SettingsError if the folder's history is compressed, or if only its subfolders have histories."""
     for packed in matching(folder, "history*.gz"):
         raise SettingsError(f"{packed} is compressed. Unpack it first: gunzip {packed}")
+
     below = (path for depth in range(1, DEPTH_MAX + 1) for path in folder.glob("*/" * depth + "history.*"))
     if runs := sorted({path.parent for path in below}):
         latest = next((run for run in runs if run.name == "latest"), runs[-1])
@@ -44,11 +45,14 @@ def read_histories(paths: Sequence[Path], initial_value: str | None = None) -> H
         if len(paths) > 1:
             raise SettingsError(f"{other.name} is not the only history. Check each one separately: raftlab verify FILE")
         return read_jepsen(other, initial_value)
+
     try:
         operations = read_history(chain.from_iterable(map(read_objects, paths)))
     except HistoryError as error:
         return Histories(error=str(error))
+
     gap = ""
-    if isinstance(first := operations[0].id, int) and first > 1:
+    first = operations[0].id
+    if isinstance(first, int) and first > 1:
         gap = f"A client's first recorded operation is number {first}: older lines are missing."
     return Histories(operations, gap, initial_value=initial_value)

@@ -16,7 +16,9 @@ from raftlab.checker.words import shortened
 from raftlab.history import Operation, Output, begin
 
 RESULTS: dict[str, Result] = {"ok": "ok", "fail": "fail", "info": "unknown"}
-READS, WRITES = ("read", "r", "get"), ("write", "w", "put")  # the last names are used by Porcupine and MIT's labs
+# Porcupine and MIT's labs use "get" and "put".
+READS = ("read", "r", "get")
+WRITES = ("write", "w", "put")
 ELLE = "elle-cli (https://github.com/ligurio/elle-cli)"
 TRANSACTIONS = f"Transactions were checked key by key only. To check their atomicity and isolation, use {ELLE}."
 
@@ -48,6 +50,7 @@ def read_jepsen(path: Path, initial_value: str | None = None) -> Histories:
         initial_value = translator.initial(initial_value)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise SettingsError(f"Cannot check {path.name}: {error}.") from None
+
     limit = TRANSACTIONS if any(isinstance(exchange.id, str) for exchange in exchanges) else ""
     return Histories(operations, limit=limit, model=translator.model, initial_value=initial_value, by_jepsen=True)
 
@@ -59,10 +62,12 @@ class Translator:
         requests = [exchange.request for exchange in exchanges]
         read = [exchange.response.value for exchange in exchanges if exchange.response and exchange.request.f in READS]
         written = [part.value for part in requests if part.f not in READS]
+
         self._reads_lists = any(isinstance(value, list) for value in read)
         self.model: Model = "register"
         if any(part.f == "add" for part in requests):
             self.model = "set" if self._reads_lists else "counter"
+
         self._is_text = not self._reads_lists and _are_strings([*written, *read])
         self._has_text_keys = _are_strings(part.key for part in requests)
         self._writes_empty = "" in written
@@ -89,6 +94,7 @@ class Translator:
                 f"entry {call.number} is `{request.f} {shortened(shown)}`, but raftlab checks only read, write, "
                 f"cas and append of single values, counters and sets. For other workloads, use {ELLE}"
             ) from None
+
         if not call.end or call.end.type == "info":
             return begun
         return msgspec.structs.replace(begun, return_=call.end.time, result=RESULTS[call.end.type], output=output)
@@ -156,11 +162,13 @@ def _exchanges(calls: Sequence[Call]) -> Iterable[Exchange]:
     has_adds = any(call.begin.f == "add" for call in calls)
     reads = [call for call in calls if has_adds and call.begin.f in READS]
     has_keys = any(_has_key(call.begin) for call in reads or calls)
+
     for call in calls:
         requests = _parts(call.begin, has_keys)
         responses = _parts(call.end, has_keys) if call.end and call.end.type == "ok" else [None] * len(requests)
         for number, (request, response) in enumerate(zip(requests, responses, strict=True)):
-            yield Exchange(call, f"{call.number}.{number}" if requests[1:] else call.number, request, response)
+            name = f"{call.number}.{number}" if len(requests) > 1 else call.number
+            yield Exchange(call, name, request, response)
 
 
 def _parts(entry: HistoryEntry, has_keys: bool) -> Sequence[Part]:

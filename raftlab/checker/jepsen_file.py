@@ -51,6 +51,7 @@ def read_calls(path: Path) -> list[Call]:
     """The client operations. Raises ValueError, RecursionError or msgspec.DecodeError."""
     entries = msgspec.convert(_values(path), list[HistoryEntry], strict=False)  # accepts times such as 5.0
     _separate_times(entries)
+
     calls: list[Call] = []
     latest: dict[int, Call] = {}  # a client has only one operation at a time
     for number, entry in enumerate(entries):
@@ -65,6 +66,7 @@ def read_calls(path: Path) -> list[Call]:
             raise ValueError(
                 f"entry {number} completes an operation that was not invoked, so older entries are missing"
             )
+
     if not calls:
         raise ValueError("it contains no client operations (entries whose `process` is a number)")
     return calls
@@ -75,6 +77,7 @@ def _separate_times(entries: Sequence[HistoryEntry]) -> None:
     if any(entry.time < 0 for entry in entries):
         for number, entry in enumerate(entries):
             entry.time = number * ENTRY_NS
+
     last_ns = -1
     for entry in sorted(entries, key=lambda entry: entry.time):
         entry.time = last_ns = max(entry.time, last_ns + 1)

@@ -18,6 +18,7 @@ def summary(run: Run, lost: int, checked: int) -> str:
     operations = run.histories.weighed.operations
     age_s = oldest_read_s(operations)
     parts = [f"reads up to {age_s:.1f} s stale" if age_s > STALE_MIN_S else "no stale reads"]
+
     writes = [write for write in operations if write.is_write and write.result == "ok"]
     for service in sorted({operation.node for operation in operations if operation.node.startswith(SERVICE)}):
         gap_s = _gap_s([write for write in writes if write.node == service], writes)
@@ -44,6 +45,7 @@ def _oldest_s(operations: Sequence[Operation]) -> float:
     reads = [operation for operation in operations if operation.op == "get"]
     last_seen = {str(read.output): read.call for read in reads}
     writes = {str(operation.value): operation for operation in operations if operation.is_write}
+
     oldest = 0.0
     for read in reads:
         found = writes.get(str(read.output))

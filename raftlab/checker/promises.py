@@ -31,6 +31,10 @@ OF_PRIMARY = replace(LINEARIZABILITY, title="No stale read", claim="A read retur
 def as_promised(rule: Rule, run: Run) -> Rule:
     """The rule as checked in this run. Another server may not use Raft, so its rules do not cite the paper."""
     if rule is LINEARIZABILITY:
-        rule = WITH_STALE_READS if run.allows_stale_reads else OF_PRIMARY if run.primary else rule
+        if run.allows_stale_reads:
+            rule = WITH_STALE_READS
+        elif run.primary:
+            rule = OF_PRIMARY
         rule = OF_MODEL.get(run.histories.model, rule)
+
     return replace(rule, section="") if run.primary or run.outputs or run.has_only_history else rule

@@ -52,6 +52,7 @@ def show(verdict: Verdict) -> None:
     console = new_console()
     _show_checks(verdict.checks, console)
     explain(verdict, console)
+
     for check in verdict.checks:
         for missing in check.missing:
             print_wrapped(console, f"Inconclusive ({check.name}): {missing}", style=STYLES["inconclusive"])
@@ -59,6 +60,7 @@ def show(verdict: Verdict) -> None:
         print_wrapped(console, not_tested, "Not tested: ")
     if verdict.not_checked:
         print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
+
     for line in covered(verdict.coverage):
         print_wrapped(console, line)
     for remedy in verdict.remedies:
@@ -69,7 +71,9 @@ def show(verdict: Verdict) -> None:
 
 def _show_checks(checks: tuple[Check, ...], console: Console) -> None:
     rows = [("status", "check", "evidence"), *((check.status, check.name, _evidence(check)) for check in checks)]
-    status_width, name_width = (max(len(row[column]) for row in rows) + 2 for column in (0, 1))
+    status_width = max(len(status) for status, _, _ in rows) + 2
+    name_width = max(len(name) for _, name, _ in rows) + 2
+
     for status, name, evidence in rows:
         style = "" if status in STYLES else "bold"
         label = Text.assemble((status.ljust(status_width), STYLES.get(status, style)), (name.ljust(name_width), style))
@@ -111,6 +115,7 @@ def show_violation(violation: Violation, begin: str, console: Console, zero: str
     head = f"{capitalized(violation.failure or violation.rule)}{source}"
     print_wrapped(console, head, Text.assemble(("FAILED", "bold red"), "  "), "bold")
     print_wrapped(console, violation.what, "  ")
+
     rows = list(_rows(violation, begin, zero))
     width = max((len(label) for label, _ in rows), default=0)
     for label, text in rows:
@@ -134,15 +139,18 @@ def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, st
 
     at = clock(violation.ts)
     when = f"{in_run_time(at)} ({at} UTC)" if zero and at else at  # the logs have UTC
-    moment = ", ".join(filter(None, (when, f"term {violation.term}" * bool(violation.term))))
+    term = f"term {violation.term}" if violation.term else ""
+    moment = ", ".join(filter(None, (when, term)))
     if moment:
         yield "When", moment
+
     if violation.claim and not violation.finding:
         yield "Rule", f"{violation.rule}: {violation.claim[:1].lower()}{violation.claim[1:]}"
     for number, reason in enumerate(violation.why):
         yield "" if number else "Evidence", in_run_time(reason)
     for number, cause in enumerate(violation.usual_causes):
         yield "" if number else "Usual causes", cause
+
     if begin and violation.ts:
         yield "See", f"{REPORT_FILE}#t={_seconds(begin, violation.ts):.3f}"
     if violation.evidence:
@@ -188,5 +196,6 @@ def conclusion(verdict: Verdict) -> str:
     details = ""
     for status, word in (("fail", "failed"), ("inconclusive", "inconclusive")):
         names = [check.name for check in verdict.checks if check.status == status]
-        details += f"; {word}: {', '.join(names)}" if names else ""
+        if names:
+            details += f"; {word}: {', '.join(names)}"
     return f"VERDICT: {verdict.result}, {passed} of {len(verdict.checks)} checks passed{details}"

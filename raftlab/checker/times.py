@@ -31,9 +31,12 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
     logged = [at for line in run.of(Event) if (at := unix_s(line))]
     if not operations or not logged or run.manifest:  # the clients of a release record Unix times
         return 0.0, True
-    first, last = operations[0].call / 1e9, operations[-1].call / 1e9
+
+    first = operations[0].call / 1e9
+    last = operations[-1].call / 1e9
     if min(logged) - SLACK_S <= first and last <= max(logged) + SLACK_S:
         return 0.0, True
+
     applied = [unix_s(line) for line in run.of(Checkpoint) if line.event.index > FIRST_ENTRIES]
     written = sorted(
         operation.return_ or 0 for operation in operations if operation.is_write and operation.result == "ok"
@@ -43,7 +46,8 @@ def utc_offset_s(run: Run) -> tuple[float, bool]:
         for line in run.of(BecameLeader)
         if line.event.last_log_index < len(written)
     ]
-    return max([min(applied, default=min(logged)) - first, *later]), False
+    first_applied_s = min(applied, default=min(logged))
+    return max([first_applied_s - first, *later]), False
 
 
 def to_utc(run: Run) -> Callable[[int], str]:

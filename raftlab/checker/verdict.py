@@ -140,17 +140,25 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
 
 def to_check(rule: Rule, checked: Checked, tested_by: tuple[str, ...] = ()) -> Check:
     """A violation fails the check. Without one, the check passes only if it checked something and lacks no evidence."""
-    passed = checked.checked and not checked.missing
-    rest = len(checked.missing) - MISSING_MAX
+    status: Status = "inconclusive"
+    if checked.violations:
+        status = "fail"
+    elif checked.checked and not checked.missing:
+        status = "pass"
+
+    missing = checked.missing[:MISSING_MAX]
+    if omitted := len(checked.missing) - len(missing):
+        missing.append(f"and {omitted} more")
+
     return Check(
         rule_id=rule.id,
         name=rule.title,
         section=rule.section,
         claim=rule.claim,
-        status="fail" if checked.violations else "pass" if passed else "inconclusive",
+        status=status,
         checked=checked.checked,
         detail=checked.detail,
         tested_by=tested_by,
         violations=len(checked.violations),
-        missing=(*checked.missing[:MISSING_MAX], *([f"and {rest} more"] if rest > 0 else [])),
+        missing=tuple(missing),
     )

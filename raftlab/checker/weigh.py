@@ -47,12 +47,12 @@ def weigh(operations: Sequence[Operation]) -> Weighed:
     verdicts = check_history(operations)
     if not any(operation.answer for operation in operations):
         return Weighed(verdicts, operations)
+
     responses = AmbiguousResponses(operations)
     broken = {verdict.key for verdict in verdicts if verdict.outcome is SearchOutcome.NOT_LINEARIZABLE}
-    again = {
-        verdict.key: verdict
-        for verdict in check_history(operation for operation in responses.credible if operation.key in broken)
-    }
+    credible = (operation for operation in responses.credible if operation.key in broken)
+    again = {verdict.key: verdict for verdict in check_history(credible)}
+
     decided = {key for key, verdict in again.items() if verdict.outcome is not SearchOutcome.NOT_LINEARIZABLE}
     others = {operation.key for operation in operations} - decided
     return Weighed(
@@ -141,11 +141,10 @@ class AmbiguousResponses:
         what = counted(len(group), "write" if one.is_write else "read")
         usual = self._of_done if meaning == "done" else self._of_missing
         others = [other for other in self._operations if other.op == one.op and _form(other) in usual]
-        compared = (
-            f" For comparison, another response with this meaning is `{shortened(others[0].answer)}`."
-            if meaning != "not done" and others
-            else ""
-        )
+        compared = ""
+        if meaning != "not done" and others:
+            compared = f" For comparison, another response with this meaning is `{shortened(others[0].answer)}`."
+
         nodes = listed(sorted({each.node for each in group}))
         return (
             f"What does the response `{shortened(one.answer)}` mean? {nodes} sent it for {what}, such as {one.name}. "

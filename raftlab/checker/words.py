@@ -42,7 +42,8 @@ def in_order(names: Iterable[str]) -> list[str]:
 
 def counted(number: int, one: str, many: str = "") -> str:
     """A number with its noun: "1 term", "2 terms"."""
-    return f"{number} {one if number == 1 else many or one + 's'}"
+    plural = many or f"{one}s"
+    return f"{number} {one if number == 1 else plural}"
 
 
 def shortened(text: str) -> str:

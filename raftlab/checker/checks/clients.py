@@ -28,12 +28,14 @@ def scenario(run: Run) -> Checked | None:
         return Checked(0, "client.log is empty", missing=["client.log is empty. Collect the client's output."])
     if "Step " not in log:
         return None  # the log of a workload
+
     results = _RESULT.findall(log)
     if not results:
         missing = (
             "client.log has no `RESULT: …` line, so the scenario had not finished. Collect the log again once it has."
         )
         return Checked(0, "no result", missing=[missing])
+
     result, passed, steps = results[-1]
     what = f"The client scenario {result}: {passed} of {steps} steps passed."
     violations = [Violation(what=what, why=("See client.log for the result of each step.",))]
@@ -46,10 +48,12 @@ def acknowledged_writes(run: Run) -> Checked:
     histories = run.histories
     if histories.error:
         return Checked(0, "no complete client history", missing=[histories.error])
+
     checked = histories.count_checked_writes()
     to_utc = times.to_utc(run)
     anomalies = Anomalies(histories, run.allows_stale_reads)
     lost = [_with_election(run, finding, to_utc) for finding in anomalies.lost_writes()]
+
     unclear = anomalies.doubts()
     if run.allows_stale_reads and histories.model != "register":
         unread = (key for key, own in histories.by_key.items() if not final_read(own))
@@ -61,6 +65,7 @@ def acknowledged_writes(run: Run) -> Checked:
     missing = [*histories.weighed.questions, *unclear, *_undecided(histories), *coverage.unread_leaders(run)]
     if not checked and not missing:
         missing = ["No acknowledged write is followed by a read of its key. Read all keys at the end."]
+
     detail = f"{counted(checked, 'acknowledged write')} followed by a read of the key"
     if run.primary:
         detail = primaries.summary(run, len(lost), checked)
@@ -82,19 +87,21 @@ def linearizability(run: Run) -> Checked:
     """Each operation takes effect atomically between its invocation and its response (§8; Herlihy & Wing 1990)."""
     if run.histories.error:
         return Checked(0, "no complete client history", missing=[run.histories.error])
+
     operations = run.histories.operations
     to_utc = times.to_utc(run)
     anomalies = Anomalies(run.histories, run.allows_stale_reads)
     may_lose_writes = run.primary and run.primary.asynchronous  # a new primary may be behind
-    violations = [
-        render(anomaly, to_utc) for anomaly in (anomalies.wrong_values() if may_lose_writes else anomalies.of_keys())
-    ]
+    found = anomalies.wrong_values() if may_lose_writes else anomalies.of_keys()
+    violations = [render(anomaly, to_utc) for anomaly in found]
+
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
     detail = (
         f"{counted(completed, 'operation')} by {count_clients(operations)} on "
         f"{counted(len(run.histories.by_key), 'key')}; {unknown} more without a response"
     )
+
     limits = filter(None, [run.histories.limit])
     missing = [*run.histories.weighed.questions, *_undecided(run.histories), *limits]
     if not may_lose_writes:

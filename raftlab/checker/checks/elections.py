@@ -30,17 +30,18 @@ def election_safety(run: Run) -> Checked:
     for line in run.of(CoreEvent):
         if isinstance(line.event, LeaderElected | BecameFollower) and line.event.leader_id:
             leaders.setdefault(line.term, {}).setdefault(line.event.leader_id, line)
-    violations = [
-        violation(
-            max(named.values(), key=lambda line: line.ts),
-            f"{listed(named)} are {'both' if len(named) == 2 else 'all'} leaders of term {term}.",
-            *(_elected(leader, line) for leader, line in named.items()),
-            evidence=[line.place for line in named.values()],
-        )
-        for term, named in sorted(leaders.items())
-        if len(named) > 1
-    ]
+
+    violations = [_several_leaders(term, named) for term, named in sorted(leaders.items()) if len(named) > 1]
     return Checked(len(leaders), f"{counted(len(leaders), 'term')} had a leader", violations)
+
+
+def _several_leaders(term: int, named: dict[str, Line[CoreEvent]]) -> Violation:
+    return violation(
+        max(named.values(), key=lambda line: line.ts),
+        f"{listed(named)} are {'both' if len(named) == 2 else 'all'} leaders of term {term}.",
+        *(_elected(leader, line) for leader, line in named.items()),
+        evidence=[line.place for line in named.values()],
+    )
 
 
 def _elected(leader: str, line: Line[CoreEvent]) -> str:
@@ -56,6 +57,7 @@ def one_vote(run: Run) -> Checked:
         if isinstance(line.event, VoteGranted | BecameCandidate):
             candidate = line.event.candidate_id if isinstance(line.event, VoteGranted) else line.node
             votes.setdefault((line.node, line.incarnation, line.term), {}).setdefault(candidate, line)
+
     violations = [_two_votes(run, given) for given in votes.values() if len(given) > 1]
     return Checked(len(votes), counted(len(votes), "vote"), [*violations, *_counted_votes(run, votes)])
 
@@ -68,6 +70,7 @@ def _two_votes(run: Run, given: Votes) -> Violation:
         if restarts
         else f"{last.node} did not restart between the votes."
     )
+
     elected = [line for line in run.of(BecameLeader) if line.term == last.term and last.node in line.event.votes]
     return violation(
         last,
@@ -84,6 +87,7 @@ def _counted_votes(run: Run, votes: dict[tuple[str, str, int], Votes]) -> Iterat
     given_by: dict[tuple[str, int], Votes] = {}
     for (node, _, term), given in votes.items():
         given_by.setdefault((node, term), {}).update(given)
+
     for line in run.of(BecameLeader):
         for voter in line.event.votes:
             given = given_by.get((voter, line.term), {})

@@ -42,18 +42,15 @@ def expectations(run: Run) -> Checked | None:
     """Find the experiment's unmet expectations."""
     if not run.expectations:
         return None
+
     detail = "; ".join(f"{expectation.expectation}: {expectation.detail}" for expectation in run.expectations)
-    missed = [
-        violation
-        for expectation in run.expectations
-        if expectation.status == "failed"
-        for violation in _missed(run, expectation)
-    ]
-    missing = [
-        f"{expectation.expectation}: {expectation.detail}"
-        for expectation in run.expectations
-        if expectation.status == "inconclusive"
-    ]
+    missed = []
+    missing = []
+    for expectation in run.expectations:
+        if expectation.status == "failed":
+            missed += _missed(run, expectation)
+        elif expectation.status == "inconclusive":
+            missing.append(f"{expectation.expectation}: {expectation.detail}")
     return Checked(len(run.expectations), detail, missed, missing)
 
 

@@ -63,6 +63,7 @@ def log_matching(run: Run) -> Checked:
         violations.append(_differing(run, first, line, f"{both}, but different entries up to it."))
     for _, lines in groupby(run.of(Checkpoint), lambda line: (line.node, line.process)):
         violations += _decreasing_terms(sorted(lines, key=lambda line: line.event.index))
+
     detail = f"{counted(len(compared), 'entry', 'entries')} compared across nodes or restarts"
     return Checked(len(compared), detail, violations)
 
@@ -77,6 +78,7 @@ def state_machine_safety(run: Run) -> Checked:
     for first, line in differing:
         what = f"{first.node} and {line.node} applied different entries up to entry {line.event.index}."
         violations.append(_differing(run, first, line, what))
+
     detail = f"{counted(len(compared), 'index', 'indexes')} compared across nodes or restarts"
     if compared:
         detail += f", up to {max(compared)}"
@@ -91,6 +93,7 @@ def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list
     found: dict[T, list[Applying]] = {}
     for line in run.of(Checkpoint):
         found.setdefault(place_of(line), []).append(line)
+
     compared = [place for place, lines in found.items() if len({(line.node, line.process) for line in lines}) > 1]
     differing = [
         (first, line)
@@ -103,11 +106,13 @@ def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list
 
 def _differing(run: Run, first: Applying, line: Applying, what: str) -> Violation:
     """Build the violation for two nodes that have different entries up to the same index."""
-    one, other = first.event, line.event
+    one = first.event
+    other = line.event
     digests: dict[str, dict[int, str]] = {first.node: {}, line.node: {}}
     for earlier in run.of(Checkpoint):
         if earlier.node in digests and earlier.event.index < other.index:
             digests[earlier.node][earlier.event.index] = earlier.event.digest
+
     equal = [index for index, digest in digests[first.node].items() if digests[line.node].get(index) == digest]
     leaders = sorted({won.node for won in run.of(BecameLeader) if won.term in (one.entry_term, other.entry_term)})
     return violation(
@@ -124,7 +129,8 @@ def _differing(run: Run, first: Applying, line: Applying, what: str) -> Violatio
 
 def _decreasing_terms(checkpoints: Sequence[Applying]) -> Iterator[Violation]:
     for earlier, line in pairwise(checkpoints):
-        before, after = earlier.event, line.event
+        before = earlier.event
+        after = line.event
         if after.entry_term < before.entry_term:
             yield violation(
                 line,
@@ -165,14 +171,17 @@ def leader_completeness(run: Run) -> Checked:
         commit = _commit(line)
         if commit is None:
             continue
+
         if has(line, BecameLeader):
             leaders += 1
             compared += any(entry.index for entry in known)
             lacking = next((entry for entry in (*known, commit) if _is_lacking(line.event, entry)), None)
             if lacking:
                 violations.append(_incomplete(run, line, lacking))
+
         known.append(commit)
         known = [max(known, key=lambda commit: commit.index), max(known, key=lambda commit: commit.entry_term)]
+
     detail = f"{counted(leaders, 'leader')}, {compared} of them elected after an entry was committed"
     return Checked(leaders, detail, violations)
 
@@ -192,11 +201,13 @@ def _incomplete(run: Run, leader: Line[BecameLeader], commit: Commit) -> Violati
             if checkpoint.event.index >= commit.index and checkpoint.ts < leader.ts
         }
     )
+
     others = [node for node in leader.event.votes if node != leader.node]
     voted = {
         vote.node for vote in run.of(VoteGranted) if (vote.term, vote.event.candidate_id) == (leader.term, leader.node)
     }
     invented = [node for node in others if node not in voted and any(log.node == node for log in run.logs)]
+
     committed = entry(commit.index, commit.entry_term)
     return violation(
         leader,
@@ -227,6 +238,7 @@ def committed_entries_stay(run: Run) -> Checked:
                 now = _commit(line)
                 if now is None or isinstance(line.event, SnapshotTaken):  # it may be older than what was applied
                     continue
+
                 checked += 1
                 what = "applied" if isinstance(line.event, Checkpoint) else "committed"
                 before = known.setdefault((line.process, what), now)
@@ -234,6 +246,7 @@ def committed_entries_stay(run: Run) -> Checked:
                     violations.append(_decreased(what, before, line, now.index))
                 else:
                     known[line.process, what] = now
+
                 if has(line, LogTruncated):
                     earlier = [commit for (process, _), commit in known.items() if process < line.process]
                     committed = max([*earlier, known[line.process, what]], key=lambda commit: commit.index)

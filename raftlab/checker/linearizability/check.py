@@ -49,19 +49,26 @@ def is_initial_write(operation: Operation) -> bool:
 
 
 def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
-    """An operation can have observed the initial value only if it started before the first change completed."""
+    """An initial write that makes the key linearizable, or none if the key may have been missing.
+
+    An operation can have observed the initial value only if it started before the first change completed.
+    """
     required, optional = split(operations)
     changed = min((operation.end for operation in required if not operation.changed_nothing), default=math.inf)
     values = dict.fromkeys(operation.found for operation in required if operation.call <= changed)
     starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
-    for start in [[], *starts] if starts else ():
+    if not starts:
+        return []
+
+    for start in [[], *starts]:
         if decide([*start, *required], optional, STEPS_MAX).outcome is not SearchOutcome.NOT_LINEARIZABLE:
             return start
-    return starts[0] if starts and None not in values else []  # the explanation should not blame the initial value
+    return [] if None in values else starts[0]  # the explanation should not blame the initial value
 
 
 def _write_before(operations: Sequence[Operation], value: str) -> Operation:
-    key, call = operations[0].key, min(operation.call for operation in operations)
+    key = operations[0].key
+    call = min(operation.call for operation in operations)
     write = begin(INITIAL_CLIENT, key, Invocation("put", key, value), call - 3)
     return msgspec.structs.replace(write, return_=call - 2, result="ok")  # a backdated read can begin at call - 1
 

@@ -37,14 +37,13 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
         periods = Periods(required, optional)
     except ContradictionError as error:
         return Decision(SearchOutcome.NOT_LINEARIZABLE, until=error.until)
+
     if periods.is_complete:
         # Periods use only timestamps. If per-client order takes too long to check, the timestamps decide.
-        is_broken = tied_predecessors(required) and _refutes_quickly(required, optional)
-        return (
-            Decision(SearchOutcome.NOT_LINEARIZABLE)
-            if is_broken
-            else Decision(SearchOutcome.LINEARIZABLE, order=periods)
-        )
+        if tied_predecessors(required) and _refutes_quickly(required, optional):
+            return Decision(SearchOutcome.NOT_LINEARIZABLE)
+        return Decision(SearchOutcome.LINEARIZABLE, order=periods)
+
     search = Search(required, optional, steps_max)
     outcome = search.run()
     return Decision(outcome, search.steps, search if outcome is SearchOutcome.LINEARIZABLE else None)
@@ -58,7 +57,8 @@ def outcome_of(operations: Sequence[Operation], steps_max: int) -> SearchOutcome
 def split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operation]]:
     """Split the operations into those that every order must include, and those that it may include."""
     required = [operation for operation in operations if operation.result == "ok"]
-    return required, [operation for operation in operations if operation.result == "unknown" and operation.is_write]
+    optional = [operation for operation in operations if operation.result == "unknown" and operation.is_write]
+    return required, optional
 
 
 def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:

@@ -42,31 +42,33 @@ def explain(key: str, required: Sequence[Operation], optional: Sequence[Operatio
     fitting = _count_fitting(ended, optional, until)
     stuck = ended[fitting]
     value, newest = _value_before(ended, fitting, optional)
+
     operations = {operation.name: operation for operation in (*ended, *optional)}
     writes = [operations[operation.name] for operation in newest]
-    proofs = _proofs(
-        stuck, value, writes, [operation for operation in operations.values() if operation.call <= stuck.call]
-    )
+    earlier = [operation for operation in operations.values() if operation.call <= stuck.call]
+    proofs = _proofs(stuck, value, writes, earlier)
     involved = {operation.name: operation for operation in (*writes, *proofs) if operation is not stuck}
+
     # A later response can show that a write changed nothing. Then an earlier read may miss another write.
     since = min(operation.call for operation in ended[fitting:])
+    reads = (operation for operation in ended if operation.op == "get" and operation.end >= since)
     return Explanation(
         key=key,
         stuck=stuck,
         value=value,
         involved=tuple(sorted(involved.values(), key=lambda operation: operation.call)),
-        loss=LossFinder(operations.values()).find(
-            operation for operation in ended if operation.op == "get" and operation.end >= since
-        ),
+        loss=LossFinder(operations.values()).find(reads),
     )
 
 
 def _count_fitting(ended: Sequence[Operation], optional: Sequence[Operation], until: float) -> int:
     """Return the number of responses that fit an order, by bisection. Every second step tries a guess first."""
     ends = [operation.end for operation in ended]
-    fitting, broken = 0, len(ended)
+    fitting = 0
+    broken = len(ended)
     guess = bisect_right(ends, until)
     is_guessing = False
+
     while broken - fitting > 1:
         is_guessing = not is_guessing
         middle = guess if is_guessing and fitting < guess < broken else (fitting + broken) // 2
@@ -110,10 +112,9 @@ def _proofs(
 ) -> Iterator[Operation]:
     """Yield the writers of the value that `stuck` observed, plus reads if the write times do not prove an order."""
     written_by = written_values([stuck.found] if isinstance(stuck.found, str) else [], earlier)
-    writers = sorted(
-        (operation for operation in earlier if written_by(operation)), key=lambda operation: operation.call
-    )[-WRITES_MAX:]
+    writers = sorted(filter(written_by, earlier), key=lambda operation: operation.call)[-WRITES_MAX:]
     yield from writers
+
     if writes and writes[0].end >= stuck.call:  # only a read proves that this write has taken effect
         yield from _first_read(value, stuck, earlier)
     if writes and any(write.end >= writes[0].call for write in writers):

@@ -46,10 +46,12 @@ def read_history(lines: Iterable[tuple[str, str]]) -> list[Operation]:
             ) from None
         if contradiction := _contradiction(operation):
             raise HistoryError(f"{place}: {operation.name} ({operation.op}): {contradiction}.")
+
         if operation.result == "unknown":  # it may take effect at any time since the call
             force_setattr(operation, "return_", None)
         force_setattr(operation, "client", names.setdefault(operation.client, operation.client))
         force_setattr(operation, "key", names.setdefault(operation.key, operation.key))
+
         first_place = places[operation.client].setdefault(operation.id, place)
         if first_place != place:
             raise HistoryError(
@@ -62,7 +64,10 @@ def read_history(lines: Iterable[tuple[str, str]]) -> list[Operation]:
 
 def _contradiction(operation: Operation) -> str:
     """Describe a contradiction between the fields; "" if there is none."""
-    op, value, output = operation.op, operation.value, operation.output
+    op = operation.op
+    value = operation.value
+    output = operation.output
+
     if operation.return_ is not None and operation.return_ < operation.call:
         return f"expected return at or after call {operation.call}, found {operation.return_}"
     if op in ("put", "append", "cas") and not isinstance(value, str):
@@ -71,6 +76,7 @@ def _contradiction(operation: Operation) -> str:
         return "expected the field `expected` (null for an absent key), found none"
     if op == "incr" and not _is_int64(value):
         return f"expected a 64-bit integer value, found {str(value)[:80]!r}"
+
     if operation.result != "ok":
         return ""
     if operation.return_ is None:

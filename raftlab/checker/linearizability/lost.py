@@ -104,6 +104,11 @@ class _LastWrites(NamedTuple):
     last_call: float
     first_end: float
 
+    def then(self, number: int, write: Operation, value: State) -> "_LastWrites":
+        """These writes, followed by the one with this number, which results in `value`."""
+        bits = self.bits | (1 << number)
+        return _LastWrites(bits, value, max(self.last_call, write.call), min(self.first_end, write.end))
+
 
 class LossFinder:
     """Compares the reads of one key with its writes."""
@@ -136,8 +141,10 @@ class LossFinder:
         write = missed[0]
         calls = (other.call for other in (*self.acknowledged, *self.without_response) if other.call > write.end)
         until = min(calls, default=math.inf)
-        last = [write for write in later if write.call > read.end and write.end < until][-1:]
-        return last[0] if last and len(missed) == 1 and write.op == "put" and last[0].output == write.value else None
+        reads = [other for other in later if other.call > read.end and other.end < until]
+        if not reads or len(missed) != 1 or write.op != "put":
+            return None
+        return reads[-1] if reads[-1].output == write.value else None
 
     def misses(self, read: Operation) -> list[Operation]:
         """Return the acknowledged writes that the read should reflect, if it misses one of them."""
@@ -175,6 +182,7 @@ class LossFinder:
         earlier = self.acknowledged[: bisect_left(self.ends, read.call)]
         newest = sorted(writes, key=lambda operation: operation.call, reverse=True)
         suspects = sorted(newest, key=lambda write: str(write.value) in output)
+
         with contextlib.suppress(OutOfStepsError):
             for write in suspects:
                 others = [other for other in earlier if other is not write]
@@ -187,17 +195,19 @@ class LossFinder:
         writes = [*required, *optional]
         if all(write.op == "incr" for write in writes):
             return self.adds_up(read, required, optional)
+
         targets = [
             read.output,
             *(operation.expected for operation in optional if operation.op == "cas" and operation.output is not True),
         ]
         texts = [target for target in targets if isinstance(target, str)]
-        waiting = [_LastWrites(0, None, -math.inf, -math.inf)]
+        waiting = [_LastWrites(bits=0, value=None, last_call=-math.inf, first_end=-math.inf)]
         waiting += [
             _LastWrites(1 << number, _apply(None, write), write.call, write.end)
             for number, write in enumerate(writes)
             if replaces(write)
         ]
+
         tried: set[_LastWrites] = set()
         while waiting:
             last = waiting.pop()
@@ -205,6 +215,7 @@ class LossFinder:
             if last in tried or not _may_become(last.value, texts):
                 continue
             tried.add(last)
+
             missing = [
                 operation
                 for number, operation in enumerate(required)
@@ -214,6 +225,7 @@ class LossFinder:
                 return True
             if any(replaces(write) or write.end < last.last_call for write in missing):
                 continue
+
             self.count(len(writes))
             for number, write in enumerate(writes):
                 if last.bits >> number & 1 or replaces(write) or write.end < last.last_call:
@@ -223,24 +235,20 @@ class LossFinder:
                 if not _may_become(value, texts):
                     continue
                 if value != last.value or number < len(required):
-                    waiting.append(
-                        _LastWrites(
-                            last.bits | 1 << number,
-                            value,
-                            max(last.last_call, write.call),
-                            min(last.first_end, write.end),
-                        )
-                    )
+                    waiting.append(last.then(number, write, value))
         return False
 
     def adds_up(self, read: Operation, required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
         """Whether the increments can add up to the value that was read, in any order."""
-        sums = {sum(int(write.value or 0) for write in required)} if required else set()
         if not required and read.output is None:
             return True
+
+        sums = {sum(int(write.value or 0) for write in required)} if required else set()
         for operation in optional:
             number = int(operation.value or 0)
-            sums |= {number, *(found + number for found in sums)} if not required else {f + number for f in sums}
+            sums |= {found + number for found in sums}
+            if not required:
+                sums.add(number)
             self.count(len(sums))
         return read.output in {str(found) for found in sums}
 

@@ -12,7 +12,8 @@ from raftlab.history import Operation, Output
 
 State = str | None
 
-INTEGER_MIN, INTEGER_MAX = -(2**63), 2**63 - 1
+INTEGER_MIN = -(2**63)
+INTEGER_MAX = 2**63 - 1
 INTEGER_DIGITS_MAX = 20  # with the sign
 
 

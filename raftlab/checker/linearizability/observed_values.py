@@ -24,6 +24,7 @@ def find_readers(required: Sequence[Operation], optional: Iterable[Operation]) -
     for number, operation in enumerate(required):
         if (found := operation.found) is not UNSET:
             readers.setdefault(found, []).append(number)
+
     if any(operation.op == "incr" for operations in (required, optional) for operation in operations):
         return {value: group for value, group in readers.items() if not (value or "").strip("-").isdigit()}
     return readers
@@ -57,6 +58,7 @@ class ObservedValues:
         self.readers = find_readers(required, without_response)
         self.writers: dict[State, list[int]] = defaultdict(list)
         self.optional_writers: dict[State, int] = defaultdict(int)
+
         written_by = written_values(self.readers, [*required, *without_response])
         for number, operation in enumerate(required):
             for value in written_by(operation):

@@ -76,7 +76,9 @@ class Chain:
         self.periods = [first]
         while period := self.periods[-1].next:
             self.periods.append(period)
-        first_end, last_call = math.inf, -math.inf
+
+        first_end = math.inf
+        last_call = -math.inf
         for period in self.periods:
             for operations in period.steps():
                 call_before = last_call
@@ -89,6 +91,7 @@ class Chain:
                         first_end = end
                     if operation.call > last_call:
                         last_call = operation.call
+
         self.first_end = first_end if first.writer else -math.inf
         self.last_call = last_call
 
@@ -119,9 +122,11 @@ class Periods:
         index = _WriterIndex(chain(required, optional))
         writers = index.of(readers)
         unobserved = _add_changes(readers, writers, index) if is_register else {}
+
         periods = _periods(readers, writers)
         _link(periods, unobserved, may_be_empty=bool(index.of([""])))
         self.chains = _chains(periods)
+
         begins = {id(period.writer) for period in periods.values()}
         begins.update(map(id, chain.from_iterable(unobserved.values())))
         self.others = [  # each proves a different value, and forms its own chain
@@ -130,6 +135,7 @@ class Periods:
             if _proves_value(operation) and operation.found not in periods and id(operation) not in begins
         ]
         self._compare()
+
         is_decided = is_register and len(periods) == len(readers) and not any(map(_has_length, self.others))
         self.is_complete = is_decided and self._fits_failed_swaps(required)
 
@@ -146,6 +152,7 @@ class Periods:
         for value_chain, after in pairwise(covered):
             if after.first_end < value_chain.last_call:
                 raise ContradictionError(max(value_chain.proved_at(), after.proved_at()))
+
         begins = [value_chain.first_end for value_chain in covered]
         uncovered = (
             (value_chain.first_end, value_chain.last_call)
@@ -174,6 +181,7 @@ class Periods:
         places += [
             (operation.end + operation.call, number) for number, operation in enumerate(self.others, start=len(places))
         ]
+
         last = Write(None, None, -math.inf)
         yield last
         now = -math.inf
@@ -193,6 +201,7 @@ class Periods:
         failed = [operation for operation in required if operation.op == "cas" and operation.output is False]
         if not failed:
             return True
+
         times: dict[State, tuple[float, float]] = {}
         expected = set(map(_expected, failed))
         for write, following in pairwise(chain(self._each_write(), [Write(None, None, math.inf)])):
@@ -201,12 +210,13 @@ class Periods:
             if write.value in times:
                 return False  # the values are not unique
             times[write.value] = write.time, following.time
+
         never = math.inf, -math.inf
-        return all(
-            operation.call <= times.get(_expected(operation), never)[0]
-            or operation.end >= times.get(_expected(operation), never)[1]
-            for operation in failed
-        )
+        for swap in failed:
+            since, until = times.get(_expected(swap), never)
+            if since < swap.call and swap.end < until:
+                return False
+        return True
 
 
 class _WriterIndex:
@@ -238,12 +248,11 @@ class _WriterIndex:
             if value in self._replacing:
                 writers[value] = self._replacing[value]
             for length in self._lengths:
-                if (
-                    value is not None
-                    and length <= len(value)
-                    and (end := value[len(value) - length :]) in self._appending
-                ):
-                    writers[value] = None if value in writers else self._appending[end]
+                if value is None or length > len(value):
+                    continue
+                ending = value[len(value) - length :]
+                if ending in self._appending:
+                    writers[value] = None if value in writers else self._appending[ending]
         return writers
 
 

@@ -77,6 +77,7 @@ class Search:
         self.dependent = [alike for alike in self.classes if not alike[0][1].is_blind]
         self.swapped = {operation.expected for operation in optional if operation.op == "cas"}
         self.observed_values = ObservedValues(self.required, [pair for alike in self.classes for pair in alike])
+
         self.path = [START]  # the successive prefixes of the order
         self.steps = 0
         self.steps_max = steps_max
@@ -94,6 +95,7 @@ class Search:
                     branches.pop()
                     del self.path[len(branches) :]
                     continue
+
                 if not placed.ahead:
                     placed = self.with_lone_operations(placed)
                 if placed.base == len(self.required):
@@ -113,20 +115,23 @@ class Search:
 
         This covers most of a search, because few operations on a key are concurrent.
         """
-        base, state = placed.base, placed.state
+        base = placed.base
+        state = placed.state
         while base < len(self.required) and self.is_alone[base]:
             operation = self.required[base]
             after, output = effect(state, operation)
             if output != operation.output or (self.classes and _hides_state(operation)):
                 break
-            base, state = base + 1, after
+            base = base + 1
+            state = after
+
         self.count_steps(base - placed.base)
         return Placed(base, 0, placed.used, state)
 
     def last_value(self, writes_max: int) -> tuple[State, list[Operation]]:
         """Return the value at the end of the order, and the latest writes that produced it."""
         found: list[Operation] = []
-        for before, after in zip(self.path[-2::-1], self.path[:0:-1], strict=True):
+        for after, before in pairwise(reversed(self.path)):
             for operation in self.added(before, after):
                 if not operation.changed_nothing:
                     found.append(operation)
@@ -137,11 +142,13 @@ class Search:
     def added(self, before: Placed, after: Placed) -> Iterator[Operation]:
         """Yield the operations by which two orders differ, the last one first."""
         shift = after.base - before.base
-        new = ((after.ahead + 1) << shift) - 1 & ~before.ahead
+        placed = ((after.ahead + 1) << shift) - 1  # the operations of `after`, as bits from `before.base` on
+        new = placed & ~before.ahead
         while new:
             number = new.bit_length() - 1
             yield self.required[before.base + number]
             new ^= 1 << number
+
         used = after.used & ~before.used
         yield from (operation for alike in self.classes for bit, operation in alike if bit & used)
 
@@ -158,10 +165,12 @@ class Search:
                     yield placed.with_required(number, placed.used, state)
                     return
                 matching.append((number, state))
+
         # Most likely next: an operation whose response depends on the state, then the one with the earliest response.
         matching.sort(key=lambda pair: (self.required[pair[0]].is_blind, self.required[pair[0]].end))
         for number, state in matching:
             yield from self.unless_dead_end(placed, number, placed.used, state)
+
         if self.classes:
             matches = {number for number, _ in matching}
             for number in candidates:
@@ -187,6 +196,7 @@ class Search:
                 found.append(number)
                 deadline = min(deadline, operation.end)
             ahead >>= 1
+
         if self.predecessors:
             return [number for number in found if self.predecessors.get(number, set()).isdisjoint(found)], deadline
         return found, deadline
@@ -197,6 +207,7 @@ class Search:
         waiting = [(placed.state, placed.used)]
         tried = set(waiting)
         reserved_bytes = 0
+
         while waiting:
             before, used_before = waiting.pop()
             for state, used in self.optional_steps(before, used_before, deadline, first=used_before == placed.used):
@@ -204,6 +215,7 @@ class Search:
                     continue
                 reserved_bytes += self._reserve(state, used)
                 tried.add((state, used))
+
                 after, output = effect(state, operation)
                 matches = output == operation.output
                 if matches:
