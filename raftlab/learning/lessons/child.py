@@ -61,6 +61,7 @@ def check_file(file: Path, *, only_follows: bool = False) -> None:
     """Raise SettingsError, naming the first missing rule, if this class cannot commit a command in a cluster."""
     if find_solution(file):
         raise SettingsError(_runs_as_server(file, "mit"))
+
     run = replication.follower_copies_log if only_follows else _agree
     scenario = msgspec.structs.replace(scenario_of(replication.follower_copies_log), run=partial(_tolerate, run))
     with in_child(file) as examine:
@@ -69,6 +70,7 @@ def check_file(file: Path, *, only_follows: bool = False) -> None:
             return
         results = (result for lesson in LESSONS[:2] for result in run_lesson(examine, lesson))
         failure = next((result.failure for result in results if result.failure), failure)
+
     place = f"Line {failure.line}: " if failure.line else ""
     problem = f"The Raft in {file} is incomplete. {place}{failure.problem}"
     raise SettingsError(f"{problem} To see which rules are missing, run: raftlab grade {file}")

@@ -97,7 +97,8 @@ class Cluster(BaseCluster):
         self.rng = self.world.rng
         self.asks_only_leaders = False  # otherwise, clients can send commands to any server
         self._commands = 0
-        self._second, self._sent = 0, 0
+        self._second = 0
+        self._sent = 0
         self.world.watchers.append(self._limit_messages)
 
     def note(self, what: str) -> None:
@@ -105,7 +106,8 @@ class Cluster(BaseCluster):
 
     def _limit_messages(self, _server: Server) -> None:
         if int(self.world.now_s) > self._second:
-            self._second, self._sent = int(self.world.now_s), self.messages()
+            self._second = int(self.world.now_s)
+            self._sent = self.messages()
         if self.messages() - self._sent > MESSAGES_PER_S_MAX:
             raise too_many_messages()
 
@@ -124,7 +126,8 @@ class Cluster(BaseCluster):
             self._begin("partition", name)
         self._end("partition", names)
         self.connected = names
-        self.world.network.cut(split([sorted(names), *([name] for name in self.names if name not in names)]))
+        isolated = [[name] for name in self.names if name not in names]
+        self.world.network.cut(split([sorted(names), *isolated]))
 
     def _set_conditions(self, conditions: Conditions) -> None:
         self.world.network.conditions = conditions
@@ -199,6 +202,7 @@ class Cluster(BaseCluster):
         server = self.world.servers[name]
         if not server.up or (self.asks_only_leaders and server.core.status().role is not Role.LEADER):
             return 0
+
         self.world.propose(command, to=name)
         log = server.core.log
         found = [entry.index for entry in log.entries(log.first_index, log.last_index) if entry.data == command]
@@ -214,21 +218,32 @@ class Cluster(BaseCluster):
 
     def one(self, servers: int, command: bytes | None = None) -> int:
         command = command or self.command()
-        missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
+        missing = self._missing()
+        deadline_s = self.world.now_s + AGREE_S
         problem = "The {0} connected servers did not all apply a command within {1} s."
         while True:
             expect(self.world.now_s < deadline_s, problem, servers, AGREE_S)
             if self._missing() < missing:  # a leader may send one entry with each heartbeat
-                missing, deadline_s = self._missing(), self.world.now_s + AGREE_S
-            index = next((index for leader in self.leaders() if (index := self.start(leader.node_id, command))), 0)
+                missing = self._missing()
+                deadline_s = self.world.now_s + AGREE_S
+
+            index = self._start_at_leader(command)
             if not index:
                 self.wait(0.02)
                 continue
+
             retry_at_s = self.world.now_s + RETRY_S
             while self.world.now_s < retry_at_s:
                 if self.agreed(index, command) >= servers:
                     return index
                 self.wait(0.005)
+
+    def _start_at_leader(self, command: bytes) -> int:
+        """The command's index; 0 if no leader accepts it."""
+        for leader in self.leaders():
+            if index := self.start(leader.node_id, command):
+                return index
+        return 0
 
     def _missing(self) -> int:
         """The total number of entries by which the connected servers lag behind the longest log."""

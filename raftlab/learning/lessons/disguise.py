@@ -52,13 +52,15 @@ class Disguise:
         ):
             if name in event:
                 event[name] = translate(event[name])
+
         response: Response = self._channel.ask(event)
         self._reveal_state(response)
         for action in response.actions:
             if isinstance(action, ReportedState):
                 self._reveal_state(action)
             elif isinstance(action, Send):
-                action.to, action.message = self._reveal.name(action.to), self._reveal.message(action.message)
+                action.to = self._reveal.name(action.to)
+                action.message = self._reveal.message(action.message)
             elif isinstance(action, SendSnapshot):
                 action.to = self._reveal.name(action.to)
             elif not isinstance(action, SetTimer | Save | RespondToRead):  # they contain nothing that is disguised
@@ -69,17 +71,22 @@ class Disguise:
         first, *rest = log
         if first.index:
             return self._hide.entries(log)
+
         self._start = first
         added = [Entry(index, FIRST_TERM, b"y") for index in range(1, self._added + 1)]
         return [Entry(0, 0, self._hide.command(first.command)), *added, *self._hide.entries(rest)]
 
     def _reveal_state(self, state: ReportedState) -> None:
         reveal = self._reveal
-        state.current_term, state.commit_index = reveal.term(state.current_term), reveal.index(state.commit_index)
-        state.voted_for, state.peers = reveal.name(state.voted_for), reveal.names(state.peers)
+        state.current_term = reveal.term(state.current_term)
+        state.commit_index = reveal.index(state.commit_index)
+        state.voted_for = reveal.name(state.voted_for)
+        state.peers = reveal.names(state.peers)
+
         if state.log is not None:
             kept = reveal.entries(state.log)
             state.log = [self._start, *kept] if self._start and state.log[0].index <= self._added else kept
+
         if state.append and state.append[0].index <= self._added and self._start:
             state.log = [self._start]  # a buggy server has deleted some of the extra entries
             state.append = [entry for entry in state.append if entry.index > self._added]
@@ -90,7 +97,9 @@ class _Translation:
     """One direction of the mapping. Numbers are shifted by a fixed offset and clamped at 0."""
 
     def __init__(self, names: Mapping[str, str], entries: int, terms: int) -> None:
-        self._names, self._entries, self._terms = names, entries, terms
+        self._names = names
+        self._entries = entries
+        self._terms = terms
 
     def name(self, name: str) -> str:
         return self._names.get(name, name)

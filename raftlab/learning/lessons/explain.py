@@ -89,6 +89,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
         lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
         error = _run(scenario, lab)
+
     if error and is_inconclusive(error):
         record_inconclusive(result, error)
     elif error:
@@ -101,6 +102,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
                 error = traced_error
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone
+
     if not scenario.secret:  # printed output could leak the hidden details
         result.printed = lab.program.record.printed()
     return result
@@ -141,9 +143,11 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
             "The scenario failed once and then passed. Use only node.random for randomness, and do not read the clock."
         )
         return Failure(problem=problem, rule=Text("Runs must be deterministic."), hint="")
+
     failure = _describe(error, scenario, lab)
     if scenario.secret:
         return msgspec.structs.replace(failure, problem=HIDDEN if failure.rule else failure.problem, events=[])
+
     if runs and not scenario.brief and lab.made and isinstance(cluster := lab.made[-1], Cluster):
         section, _, claim = scenario.rule.partition(": ")
         broken = Violation(
@@ -157,11 +161,13 @@ def _explain(error: Exception | None, scenario: Scenario, lab: Lab, runs: Path |
 
 
 def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
-    made, program = lab.made[-1] if lab.made else None, lab.program
+    made = lab.made[-1] if lab.made else None
+    program = lab.program
     failure = Failure(problem=said(error), rule=scenario.rule, hint=scenario.hint)
     lines: Sequence[int] = []
     if made is not None:
         failure.events = made.events[-EVENTS_MAX:]
+
     match error:
         case RuleBrokenError():
             failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
@@ -175,39 +181,59 @@ def _describe(error: Exception, scenario: Scenario, lab: Lab) -> Failure:
             if isinstance(made, Solo) and made.has_counted and error.decided in ("role", "commit_index"):
                 lines = []  # the count is private, so any method may have corrupted it
         case ViolationError() if isinstance(made, Cluster):
-            failure.invariant, failure.rule = error.rule.id, error.rule.text
+            failure.invariant = error.rule.id
+            failure.rule = error.rule.text
             failure.hint = error.rule.hint or scenario.hint
         case TooManyMessagesError():
-            failure.hint = Text(
-                "Send exactly one reply per request. After receiving a reply, send another message only if that "
-                "server needs more entries."
-            )
-            for (sent, method, received, decisive), _ in program.record.sends.most_common(1):
-                lines, problem = decisive, failure.problem
-                failure.problem = Text("{0} The main cause is that {1} sends {2}.", problem, method, sent)
-                if received:
-                    failure.problem = Text(
-                        "{0} The main cause is that {1} sends {2} for each {3}.", problem, method, sent, received
-                    )
-                if sent == "AppendReply":  # a leader retries immediately only after a rejection
-                    failure.hint = Text(
-                        "If you reject AppendEntries, match_index must be less than prev_log_index; 0 always works."
-                    )
+            lines = _blame_busiest_sender(failure, lab)
         case ProgramError():
-            failure.rule, failure.hint, lines = "", error.hint, error.lines  # no Raft rule was violated
+            failure.rule = ""  # no Raft rule was violated
+            failure.hint = error.hint
+            lines = error.lines
             if isinstance(made, Cluster):
                 failure.events += [event for name in made.names if (event := _interrupted_event(made, name))]
         case _:
             pass
+
     show_lines(failure, lines, str(program.path))
     return failure
 
 
+def _blame_busiest_sender(failure: Failure, lab: Lab) -> Sequence[int]:
+    """Name the method that sent the most messages, add a hint, and return the lines that sent them."""
+    failure.hint = Text(
+        "Send exactly one reply per request. After receiving a reply, send another message only if that "
+        "server needs more entries."
+    )
+    sends = lab.program.record.sends
+    if not sends:
+        return []
+
+    lines: Sequence[int]
+    sent, method, received, lines = max(sends, key=sends.__getitem__)
+    problem = failure.problem
+    if received:
+        failure.problem = Text(
+            "{0} The main cause is that {1} sends {2} for each {3}.", problem, method, sent, received
+        )
+    else:
+        failure.problem = Text("{0} The main cause is that {1} sends {2}.", problem, method, sent)
+
+    if sent == "AppendReply":  # a leader retries immediately only after a rejection
+        failure.hint = Text(
+            "If you reject AppendEntries, match_index must be less than prev_log_index; 0 always works."
+        )
+    return lines
+
+
 def _interrupted_event(cluster: Cluster, name: str) -> str:
     """The event that this server's class was handling when it raised an exception, or ""."""
-    if not isinstance(core := cluster.world.servers[name].core, Adapter) or core.calling is None:
+    core = cluster.world.servers[name].core
+    if not isinstance(core, Adapter) or core.calling is None:
         return ""
-    (method, arguments), raft = core.calling, core.learner
+
+    method, arguments = core.calling
+    raft = core.learner
     event = Text("runs {0}", method)
     if len(arguments) == 2:
         event = Text("receives {0} from {1}", show(arguments[1]), arguments[0])

@@ -14,13 +14,49 @@ from raftlab.learning.lessons.solo import ME, REACTION_S, Solo, append
 from raftlab.learning.runtime.failure import NotApplicableError, NotRunError, RuleBrokenError, UnreadableError
 from raftlab.texts import Text, said
 
-OLDER, TERM, NEWER = 5, 6, 8
-LOG = (1, 3, 3, 3)
-STATES = (("follower", None), ("follower", "n2"), ("candidate", ME), ("leader", ME))
-# Relative to LOG, as (index, term): empty, shorter, equal, longer, and conflicting with an earlier or a later term.
-LOG_ENDS = ((0, 0), (3, 3), (4, 3), (5, 3), (4, 2), (6, 2), (2, 4))
-# Such a place, then entries: new, known, overlapping, conflicting (twice), after a gap, and after a conflict.
-ENTRIES = ((4, 3, 4, 4), (1, 1, 3), (3, 3, 3, 4), (1, 1, 2), (3, 3, 4), (5, 3, 4), (4, 4, 4))
+OLDER = 5
+TERM = 6  # of n1 in every case
+NEWER = 8
+LOG = (1, 3, 3, 3)  # the terms of n1's entries, in the cases in which it has a log
+STATES = (("follower", None), ("follower", "n2"), ("candidate", ME), ("leader", ME))  # role and vote
+
+
+class _LogEnd(NamedTuple):
+    last_index: int
+    last_term: int
+
+
+class _Append(NamedTuple):
+    prev_index: int
+    prev_term: int
+    terms: tuple[int, ...]
+
+
+# The sender's log, compared with LOG
+LOG_ENDS = (
+    _LogEnd(last_index=0, last_term=0),  # empty
+    _LogEnd(last_index=3, last_term=3),  # shorter
+    _LogEnd(last_index=4, last_term=3),  # equal
+    _LogEnd(last_index=5, last_term=3),  # longer
+    _LogEnd(last_index=4, last_term=2),  # as long, but from an earlier term
+    _LogEnd(last_index=6, last_term=2),  # longer, but from an earlier term
+    _LogEnd(last_index=2, last_term=4),  # shorter, but from a later term
+)
+# The sender's log, compared with an empty log
+_SHORT_LOG_ENDS = (
+    _LogEnd(last_index=0, last_term=0),  # equal
+    _LogEnd(last_index=1, last_term=1),  # longer
+)
+# The entries of a request, compared with LOG
+ENTRIES = (
+    _Append(prev_index=4, prev_term=3, terms=(4, 4)),  # new entries
+    _Append(prev_index=1, prev_term=1, terms=(3,)),  # a known entry
+    _Append(prev_index=3, prev_term=3, terms=(3, 4)),  # a known entry and a new one
+    _Append(prev_index=1, prev_term=1, terms=(2,)),  # a conflict in the middle of the log
+    _Append(prev_index=3, prev_term=3, terms=(4,)),  # a conflict at its end
+    _Append(prev_index=5, prev_term=3, terms=(4,)),  # after a gap
+    _Append(prev_index=4, prev_term=4, terms=(4,)),  # after a conflict
+)
 
 
 class Case(NamedTuple):
@@ -37,33 +73,50 @@ Check = Callable[[Solo, Case], None]
 
 def _messages(role: str, log: tuple[int, ...], term: int) -> Iterator[Message]:
     """The messages that a correct peer can send."""
-    ends = LOG_ENDS if log else ((0, 0), (1, 1))
-    yield from (RequestVote(term, *end) for end in ends)
-    if (role, term) != ("leader", TERM):
-        yield from (append(term, end) for end in ends)
-        for index, previous, *terms in ENTRIES if log else ():  # the newer leader has already committed them
-            yield append(term, (index, previous), *terms, commit=index + len(terms) if term == NEWER else 0)
+    ends = LOG_ENDS if log else _SHORT_LOG_ENDS
+    for end in ends:
+        yield RequestVote(term, end.last_index, end.last_term)
+
+    if (role, term) != ("leader", TERM):  # a term has only one leader
+        for end in ends:
+            yield append(term, end)
+        if log:
+            for prev_index, prev_term, terms in ENTRIES:
+                commit = prev_index + len(terms) if term == NEWER else 0  # the newer leader has committed them
+                yield append(term, (prev_index, prev_term), *terms, commit=commit)
+
     if not log or (role, term) == ("leader", NEWER):  # with a log, a deposed leader could retry
-        yield from (VoteReply(term, False), AppendReply(term, False))
-        yield from (VoteReply(term, True), AppendReply(term, True, 1)) if term == OLDER else ()
+        yield VoteReply(term, vote_granted=False)
+        yield AppendReply(term, success=False)
+        if term == OLDER:
+            yield VoteReply(term, vote_granted=True)
+            yield AppendReply(term, success=True, match_index=1)
 
 
 def cases(kind: Any, *terms: int) -> Iterator[Case]:
     """The cases with these types of message and these terms, simplest first."""
     for (role, vote), log, term in product(STATES, ((), LOG), terms):
-        if not (log and vote == "n2"):  # n2 could not have won that vote with most of these logs
-            yield from (Case(role, vote, log, each) for each in _messages(role, log, term) if isinstance(each, kind))
+        if log and vote == "n2":
+            continue  # n2 could not have won that vote with most of these logs
+        for message in _messages(role, log, term):
+            if isinstance(message, kind):
+                yield Case(role, vote, log, message)
 
 
 def check_all(lab: Lab, selected: Iterable[Case], check: Check, *, needs_log: bool = False) -> None:
     """Report the first safety violation, or else the first failure. Skip the states that n1 cannot reach yet."""
     outcomes: list[tuple[Case, RuleBrokenError | NotApplicableError | None]] = []
     unreached: set[str] = set()  # roles; each attempt waits for an election
-    for case in (each for each in selected if each.role not in unreached):
+    for case in selected:
+        if case.role in unreached:
+            continue
         error = _outcome(lab, case, check, unreached)
-        if (isinstance(error, RuleBrokenError) and error.unsafe) or (isinstance(error, UnreadableError) and needs_log):
+        if isinstance(error, RuleBrokenError) and error.unsafe:
+            raise error
+        if isinstance(error, UnreadableError) and needs_log:
             raise error
         outcomes.append((case, error))
+
     for case, error in outcomes:
         if isinstance(error, RuleBrokenError):
             _outcome(lab, case, check, unreached)  # the explanation shows the events of the latest server
@@ -92,10 +145,13 @@ def _outcome(lab: Lab, case: Case, check: Check, unreached: set[str]) -> RuleBro
 
 
 def _reaches(server: Solo, case: Case) -> bool:
-    """If n1 does not reach the state, NewerTerm, StartElection or CountVotes reports why."""
+    """Try to give n1 the case's role and vote. If that fails, NewerTerm, StartElection or CountVotes reports why."""
     if case.vote == ME:
         with contextlib.suppress(RuleBrokenError):
-            server.elect() if case.role == "leader" else server.time_out()
+            if case.role == "leader":
+                server.elect()
+            else:
+                server.time_out()
         return (server.raft.role, server.raft.current_term) == (case.role, TERM)
     return not case.vote or server.grants_vote(case.vote, RequestVote(TERM, 0, 0))
 
@@ -108,10 +164,12 @@ def _check(server: Solo, case: Case, check: Check) -> None:
         server.wait(REACTION_S, lambda: server.messages("n2", VoteReply | AppendReply))
     if server.raft.role == "candidate" and server.raft.current_term > max(TERM, case.message.term):
         return  # its election timeout has expired in the meantime
+
     try:
         check(server, case)
     except RuleBrokenError as error:
-        name, error.handler = type(case.message).__name__, handler
+        name = type(case.message).__name__
+        error.handler = handler
         error.args = (Text("n1 receives {0} as a {1} in term {2}: {3}", name, Text(case.role), TERM, said(error)),)
         raise
 

@@ -74,8 +74,11 @@ class Lesson(msgspec.Struct, frozen=True):
         for scenario in map(scenario_of, self.functions):
             if INCLUDED.get(only, only) in ("", scenario.name):
                 yield msgspec.structs.replace(scenario, secret=secret, ignored=_ids(self.premature))
-        further = RANDOM_NAME.fullmatch(only)  # includes ungraded seeds, such as Random57
-        for seed in [int(further[1])] if further else [] if only else range(1, SEEDS + 1):
+
+        seeds: Sequence[int] = () if only else range(1, SEEDS + 1)
+        if named := RANDOM_NAME.fullmatch(only):  # includes ungraded seeds, such as Random57
+            seeds = [int(named[1])]
+        for seed in seeds:
             yield self.random(seed, self.faults.draw(seed), secret)
 
     def random(self, seed: int, steps: Sequence[Any], secret: str = "") -> Scenario:
@@ -201,7 +204,8 @@ class _Grading:
     """Grades one program. A lesson's results do not depend on which other lessons were selected."""
 
     def __init__(self, examine: Examine, secret: str, explain: bool) -> None:
-        self._examine, self._secret = examine, secret
+        self._examine = examine
+        self._secret = secret
         self._explain = explain  # until a failure has been shown
         self._failures: dict[int, list[Failure]] = {}  # by lesson number, for the lessons run so far
 
@@ -216,12 +220,15 @@ class _Grading:
                 result = Result(lesson=lesson.number, scenario=scenario.name, failure=failure)
             else:
                 result = self._examine(lesson, scenario) if only else self._examine_fairly(lesson, scenario)
+
             if result.failure:
-                result.failure.unsafe &= not scenario.seed  # a random run costs only its own point
+                if scenario.seed:
+                    result.failure.unsafe = False  # a random run costs only its own point
                 if not failures and not only:
                     result.failure.attempted = self._is_attempted(lesson)
                 failures.append(result.failure)
                 self._explain = self._explain and not is_shown
+
             result.seconds = round(time.monotonic() - began_s, 3)
             yield result
         self._failures[lesson.number] = failures
@@ -237,20 +244,29 @@ class _Grading:
         failure = result.failure
         if failure is None or not failure.rule or (failure.alone and not failure.invariant):
             return result  # assistance cannot change an exception or a single server's reply
-        earlier = {each.number: self._failures_of(each) for each in LESSONS[: lesson.number - 1]}
-        failures = [failure for each in earlier.values() for failure in each]
-        helped = frozenset(number for number, each in earlier.items() if each and number <= SAVE_LESSON)
-        taught = (rule for each in LESSONS if _has_unsafe(earlier.get(each.number, [])) for rule in each.teaches)
-        ignored = {*_ids(taught), *(each.invariant for each in failures if each.invariant)} - _ids(lesson.teaches)
+
+        failures: list[Failure] = []  # of the earlier lessons
+        helped: frozenset[int] = frozenset()
+        ignored: set[str] = set()  # rules that have already cost points
+        for earlier in LESSONS[: lesson.number - 1]:
+            found = self._failures_of(earlier)
+            failures += found
+            if found and earlier.number <= SAVE_LESSON:
+                helped |= {earlier.number}
+            if _has_unsafe(found):
+                ignored |= _ids(earlier.teaches)
+        ignored |= {each.invariant for each in failures if each.invariant}
+        ignored -= _ids(lesson.teaches)
+
         if helped or failure.invariant in ignored:
             scenario = msgspec.structs.replace(scenario, helped=helped, ignored=scenario.ignored | ignored)
             result = self._examine(lesson, scenario)
+
         if failure := result.failure:
-            # A cluster of unsafe servers can violate any rule.
-            is_own = failure.alone or not _has_unsafe(failures)
-            failure.unsafe = is_own and (
-                failure.invariant in _ids(lesson.teaches) if failure.invariant else failure.unsafe
-            )
+            if not failure.alone and _has_unsafe(failures):
+                failure.unsafe = False  # a cluster of unsafe servers can violate any rule
+            elif failure.invariant:
+                failure.unsafe = failure.invariant in _ids(lesson.teaches)
         return result
 
     def _failures_of(self, lesson: Lesson) -> list[Failure]:

@@ -21,7 +21,9 @@ from raftlab.learning.runtime.failure import NotApplicableError
 from raftlab.learning.runtime.program import Program, ProgramError
 from raftlab.rules import COMMITTED_ENTRIES_STAY, SNAPSHOT_KEEPS_WHAT_MATCHES, TRUNCATES_ONLY_A_CONFLICT
 
-ELECTION_LESSON, COMMAND_LESSON, SAVE_LESSON = 1, 2, 3
+ELECTION_LESSON = 1
+COMMAND_LESSON = 2
+SAVE_LESSON = 3
 TIMER_S_MAX = 10.0  # a longer timer is assumed to be in milliseconds
 JITTER_S = 0.15  # added to election timeouts if lesson 1 failed
 # Only single servers check these rules: on disk, deleting a conflict without appending rewrites the entry before it,
@@ -46,10 +48,12 @@ class Scenario(msgspec.Struct, frozen=True):
 class Follower(Program):
     """A server that leaves elections to the others: its timer fires only while it may owe a reaction to a message."""
 
-    _heard_s, _heard_term = -math.inf, 0
+    _heard_s = -math.inf
+    _heard_term = 0
 
     def on_message(self, sender: str, message: Message) -> None:
-        self._heard_s, self._heard_term = self._now_s(), message.term
+        self._heard_s = self._now_s()
+        self._heard_term = message.term
         super().on_message(sender, message)
 
     def on_timer(self) -> None:
@@ -123,9 +127,11 @@ class Lab:
     def _start(self, *terms: int, **state: Any) -> Solo:
         program = self._program()
         if self.scenario.secret:
-            secret, start = f"{self.scenario.secret}/{len(self.made)}", program.start
+            secret = f"{self.scenario.secret}/{len(self.made)}"
+            start = program.start
             disguised = staticmethod(lambda *options: Disguise(start(*options), secret))
             program = type("Disguised", (program,), {"start": disguised})
+
         solo = Solo(program, save_always=self._save_always, starts_timer=self._starts_timer)
         self.made.append(solo)
         solo.start(*terms, **state)
@@ -134,8 +140,12 @@ class Lab:
     def cluster(self, servers: int, built_in: tuple[str, ...] = (), **options: Any) -> Cluster:
         """A simulated cluster. If some servers are `built_in` (this project's Raft), the rest act only as followers."""
         scenario = self.scenario
-        variants: list[type[Program]] = [WithElectionTimer] if ELECTION_LESSON in scenario.helped else []
-        student = factory(self._program(*[Follower] if built_in else variants), save_always=self._save_always)
+        variants: list[type[Program]] = []
+        if built_in:
+            variants.append(Follower)
+        elif ELECTION_LESSON in scenario.helped:
+            variants.append(WithElectionTimer)
+        student = factory(self._program(*variants), save_always=self._save_always)
 
         def start(config: Config, stored: Stored, uniform: Uniform, now_s: float) -> RaftCore:
             return (Raft if config.node_id in built_in else student)(config, stored, uniform, now_s)

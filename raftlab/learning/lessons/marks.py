@@ -82,19 +82,25 @@ def marks_of(results: Iterable[Result], lessons: Sequence[Lesson], only: str = "
 def _count(results: Sequence[Result], lesson: Lesson, only: str) -> LessonMarks:
     left_out = {each.scenario for each in results if each.not_applicable and not each.unreadable}
     names = [scenario.name for scenario in lesson.scenarios(only=only) if scenario.name not in left_out]
+
     failures = [each.failure for each in results if each.failure]
-    attempted, unsafe = all(each.attempted for each in failures), any(each.unsafe for each in failures)
+    attempted = all(each.attempted for each in failures)
+    unsafe = any(each.unsafe for each in failures)
+
     not_failed = {each.scenario for each in results if attempted and not each.failure}
     failed = tuple(name for name in names if name not in not_failed)
     not_run = {each.scenario: each.not_applicable for each in results if attempted and each.unreadable}
     incomplete = {each.scenario: each.incomplete for each in results if attempted and each.incomplete}
-    stalls = (
-        attempted and bool(lesson.basics) and {each.scenario for each in results if each.failure} >= {*lesson.basics}
-    )
+
+    with_failure = {each.scenario for each in results if each.failure}
+    stalls = attempted and bool(lesson.basics) and with_failure.issuperset(lesson.basics)
+    passed = len(names) - len(failed) - len(not_run)
+    divisor = UNSAFE_DIVISOR if unsafe or stalls else 1
+
     return LessonMarks(
         lesson=lesson.number,
         title=lesson.title,
-        points=math.ceil((len(names) - len(failed) - len(not_run)) / (UNSAFE_DIVISOR if unsafe or stalls else 1)),
+        points=math.ceil(passed / divisor),
         possible=len(names),
         failed=failed,
         attempted=attempted,

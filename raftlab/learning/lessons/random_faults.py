@@ -22,6 +22,7 @@ COMMANDS = ("command", "command", "command_everywhere")
 CRASHES = ("crash", "crash", "restart")
 GROWTH = ("add_member", "add_member")
 NEW_MEMBERS = 2  # in a run with GROWTH
+_LEADER_SHARE = 0.4  # of the steps target the leader
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -49,12 +50,15 @@ class Random(msgspec.Struct, frozen=True):
     def play(self, steps: Sequence[Step], lab: Lab) -> None:
         """Run the steps, clear all faults, and check that the cluster agrees."""
         grows = "add_member" in self.actions
-        cluster = lab.cluster(5 if lab.scenario.seed % 3 == 0 and not grows else 3, **self.options)
+        servers = 5 if lab.scenario.seed % 3 == 0 and not grows else 3
+        cluster = lab.cluster(servers, **self.options)
         for _ in range(NEW_MEMBERS if grows else 0):
             cluster.add_server()
+
         for step in steps:
             _do(cluster, step)
             cluster.wait(step.pause_s)
+
         cluster.reliable()
         cluster.restart(*cluster.names)
         if grows:  # the faults may have prevented every change
@@ -73,7 +77,8 @@ def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequ
 
 def _do(cluster: Cluster, step: Step) -> None:
     name = cluster.names[int(step.choice * len(cluster.names))]
-    if step.choice * 10 % 1 < 0.4:
+    second_draw = step.choice * 10 % 1  # the later digits of the same random number
+    if second_draw < _LEADER_SHARE:
         name = cluster.current_leader() or name
     ACTIONS[step.action](cluster, name)
 

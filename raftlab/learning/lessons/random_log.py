@@ -10,6 +10,9 @@ from raftlab.learning.lessons.lab import Lab
 from raftlab.service_lesson import Request
 
 STEPS = 24
+_REPEAT_SHARE = 0.4  # of the steps, as are the next two
+_READ_SHARE = 0.3
+_RESTART_SHARE = 0.1
 
 
 class Step(msgspec.Struct, frozen=True):
@@ -37,10 +40,10 @@ class RandomLog(msgspec.Struct, frozen=True):
                 client=f"c{rng.randint(1, 3)}",
                 op=rng.choice(("put", "append")),
                 key=rng.choice("xy"),
-                repeats=rng.random() if rng.random() < 0.4 else 0.0,
+                repeats=rng.random() if rng.random() < _REPEAT_SHARE else 0.0,
                 server=rng.randrange(2),
-                reads=rng.choice("xy") if rng.random() < 0.3 else "",
-                restarts=rng.random() < 0.1,
+                reads=rng.choice("xy") if rng.random() < _READ_SHARE else "",
+                restarts=rng.random() < _RESTART_SHARE,
             )
             for _ in range(STEPS)
         ]
@@ -55,11 +58,13 @@ class RandomLog(msgspec.Struct, frozen=True):
             else:
                 sent.append(cluster.request(step.client, step.op, step.key, f"{number},"))
                 cluster.commit(sent[-1])
+
             server = servers[step.server]
             if step.reads:
                 server.read(step.reads)
             server.apply()
             server.check_reads()
+
             if step.restarts:
                 newest = max(servers, key=lambda each: each.applied)
                 servers[step.server] = cluster.start(server.name, newest.snapshot(), newest.applied)

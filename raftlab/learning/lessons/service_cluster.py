@@ -23,12 +23,10 @@ class Services:
 
     def start(self, name: str, snapshot: str = "", applied: int = 0) -> "ServiceReplica":
         """Start a server, or restart it from a snapshot."""
-        self.note(
-            "__init__",
-            Text("{0} starts from a snapshot up to entry {1}", name, applied)
-            if applied
-            else Text("{0} starts with no data", name),
-        )
+        if applied:
+            self.note("__init__", Text("{0} starts from a snapshot up to entry {1}", name, applied))
+        else:
+            self.note("__init__", Text("{0} starts with no data", name))
         return ServiceReplica(self, name, snapshot, applied)
 
     def note(self, method: str, event: str) -> None:
@@ -72,9 +70,11 @@ class ServiceReplica:
             request = self._cluster.log[index - 1]
             self.applied = index
             expected = self._reference.apply(request)
+
             what = f"{request.op} {request.key} {request.value!r}"
             applies = "{0} applies entry {1}: {2}, request {3} from {4}"
             self._cluster.note("apply", Text(applies, self.name, index, what, request.number, request.client))
+
             found = self._service.apply(index, request)
             problem = "{0} returned {1} for entry {2}; expected {3}."
             expect(expected in (None, found), problem, self.name, repr(found), index, repr(expected))
@@ -95,8 +95,10 @@ class ServiceReplica:
         read = self._reads.pop(number, None)
         if read is None:
             raise RuleBrokenError(Text("{0} answered read {1}, which is not pending.", self.name, number))
+
         found = Text("{0} answered read {1} after applying entry {2}", self.name, number, self.applied)
         expect(self.applied >= read.read_index, "{0}; it must wait for entry {1}.", found, read.read_index, unsafe=True)
+
         allowed = self._reference.values_since(read.read_index, read.key)
         problem = "{0} returned {1} for a read of {2}; expected {3}."
         expect(value in allowed, problem, self.name, repr(value), read.key, repr(max(allowed)))

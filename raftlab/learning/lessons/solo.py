@@ -55,7 +55,9 @@ class Follower:
         """Follow Figure 2, AppendEntries RPC."""
         previous = request.prev_log_index
         if self.terms[previous : previous + 1] != [request.prev_log_term]:
-            return AppendReply(request.term, False, max(0, min(previous, len(self.terms)) - 1), request.round)
+            may_match = max(0, min(previous, len(self.terms)) - 1)
+            return AppendReply(request.term, False, may_match, request.round)
+
         for entry in request.entries:
             if self.terms[entry.index : entry.index + 1] != [entry.term]:
                 self.terms[entry.index :] = [entry.term]
@@ -81,12 +83,14 @@ class Solo:
         self._starts_timer = starts_timer  # on behalf of the class; only lesson 1 penalizes a missing timer
         self._save_always = save_always  # otherwise, a message must wait for `save`
         self._random = random.Random(1)
+
         self._sender = self._received = ""
         self._now_s = 0.0
         self._timer_s = math.inf
         self.has_saved = False
         self._replies: deque[tuple[str, AppendReply]] = deque()  # from the followers
         self._requests: list[tuple[str, int, int]] = []  # this term's AppendEntries: recipient, last index, round
+
         self.events: list[str] = []
         self.sent: list[tuple[str, Message]] = []  # since the scenario's last event
         self.method = "__init__"  # the method that handled the last event
@@ -107,13 +111,16 @@ class Solo:
         if snapshot:
             log = [Entry(snapshot, terms[snapshot - 1], log[0].command), *log[snapshot + 1 :]]
         term = max(term, log[-1].term)
+
         started = Text("n1 starts in term {0} with {1}", term, _log(log))
         self.events.append(Text("{0}; it voted for {1}", started, voted_for) if voted_for else started)
         self.saved: tuple[int, str | None, list[Entry]] = (term, voted_for, list(log))
+
         self.raft = self._new_raft.__new__(self._new_raft)
         self.raft.__init__(  # type: ignore[misc]  # it may already call this node
             ME, list(names[1:]), self, current_term=term, voted_for=voted_for, log=log
         )
+
         given = {"role": "follower", "current_term": term, "voted_for": voted_for, "commit_index": log[0].index}
         self.trust(*(name for name, value in given.items() if self._has({name: value})))
         if self._starts_timer and self._timer_s == math.inf:
@@ -121,14 +128,21 @@ class Solo:
 
     def catches_up(self, terms: Sequence[int], term: int) -> bool:
         """Bring an empty server to this log and term through messages. Returns whether it got there."""
-        save_always, self._save_always, leader_term = self._save_always, True, terms[-1]
+        save_always = self._save_always
+        self._save_always = True
+        leader_term = terms[-1]
+
         if term >= leader_term + 2:  # entries that it must forget: more of them, and from a later term
-            self.receive("n2", append(leader_term + 1, (0, 0), *[leader_term + 1] * (len(terms) + 1)))
+            doomed_terms = [leader_term + 1] * (len(terms) + 1)
+            self.receive("n2", append(leader_term + 1, (0, 0), *doomed_terms))
             leader_term += 2
         self.receive("n3", append(leader_term, (0, 0), *terms))
         self.grants_vote("n3", RequestVote(term, 0, 0))  # raises the term, but cannot win the vote
         self.save()
-        self._save_always, self.has_saved, self.sent = save_always, False, []
+
+        self._save_always = save_always
+        self.has_saved = False
+        self.sent = []
         expected = {"role": "follower", "current_term": term, "voted_for": None, "commit_index": 0}
         self.trust(*expected, "log")
         return self._has(expected) and tuple(self.raft.log[1:]) == _entries(1, terms)
@@ -174,10 +188,12 @@ class Solo:
 
     def _check_previous(self, to: str, request: AppendEntries) -> None:
         """Check that prev_log_term matches the leader's own entry at prev_log_index."""
-        log, index = self.raft.log, request.prev_log_index
+        log = self.raft.log
+        index = request.prev_log_index
         position = index - log[0].index
         if 0 <= position < len(log):
-            problem, term = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}.", log[position].term
+            problem = "n1 sends prev_log_term={0} to {1}, but its entry {2} is from term {3}."
+            term = log[position].term
             expect(term == request.prev_log_term, problem, request.prev_log_term, to, index, term, decided="sent")
 
     def _check_saved(self, to: str, message: Message) -> None:
@@ -185,18 +201,24 @@ class Solo:
         term, voted_for, log = self.saved
         problem = "n1 sends term {0} to {1}, but its persisted term is {2}."
         check(message.term <= term, problem, message.term, to, term)
-        vote = to if isinstance(message, VoteReply) and message.vote_granted else ""
-        vote = ME if isinstance(message, RequestVote) else vote
+
+        vote = ""
+        if isinstance(message, RequestVote):
+            vote = ME
+        elif isinstance(message, VoteReply) and message.vote_granted:
+            vote = to
         problem = (
             "n1 votes for {0}, but its persisted vote is {1}. After a crash, it could vote again in the same term."
         )
         check(vote in ("", voted_for), problem, vote, voted_for)
+
         acknowledged = message.match_index if isinstance(message, AppendReply) and message.success else 0
         problem = (
             "n1 acknowledges entry {0}, but its on-disk log ends at entry {1}. A crash would lose the entry even "
             "though the leader counts this replica."
         )
         check(acknowledged <= log[-1].index, problem, acknowledged, log[-1].index)
+
         position = acknowledged - log[0].index + 1
         is_equal = acknowledged <= log[0].index or log[:position] == self.raft.log[:position]
         check(is_equal, "n1 acknowledges entry {0}, but its on-disk log contains different entries.", acknowledged)
@@ -204,7 +226,9 @@ class Solo:
     # -- events --------------------------------------------------------------------------------------------------------
 
     def receive(self, sender: str, message: Message) -> None:
-        self._sender, self._received, self.sent = sender, type(message).__name__, []
+        self._sender = sender
+        self._received = type(message).__name__
+        self.sent = []
         self._deliver(sender, message)
 
     def _deliver(self, sender: str, message: Message) -> None:
@@ -246,13 +270,16 @@ class Solo:
 
     def _handle(self, event: str, method: str, *arguments: object) -> object:
         self.events.append(event)
-        before, self.method = len(self.sent), method
+        before = len(self.sent)
+        self.method = method
         if arguments:
             reply = arguments[-1]
             self.has_counted = isinstance(reply, VoteReply | AppendReply) and reply.term <= self.raft.current_term
+
         result: object = getattr(self.raft, method)(*arguments)
         if len(self.sent) - before > MESSAGES_PER_S_MAX:
             raise too_many_messages()
+
         receivers: dict[str, list[str]] = {}
         for to, message in self.sent[before:]:
             receivers.setdefault(show(message), []).append(to)
@@ -269,7 +296,8 @@ class Solo:
                 self._now_s += MESSAGE_S
                 self._deliver(*self._replies.popleft())
             elif self._timer_s <= end_s:
-                self._now_s, self._timer_s = max(self._timer_s, self._now_s + MESSAGE_S), math.inf
+                self._now_s = max(self._timer_s, self._now_s + MESSAGE_S)
+                self._timer_s = math.inf
                 self._expire()
             else:
                 self._now_s = end_s
@@ -285,7 +313,9 @@ class Solo:
 
     def time_out(self) -> None:
         """Wait until the server requests votes in a new term, as it must without a leader."""
-        term, self.sent, self._requests = self.raft.current_term, [], []
+        term = self.raft.current_term
+        self.sent = []
+        self._requests = []
         if self.wait(ELECTION_S, lambda: self.raft.current_term > term):
             self.wait(REACTION_S, lambda: all(self.messages(peer, RequestVote) for peer in self.raft.peers))
 
@@ -303,8 +333,12 @@ class Solo:
     def copies_log(self, name: str, otherwise: str) -> None:
         """Check that this follower receives the leader's entire log."""
         terms = self.followers[name].terms
-        self.wait(COPY_S, lambda: terms[self.raft.log[-1].index :] == [self.raft.log[-1].term])
-        expect(terms[self.raft.log[-1].index :] == [self.raft.log[-1].term], otherwise, decided="sent")
+
+        def has_last_entry() -> bool:
+            last = self.raft.log[-1]
+            return terms[last.index :] == [last.term]
+
+        expect(self.wait(COPY_S, has_last_entry), otherwise, decided="sent")
 
     def elect(self) -> None:
         """Make the server leader, with votes from all peers."""
@@ -371,8 +405,10 @@ class Solo:
         replies = self.messages(self._sender, VoteReply | AppendReply)
         problem = "n1 does not call node.send to reply to the {0} from {1}."
         expect(replies, problem, self._received, self._sender, rule=REPLIES)
+
         for name, expected in fields.items():
-            found, problem = getattr(replies[-1], name), "n1 replies {0}={1}; expected {2}, because {3}."
+            found = getattr(replies[-1], name)
+            problem = "n1 replies {0}={1}; expected {2}, because {3}."
             unsafe = _is_unsafe(name, found, expected)
             expect(found == expected, problem, name, found, expected, because, decided="sent", unsafe=unsafe)
 
@@ -396,7 +432,9 @@ class Solo:
         """Check that the condition holds after a short delay. A failure reports the events before that delay."""
         if self._lines(decided) == self._correct_lines.get(decided) and not self.has_counted:
             decided = ""  # a line is missing in the method that handled the event
-        before, error = (list(self.events), self.method), RuleBrokenError(otherwise, decided, unsafe=unsafe)
+
+        before = (list(self.events), self.method)
+        error = RuleBrokenError(otherwise, decided, unsafe=unsafe)
         error.lines = self._lines(decided)
         if not self.wait(self._reaction_s(), condition):
             self.events, self.method = before
@@ -427,7 +465,7 @@ class Solo:
             ("last_log_index", request.last_log_index, last.index),
             ("last_log_term", request.last_log_term, last.term),
         ):
-            because = Text("n1's last entry has {0} {1}", name[9:], expected)
+            because = Text("n1's last entry has {0} {1}", name.removeprefix("last_log_"), expected)
             because = because if last.index else Text("n1's log is empty")
             problem = "n1 sends {0}={1}; expected {2}, because {3}."
             expect(found == expected, problem, name, found, expected, because, decided="sent")

@@ -47,7 +47,9 @@ class Rpc:
     """One RPC of the solution. `granted` is an exchange with a positive reply."""
 
     def __init__(self, exchanges: Sequence[Exchange], granted: Exchange, patterns: Mapping[str, str]) -> None:
-        self.method, self._args, self._granted = granted.call.method, granted.call.args, granted.reply
+        self.method = granted.call.method
+        self._args = granted.call.args
+        self._granted = granted.reply
         self.fields: dict[str, str] = {}  # the solution's name, by Figure 2 name
         for field in self._args:
             name = next((name for name, pattern in patterns.items() if re.search(pattern, _plain(field))), "")
@@ -78,6 +80,7 @@ class Rpc:
         for name, value in values.items():
             if value and name not in self.fields:
                 raise _missing(self.method, name, UnreadableError if name == "term" else NoLogError)
+
         values |= {"sender": sender, "receiver": receiver}
         return self._args | {field: values[name] for name, field in self.fields.items()}
 
@@ -107,20 +110,26 @@ class Dialect:
         if len(methods) != 2:
             problem = Text("Expected the two RPCs from Figure 2, but the servers call: {0}.", ", ".join(methods))
             raise UnreadableError(problem)
-        votes, appends = ([each for each in exchanges if each.call.method == method] for method in methods)
+
+        vote_method, append_method = methods
+        votes = [each for each in exchanges if each.call.method == vote_method]
+        appends = [each for each in exchanges if each.call.method == append_method]
         carrying = next((each for each in appends if _entry_with_command(each.call.args)), appends[-1])
         self.vote = Rpc(votes, next(each for each in votes if each.sender == leader), VOTE_ARGS)
         self.append = Rpc(appends, carrying, APPEND_ARGS)
         self._entry = _entry_with_command(carrying.call.args)
         self.replicates = has_applied or bool(self._entry)  # a solution for part A does not
+
         # Scenarios count terms from 0, as the paper does. Some solutions start in term 1.
         first_election_term = min(self.vote.number(each.call.args, "term") for each in votes)
         self.first_term = max(0, first_election_term - 1)
+
         # An empty log ends with entry 0 of term 0 in the paper. Some solutions use -1 for either.
         empty = votes[0].call.args
         self._start = Entry(self.vote.number(empty, "lastLogIndex"), self.vote.number(empty, "lastLogTerm"))
         if self._start.index not in (0, -1):
             raise _unknown_numbering()
+
         self._entry_index = self._check_numbering(appends, carrying) if self._entry else 0
         self.has_no_op = self._entry_index == 2  # whether a new leader appends a no-op entry
 
@@ -128,9 +137,11 @@ class Dialect:
         """The index of the observed command. All fields must count entries in the same way."""
         if "entries" not in self.append.fields or not _term_field(self._entry):
             raise _missing(self.append.method, "entries")
+
         request = self._decode_append(carrying.call.args)
         position = self._entries(carrying.call.args).index(self._entry)
         index = request.entries[position].index
+
         terms = [request.prev_log_term, *(entry.term for entry in request.entries)]
         follows_no_op = index == 2 and terms[position] == request.term
         commits = {self._decode_append(each.call.args).leader_commit for each in appends}
@@ -160,11 +171,13 @@ class Dialect:
         )
 
     def _encode_place(self, index: int, term: int) -> tuple[int, int]:
-        return index + self._start.index, term + self.first_term if index else self._start.term
+        own_term = term + self.first_term if index else self._start.term
+        return index + self._start.index, own_term
 
     def _encode_entry(self, entry: Entry) -> Body:
         if not self._entry:
             raise NoLogError(Text("Found no slice of log entries in the arguments of {0}.", self.append.method))
+
         encoded = self._entry | {_term_field(self._entry): entry.term + self.first_term}
         for field, observed in self._entry.items():
             if observed == COMMAND:
@@ -178,19 +191,27 @@ class Dialect:
         """None for any other RPC, which is assumed to be InstallSnapshot."""
         if call.method != self.vote.method:
             return self._decode_append(call.args) if call.method == self.append.method else None
-        term, *last = (self.vote.number(call.args, name) for name in ("term", "lastLogIndex", "lastLogTerm"))
-        return RequestVote(self._decode_term(term), *self._decode_place(*last))
+
+        term = self.vote.number(call.args, "term")
+        last_index = self.vote.number(call.args, "lastLogIndex")
+        last_term = self.vote.number(call.args, "lastLogTerm")
+        return RequestVote(self._decode_term(term), *self._decode_place(last_index, last_term))
 
     def _decode_append(self, args: Body) -> AppendEntries:
-        names = ("term", "leaderCommit", "prevLogIndex", "prevLogTerm")
-        term, commit, *place = (self.append.number(args, name) for name in names)
-        previous, previous_term = self._decode_place(*place)
+        term = self.append.number(args, "term")
+        commit = self.append.number(args, "leaderCommit")
+        own_index = self.append.number(args, "prevLogIndex")
+        own_term = self.append.number(args, "prevLogTerm")
+        previous, previous_term = self._decode_place(own_index, own_term)
+
         numbered = enumerate(self._entries(args), previous + 1)
         entries = tuple(Entry(index, self._decode_term(entry[_term_field(entry)]), b"x") for index, entry in numbered)
         return AppendEntries(self._decode_term(term), previous, previous_term, entries, commit - self._start.index)
 
     def _decode_place(self, index: int, term: int) -> tuple[int, int]:
-        return index - self._start.index, 0 if index == self._start.index else self._decode_term(term)
+        if index == self._start.index:
+            return 0, 0
+        return index - self._start.index, self._decode_term(term)
 
     def _decode_term(self, term: int) -> int:
         """A field that the solution has not set remains 0."""
@@ -223,10 +244,17 @@ def observe(simulation: Simulation) -> Dialect:
     """Deliver the RPCs of three servers until they have applied one command. Raises UnreadableError."""
     instances = [simulation.make(me, 3) for me in range(3)]
     handling: dict[int, list[tuple[int, Called]]] = {instance: [] for instance in instances}
-    exchanges, leader, end_s = [], -1, OBSERVE_S
+    exchanges = []
+    leader = -1
+    end_s = OBSERVE_S
     has_applied = False
+
     while simulation.now_s < end_s:
-        simulation.run(0.001 if simulation.events else end_s - simulation.now_s, until_event=not simulation.events)
+        if simulation.events:
+            simulation.run(0.001, until_event=False)
+        else:
+            simulation.run(end_s - simulation.now_s)
+
         for event in simulation.take():
             me = instances.index(event.instance)
             if isinstance(event, Called):

@@ -100,6 +100,7 @@ class Examiner:
         if lesson.number in OTHER_LESSONS:
             result.not_applicable = OTHER_LESSONS[lesson.number]
             return result
+
         with contextlib.closing(MitLab(self, lesson.number, scenario)) as lab:
             try:
                 if len(self._stops) == FAILURES_MAX:  # each takes seconds
@@ -114,6 +115,7 @@ class Examiner:
                 if not is_inconclusive(error):
                     raise
                 record_inconclusive(result, error)
+
             if lab.made and not scenario.secret:
                 result.printed = lab.made.simulation.printed()
         return result
@@ -125,7 +127,9 @@ class MitLab:
     milliseconds = ()  # Go's durations have a unit
 
     def __init__(self, examiner: Examiner, lesson: int, scenario: Scenario) -> None:
-        self._examiner, self._lesson, self.scenario = examiner, lesson, scenario
+        self._examiner = examiner
+        self._lesson = lesson
+        self.scenario = scenario
         self._seeds = random.Random(f"/{scenario.name}")
         self._open = contextlib.ExitStack()
         self.made: MitSolo | MitCluster | None = None  # the last one
@@ -153,7 +157,9 @@ class MitLab:
             raise NotApplicableError(
                 Text("The solution defines its own RPC structs, so it cannot run in a cluster with built-in servers.")
             )
-        seed, snapshot_entries = self._seeds.getrandbits(32), options.get("snapshot_entries", 0)
+
+        seed = self._seeds.getrandbits(32)
+        snapshot_entries = options.get("snapshot_entries", 0)
         self.made = MitCluster(self._simulation(), servers, seed, snapshot_entries)
         return self.made
 
@@ -163,6 +169,7 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
     if scenario.name == "LateReplies":  # existing grade tables of MIT solutions have no point for it
         lab.server()  # unless their RPCs are unreadable, which this raises
         raise NotApplicableError(Text("MajorityCommits includes this scenario, if the solution's RPCs allow it."))
+
     try:
         scenario.run(cast("Lab", lab))
         if scenario.name == "MajorityCommits":
@@ -173,16 +180,20 @@ def _play(scenario: Scenario, lesson: int, lab: MitLab) -> None:
     except NotApplicableError:
         if scenario.name != "Attempted" or lesson not in (SAVE_LESSON, SNAPSHOT_LESSON):
             raise
+
         cluster = lab.cluster(3, snapshot_entries=2)
         cluster.some(4, servers=3)
-        expect(any(disk.state if lesson == SAVE_LESSON else disk.snapshot for disk in cluster.disks()), NOT_ATTEMPTED)
+        has_saved = any(disk.state if lesson == SAVE_LESSON else disk.snapshot for disk in cluster.disks())
+        expect(has_saved, NOT_ATTEMPTED)
 
 
 def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | None) -> Failure:
     failure = Failure(problem=wording.problem(said(error)), rule=scenario.rule, hint=scenario.hint)
     lines: Lines = []
     if isinstance(error, CrashError):
-        failure.rule, failure.hint, lines = "", "", error.lines
+        failure.rule = ""
+        failure.hint = ""
+        lines = error.lines
     elif isinstance(error, RuleBrokenError):
         failure.rule, failure.hint = error.rule or (failure.rule, failure.hint)
         failure.unsafe = error.unsafe
@@ -190,10 +201,13 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
         if isinstance(made, MitSolo) and not failure.invariant:  # Make, too, can lose persistent state
             lines = list(error.handler or (made.lines if error.decided == "sent" else made.handler))
     if isinstance(error, InvariantBrokenError):
-        failure.invariant, lines = error.invariant.id, []
+        failure.invariant = error.invariant.id
+        lines = []
+
     failure.alone = isinstance(made, MitSolo)
     failure.hint = wording.hint(failure.hint, scenario.name)
     _add_lines(failure, lines)
+
     if scenario.secret:
         failure.problem = HIDDEN if failure.rule else failure.problem
     elif made:
@@ -204,8 +218,10 @@ def _explain(error: Exception, scenario: Scenario, made: MitSolo | MitCluster | 
 def _add_lines(failure: Failure, lines: Lines) -> None:
     if not lines:
         return
+
     (file, failure.line), *callers = lines
-    failure.file, failure.code = file.removeprefix(f"{Path.cwd()}/"), linecache.getline(file, failure.line).strip()
+    failure.file = file.removeprefix(f"{Path.cwd()}/")
+    failure.code = linecache.getline(file, failure.line).strip()
     failure.callers = [
         f"{Path(file).name}:{line}: {linecache.getline(file, line).strip()}" for file, line in callers[:CALLERS_MAX]
     ]

@@ -9,7 +9,8 @@ class KnownState:
     on_snapshot = None  # scenarios look for this attribute, and any solution can be asked to take a snapshot
 
     def __init__(self, me: str, peers: list[str], *_node: object, **_stored: object) -> None:
-        self._me, self.peers = me, peers
+        self._me = me
+        self.peers = peers
         self.current_term = self.commit_index = 0
         self.voted_for: str | None = None
         self.log = [Entry(0, 0)]
@@ -32,7 +33,9 @@ class KnownState:
 
     def _see_term(self, term: int) -> None:
         if term != self.current_term:
-            self.current_term, self.voted_for, self._is_leader = term, None, False
+            self.current_term = term
+            self.voted_for = None
+            self._is_leader = False
 
     def see_state(self, term: int, is_leader: bool, has_no_op: bool) -> None:
         """Record a result of GetState."""
@@ -50,8 +53,10 @@ class KnownState:
         if request.term < self.current_term:
             return
         if isinstance(request, RequestVote):
-            self.candidate_term, self.voted_for = request.term, self._me
+            self.candidate_term = request.term
+            self.voted_for = self._me
             return
+
         self.log += [entry for entry in request.entries if entry.index > self.log[-1].index]
         self.see_commit(request.leader_commit)
 
@@ -61,6 +66,7 @@ class KnownState:
         if isinstance(request, RequestVote):
             self.voted_for = sender
             return
+
         for entry in request.entries:
             position = entry.index - self.log[0].index
             if position > 0 and self.log[position : position + 1] != [entry]:
@@ -68,7 +74,12 @@ class KnownState:
 
     def compact(self, last: Entry) -> None:
         """Follow steps 6 and 7 of Figure 13."""
-        terms, position = self.terms(), last.index - self.log[0].index
-        has_last = self.has(last)
-        self._compacted = terms[: last.index] if has_last else [last.term] * last.index
-        self.log = [Entry(last.index, last.term), *(self.log[position + 1 :] if has_last else [])]
+        terms = self.terms()
+        position = last.index - self.log[0].index
+        if self.has(last):
+            self._compacted = terms[: last.index]
+            kept = self.log[position + 1 :]
+        else:
+            self._compacted = [last.term] * last.index
+            kept = []
+        self.log = [Entry(last.index, last.term), *kept]

@@ -56,7 +56,8 @@ class MitCluster(BaseCluster):
 
     def __init__(self, simulation: Simulation, servers: int, seed: int, snapshot_entries: int = 0) -> None:
         super().__init__(servers)
-        self.simulation, self._snapshot_entries = simulation, snapshot_entries
+        self.simulation = simulation
+        self._snapshot_entries = snapshot_entries
         self.rng = random.Random(seed)
         self._servers = {name: ObservedServer(name) for name in self.names}
         self._conditions = NORMAL
@@ -65,6 +66,7 @@ class MitCluster(BaseCluster):
         self._leaders: dict[int, str] = {}  # by term
         self._committed: dict[int, tuple[str, str]] = {}  # by index: the command, and the first server that applied it
         self._started: list[Started] = []
+
         self._update_network()
         self._boot(self.names)
 
@@ -111,10 +113,14 @@ class MitCluster(BaseCluster):
         if state.term < server.term:
             problem = Text("{0}'s term decreases from {1} to {2}.", server.name, server.term, state.term)
             raise InvariantBrokenError(TERM_NEVER_GOES_BACK, problem)
-        server.term, server.is_leader, server.changed_s = state.term, state.is_leader, state.at_s
+
+        server.term = state.term
+        server.is_leader = state.is_leader
+        server.changed_s = state.at_s
         if state.is_leader:
             self.note(Text("{0} leads term {1}", server.name, state.term), state.at_s)
-            if (first := self._leaders.setdefault(state.term, server.name)) != server.name:
+            first = self._leaders.setdefault(state.term, server.name)
+            if first != server.name:
                 problem = Text("Both {0} and {1} are leaders in term {2}.", first, server.name, state.term)
                 raise InvariantBrokenError(ELECTION_SAFETY, problem)
 
@@ -130,15 +136,16 @@ class MitCluster(BaseCluster):
     # -- faults --------------------------------------------------------------------------------------------------------
 
     def _update_network(self) -> None:
-        cut = [
-            (sender, receiver)
-            for (sender, first), (receiver, second) in itertools.permutations(enumerate(self.names), 2)
-            if first == self._muted or not {first, second} <= self.connected
-        ]
+        cut = []
+        for (sender, sender_name), (receiver, receiver_name) in itertools.permutations(enumerate(self.names), 2):
+            are_connected = sender_name in self.connected and receiver_name in self.connected
+            if sender_name == self._muted or not are_connected:
+                cut.append((sender, receiver))
         self.simulation.set_conditions(cut=cut, **msgspec.structs.asdict(self._conditions))
 
     def _set_connected(self, names: set[str]) -> None:
-        self.connected, self._muted = names, ""
+        self.connected = names
+        self._muted = ""
         self._update_network()
 
     def _set_conditions(self, conditions: Conditions) -> None:
@@ -166,7 +173,8 @@ class MitCluster(BaseCluster):
 
     def _boot(self, names: list[str]) -> None:
         for name in names:
-            server, me = self._servers[name], self.names.index(name)
+            server = self._servers[name]
+            me = self.names.index(name)
             server.instance = self.simulation.make(
                 me, len(self.names), server.disk, networked=True, snapshots=self._snapshot_entries
             )
@@ -206,14 +214,17 @@ class MitCluster(BaseCluster):
 
     def start(self, name: str, command: bytes | None = None) -> int:
         """Call Start. Returns the command's index; 0 if the server rejected it."""
-        command, server = command or self.command(), self._servers[name]
+        command = command or self.command()
+        server = self._servers[name]
         self.proposed.add(command)
         if not server.instance:
             return 0
+
         self._started.clear()
         self.simulation.start(server.instance, command.decode())
         self._take_events()
         expect(self._wait_until(lambda: self._started, LEADER_S), DEADLOCK, "Start", name, LEADER_S)
+
         if not self._started[0].is_leader:
             return 0
         server.last_accepted = self._started[0].index
@@ -226,11 +237,13 @@ class MitCluster(BaseCluster):
         return sum(server.last_applied >= index for server in self._servers.values())
 
     def one(self, servers: int, command: bytes | None = None) -> int:
-        chosen, end_s = command or self.command(), self.simulation.now_s + AGREE_S
+        chosen = command or self.command()
+        end_s = self.simulation.now_s + AGREE_S
         while self._wait_until(self.leaders, end_s - self.simulation.now_s) and self.simulation.now_s < end_s:
             index = self.start(self.leaders()[0].name, chosen)
             if self._is_applied(index, chosen, servers):
                 return index
+
         for each in self._reachable():
             self.note(Text("{0} is in term {1} and has applied index {2}", each.name, each.term, each.last_applied))
         problem = Text("The {0} connected servers did not all apply a command within {1} s.", servers, AGREE_S)

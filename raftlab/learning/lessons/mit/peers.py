@@ -64,11 +64,12 @@ class Peers:
 
     def take_failed(self, now_s: float) -> list[Call]:
         """Remove the calls that have timed out."""
-        failed = [
-            call
-            for call in self.open
-            if now_s >= call.event.at_s + (VOTE_FAILS_S if isinstance(call.request, RequestVote) else CALL_FAILS_S)
-        ]
+        failed = []
+        for call in self.open:
+            timeout_s = VOTE_FAILS_S if isinstance(call.request, RequestVote) else CALL_FAILS_S
+            if now_s >= call.event.at_s + timeout_s:
+                failed.append(call)
+
         self.open = [call for call in self.open if call not in failed]
         self._silent |= {call.to for call in failed}
         return failed
@@ -89,13 +90,17 @@ class Peers:
         if call is None:
             return None
         self._silent.discard(call.to)
+
         # A peer lacks the last entry at first, because some leaders count only the replicas that they have sent.
         key = (call.to, call.request.term if call.request else 0)
-        follower = self._followers.get(call.to) or Follower(leader.terms()[: None if key in self._reported else -1])
+        terms = leader.terms() if key in self._reported else leader.terms()[:-1]
+        follower = self._followers.get(call.to) or Follower(terms)
         log = [Entry(index, term, b"x") for index, term in enumerate(follower.terms)][1:]
+
         if not isinstance(call.request, AppendEntries):
             follower.terms[1:] = leader.terms()[: leader.log[0].index]
             return Answer(call, None, log)
+
         reply = follower.copy(call.request)
         self._reported[key] = max(reply.match_index if reply.success else -1, self._reported.get(key, -1))
         return Answer(call, reply, log)

@@ -40,7 +40,7 @@ class Stored(NamedTuple):
 
 
 def unreachable() -> NotRunError:
-    """If a bug is the cause, the scenario that tests its rule reports it."""
+    """The error for a state that cannot be set up. If a bug is the cause, the scenario for its rule reports it."""
     return NotRunError(Text("The solution cannot be brought into this scenario's initial state."))
 
 
@@ -48,7 +48,9 @@ class Probes:
     """Short-lived instances for a scenario whose server has index 0. Raises NotRunError."""
 
     def __init__(self, simulation: Simulation, dialect: Dialect, servers: int) -> None:
-        self._simulation, self._dialect, self._servers = simulation, dialect, servers
+        self._simulation = simulation
+        self._dialect = dialect
+        self._servers = servers
         self._replies: dict[bytes, Body] = {}
         self._stored: dict[tuple[Disk, int], Stored] = {}
 
@@ -63,9 +65,12 @@ class Probes:
         return self._replies[key]
 
     def _prepare(self, instance: int, answer: Answer) -> None:
-        peer, request, log = answer.call.event.to, answer.call.request, tuple(answer.log)
+        peer = answer.call.event.to
+        request = answer.call.request
+        log = tuple(answer.log)
         if log and not self._is_granted(instance, AppendEntries(log[-1].term, 0, 0, log, 0), 0, peer):
             raise unreachable()
+
         if answer.rival_term:
             self._is_granted(instance, RequestVote(answer.rival_term, FAR, answer.rival_term), self._other(peer), peer)
         elif isinstance(request, AppendEntries):  # the peer has taken part in the election
@@ -75,9 +80,11 @@ class Probes:
         """A wrong reply is a bug in the follower code, and must not be blamed on the leader code."""
         if answer.reply is None or answer.call.request is None:
             return
+
         term, is_positive = self._dialect.outcome(answer.call.event.method, body)
         expected = answer.reply.vote_granted if isinstance(answer.reply, VoteReply) else answer.reply.success
-        if is_positive != expected or answer.call.request.term < answer.reply.term != term:
+        must_report_term = answer.reply.term > answer.call.request.term
+        if is_positive != expected or (must_report_term and term != answer.reply.term):
             raise unreachable()
 
     def stored(self, disk: Disk, voted_for: int) -> Stored:

@@ -137,21 +137,25 @@ class Simulation:
     """One process with its own clock. Events wait in `events` until the caller takes them. Raises CrashError."""
 
     def __init__(self, program: Path, seed: int) -> None:
-        self._program, self._seed = program, seed
+        self._program = program
+        self._seed = seed
         self.now_s = 0.0
         self.events: list[Event] = []
         self.calls = self.sent_bytes = 0  # on the network
         self._history: list[bytes] = []
         self._ids = itertools.count(1)
+
         self._open = contextlib.ExitStack()
         self._folder = Path(self._open.enter_context(tempfile.TemporaryDirectory(prefix="raftlab-")))
         self._start_process()
 
     def _start_process(self) -> None:
         """Requests and responses use dedicated pipes, because a solution may print to stdout."""
-        (requests_in, requests_out), (responses_in, responses_out) = os.pipe(), os.pipe()
+        requests_in, requests_out = os.pipe()
+        responses_in, responses_out = os.pipe()
         self._requests = self._open.enter_context(os.fdopen(requests_out, "wb", buffering=0))
         self._responses = self._open.enter_context(os.fdopen(responses_in, "rb"))
+
         with (self._folder / "output").open("wb") as output, (self._folder / "crash").open("wb") as crash:
             passed = (requests_in, responses_out, crash.fileno())
             self._process = subprocess.Popen(
@@ -165,6 +169,7 @@ class Simulation:
                 preexec_fn=limit_process,
                 start_new_session=True,
             )
+
         os.close(requests_in)
         os.close(responses_out)
         self._open.callback(self._process.wait)
@@ -185,7 +190,8 @@ class Simulation:
         return copy
 
     def take(self) -> list[Event]:
-        events, self.events = self.events, []
+        events = self.events
+        self.events = []
         return events
 
     # -- requests ------------------------------------------------------------------------------------------------------
@@ -240,13 +246,17 @@ class Simulation:
         self._history.append(request)
         with contextlib.suppress(BrokenPipeError):  # detected below as a missing response
             self._requests.write(request)
+
         if not select.select([self._responses], [], [], RESPONSE_S_MAX)[0]:
             raise ClockStoppedError([])
         line = self._responses.readline()
         if not line.endswith(b"\n"):
             raise self._crash()
+
         response = msgspec.json.decode(line, type=_Response)
-        self.now_s, self.calls, self.sent_bytes = response.now_s, response.calls, response.bytes
+        self.now_s = response.now_s
+        self.calls = response.calls
+        self.sent_bytes = response.bytes
         self.events += response.events
 
     # -- what the solution has printed ---------------------------------------------------------------------------------
@@ -255,6 +265,7 @@ class Simulation:
         code = self._process.wait()
         if code == EXIT_NO_JSON:
             return UnreadableError(Text("A field in the solution's RPCs cannot be encoded as JSON."))
+
         report = (self._folder / "crash").read_text(encoding="utf-8", errors="replace")
         if report.startswith(WATCHDOG):
             spinning = (stack for stack in report.split("\n\n") if RUNNABLE.match(stack))
@@ -264,6 +275,7 @@ class Simulation:
             cause = re.findall(r"^(?:panic|fatal error): .*", report + self._end_of_output(), re.MULTILINE)
             lines = _solution_lines(report)
             return CrashError(Text("The solution crashed: {0}", (cause or report.split("\n", 1))[0]), lines)
+
         problem = Text("The solution exited with code {0}.", code)
         return CrashError(Text("{0} {1}", problem, PROCESS_LIMITS) if code < 0 else problem, [])
 

@@ -48,7 +48,9 @@ class MitSolo(Solo):
 
     def __init__(self, new_simulation: Callable[[], Simulation], dialect: Dialect, *, checks_disk: bool) -> None:
         super().__init__(KnownState, save_always=True, starts_timer=False)  # type: ignore[arg-type]
-        self._new_simulation, self._dialect, self._checks_disk = new_simulation, dialect, checks_disk
+        self._new_simulation = new_simulation
+        self._dialect = dialect
+        self._checks_disk = checks_disk
         self.simulation = new_simulation()
         self.lines: Lines = []  # the solution's lines that sent the last message
         self._peers = Peers(self.followers)
@@ -66,20 +68,31 @@ class MitSolo(Solo):
     ) -> None:
         """A solution's disk format is private, so the server gets into this state through RPCs."""
         super().start(*terms, term=term, voted_for=voted_for, servers=servers, snapshot=snapshot)
-        described, checks_disk, self._checks_disk = list(self.events), self._checks_disk, False
-        self._servers, self._probes = servers, Probes(self._new_simulation(), self._dialect, servers)
+        described = list(self.events)
+        checks_disk = self._checks_disk
+        self._checks_disk = False
+
+        self._servers = servers
+        self._probes = Probes(self._new_simulation(), self._dialect, servers)
         self._instance = self.simulation.make(0, servers)
         self._take_events()
+
         term = max([term, *terms])
         if terms:
             self._request(LEADER, append(terms[-1], (0, 0), *terms))
         if snapshot:
             self.node_has_snapshot(Entry(snapshot, terms[snapshot - 1]))
         self._reach_term(term, voted_for)
+
         found = (self.raft.current_term, self.raft.log[-1].index, self.raft.log[0].index)
         if found != (term, len(terms), snapshot) or voted_for not in (None, self.raft.voted_for):
             raise unreachable()
-        self.events, self.sent, self.lines, self.handler, self._checks_disk = described, [], [], [], checks_disk
+
+        self.events = described
+        self.sent = []
+        self.lines = []
+        self.handler = []
+        self._checks_disk = checks_disk
 
     def _reach_term(self, term: int, voted_for: str | None) -> None:
         if voted_for == ME:
@@ -93,7 +106,9 @@ class MitSolo(Solo):
     def restart(self) -> None:
         """Crash the server and start it from its Persister. Replies to its earlier calls are lost."""
         self._instance = self.simulation.make(0, self._servers, self.simulation.kill(self._instance))
-        self._peers.open, self._last_applied, self.raft.candidate_term = [], 0, -1
+        self._peers.open = []
+        self._last_applied = 0
+        self.raft.candidate_term = -1
         self._take_events()
 
     # -- what the server does ------------------------------------------------------------------------------------------
@@ -134,17 +149,22 @@ class MitSolo(Solo):
 
     def _see_reply(self, event: Replied) -> None:
         assert self._handling is not None
-        (sender, request), self._handling, self.handler = self._handling, None, event.lines
+        sender, request = self._handling
+        self._handling = None
+        self.handler = event.lines
         if request is None:
             return
+
         rpc = self._dialect.vote if isinstance(request, RequestVote) else self._dialect.append
         term, is_positive = self._dialect.outcome(rpc.method, event.reply)
         if is_positive:
             self.raft.see_accepted(sender, request)
+
         if isinstance(request, AppendEntries):
             if request.term >= self.raft.candidate_term:
                 self.raft.candidate_term = -1
-            self._heard_leader_s = event.at_s if is_positive else self._heard_leader_s
+            if is_positive:
+                self._heard_leader_s = event.at_s
             verified = request.prev_log_index + len(request.entries)
             self._record(sender, AppendReply(term, is_positive, verified if is_positive else 0), event)
         else:
@@ -168,7 +188,8 @@ class MitSolo(Solo):
     def _read_disk(self, disk: Disk) -> None:
         """Set `saved` to what the server would know after a crash at this moment."""
         if self._checks_disk:
-            vote, log = self.raft.voted_for, self.raft.log
+            vote = self.raft.voted_for
+            log = self.raft.log
             term, keeps_vote, last = self._probes.stored(disk, index_of_server(vote) if vote else 0)
             stored = [entry for entry in log if entry.index <= last.index] if self.raft.has(last) else [last]
             self.saved = (term, vote if keeps_vote else None, stored)
@@ -205,6 +226,7 @@ class MitSolo(Solo):
         if isinstance(message, VoteReply | AppendReply):
             self._deliver_reply(sender, message)
             return
+
         self._is_before_log = isinstance(message, AppendEntries) and message.prev_log_index < self.raft.log[0].index
         committed = self.raft.commit_index
         self._request(sender, message)
@@ -214,6 +236,7 @@ class MitSolo(Solo):
     def _request(self, sender: str, request: Request) -> None:
         self._show(Text("{0} sends {1}", sender, show(request)))
         self._call_handler(sender, request, *self._dialect.encode(request, index_of_server(sender), 0))
+
         hears_leader = self.simulation.now_s < self._heard_leader_s + HEARTBEAT_S
         if isinstance(request, RequestVote) and self.raft.current_term < request.term and hears_leader:
             raise ExcusedError(
@@ -228,22 +251,32 @@ class MitSolo(Solo):
 
     def _keep_following(self, leader: str, request: AppendEntries) -> None:
         """Give the server time to apply entries. Repeating the request prevents an election, and changes nothing."""
-        before = list(self.sent), list(self.events), self.handler
+        sent = list(self.sent)
+        events = list(self.events)
+        handler = self.handler
+
         for _ in range(round(SETTLE_S / REACTION_S)):
             self.wait(REACTION_S)
             if self.raft.commit_index > request.prev_log_index + len(request.entries):
                 break  # if that is wrong, a panic on the next request would hide the cause
             self._request(leader, request)
-        self.sent, self.events, self.handler = before
+
+        # The repetitions are not part of the scenario.
+        self.sent = sent
+        self.events = events
+        self.handler = handler
 
     def command(self, command: bytes | Configuration = b"x") -> bool:  # noqa: ARG002 - a command names its entry
-        self.sent, self._started = [], []
+        self.sent = []
+        self._started = []
         self._shown.clear()
         self.events.append(Text("a client sends {0} to n1", Text("a command")))
+
         entry = Entry(self.raft.log[-1].index + 1, self.raft.current_term, b"x")
         self.simulation.start(self._instance, command_of(entry))
         self._take_events()
         expect(self.wait(COPY_S, lambda: self._started), DEADLOCK, "Start", ME, COPY_S)
+
         if self._started[0].is_leader and not self.raft.has(entry):
             self.raft.log.append(entry)
         return self._started[0].is_leader
@@ -299,9 +332,11 @@ class MitSolo(Solo):
             raise ExcusedError(Text("The leader never sends a request that ends at entry {0}.", index))
 
     def _answer(self, answer: Answer) -> None:
-        call, body = answer.call, self._probes.reply(answer)
+        call = answer.call
+        body = self._probes.reply(answer)
         if answer.reply is not None:
             self._show(Text("{0} sends {1}", call.to, _show(answer.reply, names_entries=True)))
+
         self._peers.open.remove(call)
         self.simulation.reply(call.event, body)
         self._take_events()
@@ -312,17 +347,21 @@ class MitSolo(Solo):
 
     def node_has_snapshot(self, last: Entry) -> None:
         """The service takes a snapshot. Its commands must leave the Persister, but the last may stay as log[0]."""
-        self.sent, index = [], last.index
+        self.sent = []
+        index = last.index
         commit = AppendEntries(self.raft.current_term, self.raft.log[-1].index, self.raft.log[-1].term, (), index)
         self._deliver(LEADER, commit)
         if self.raft.commit_index != index:
             raise unreachable()
+
         self.events.append(Text("the service calls Snapshot({0})", index))
         self.simulation.snapshot(self._instance, index)
         self.handler = []
         self._keep_following(LEADER, commit)
+
         disk = self.simulation.disk(self._instance)
-        if disk.snapshot and command_of(Entry(index - 1, self.raft.terms()[index - 2])).encode() not in disk.state:
+        covered = Entry(index - 1, self.raft.terms()[index - 2])
+        if disk.snapshot and command_of(covered).encode() not in disk.state:
             self.raft.compact(last)
 
     def install(self, last: Entry) -> None:
@@ -335,7 +374,9 @@ class MitSolo(Solo):
         if not leader.wait(COPY_S, lambda: LEADER in leader.snapshots):
             raise unreachable()
         call = next(call.event for call in leader._peers.open if call.request is None and call.to == LEADER)
-        term, has_last = leader.raft.current_term, self.raft.has(last)
+
+        term = leader.raft.current_term
+        has_last = self.raft.has(last)
         if has_last:  # the snapshot arrives while the service is still applying earlier entries
             self._request(LEADER, AppendEntries(last.term, last.index, last.term, (), last.index - 1))
         self.events.append(Text("{0} sends a snapshot up to entry {1} (term {2})", LEADER, last.index, last.term))
@@ -343,6 +384,7 @@ class MitSolo(Solo):
         if has_last:  # the scenario's last case, so that this failure does not hide a safety violation
             self.is_now(Text("the message has term {0}", term), current_term=term, role="follower")
         self._keep_following(LEADER, AppendEntries(term, last.index, last.term, (), 0))
+
         is_saved = has_last or self.simulation.disk(self._instance).snapshot
         problem = "n1 acknowledges the snapshot, but does not persist it."
         expect(is_saved, problem, rule=(SAVES[0], PERSIST), unsafe=True)
@@ -366,7 +408,8 @@ class MitSolo(Solo):
 
     def ends_with_log(self, because: str, *allowed: list[int]) -> None:
         found = self._probes.next_election(self.simulation, self._instance)
-        if found not in (ends := [Entry(len(terms), [0, *terms][-1]) for terms in allowed]):
+        ends = [Entry(len(terms), terms[-1] if terms else 0) for terms in allowed]
+        if found not in ends:
             self._compare_end(because, found, ends[0])
 
     def _compare_end(self, because: str, found: Entry, last: Entry) -> None:

@@ -37,7 +37,9 @@ def newer_term(lab: Lab) -> None:
     server.receive("n2", RequestVote(5, 0, 0))
     server.is_now("the message has term 5", current_term=5, role="follower")
     server.replies(Text("n1 has not voted in term {0} yet", 5), vote_granted=True)
+
     check_all(lab, (case for case in cases(Message, NEWER) if case.role == "follower"), _follows)
+
     server = lab.server()
     server.receive("n2", append(NEWER, (0, 0)))
     if server.grants_vote("n2", RequestVote(NEWER, 0, 0)):  # it need not vote once it knows the leader
@@ -55,6 +57,7 @@ def _votes_again(server: Solo, _case: Case) -> None:
 def _follows(server: Solo, case: Case) -> None:
     if may_ignore(server, case):
         return
+
     term = case.message.term
     because = Text("the message has term {0}" if term > TERM else "n2 is the leader in term {0}", term)
     server.is_now(because, role="follower", current_term=term)
@@ -62,6 +65,7 @@ def _follows(server: Solo, case: Case) -> None:
     expect(not leads, "n1 sends AppendEntries in term {0}, which it has not won.", term, decided="sent", unsafe=True)
     if isinstance(case.message, RequestVote) and not case.log:
         server.replies(Text("n1 has not voted in term {0} yet", term), vote_granted=True, term=term)
+
     if case.role == "candidate":
         server.receive("n3", VoteReply(TERM, True))
         problem = "n1 must give up its election, but a late vote makes it the leader."
@@ -93,10 +97,10 @@ def one_vote(lab: Lab) -> None:
     server = lab.server(term=1)
     server.receive("n2", RequestVote(2, 0, 0))
     server.replies("n1 has not voted in term 2 yet", vote_granted=True)
+
     selected = [*cases(RequestVote, TERM, OLDER), *cases(AppendEntries | VoteReply, TERM, OLDER)]
-    check_all(
-        lab, (case for case in selected if case.vote and (case.message.term == TERM or not case.log)), _keeps_vote
-    )
+    after_voting = (case for case in selected if case.vote and (case.message.term == TERM or not case.log))
+    check_all(lab, after_voting, _keeps_vote)
 
 
 def _keeps_vote(server: Solo, case: Case) -> None:
@@ -123,6 +127,7 @@ def election_timer(lab: Lab) -> None:
         server.receive("n3", RequestVote(NEWER, 0, 0))
         server.replies(Text("n1 has not voted in term {0} yet", NEWER), vote_granted=True)
         return
+
     selected = [case for case in cases(RequestVote | AppendEntries, OLDER, TERM, NEWER) if case.vote == "n2"]
     check_all(lab, [*selected, Case("follower", None, LOG, RequestVote(NEWER, 0, 0))], _times_out)
 
@@ -133,16 +138,20 @@ def _times_out(server: Solo, case: Case) -> None:
     for _ in range(round(ELECTION_S / REACTION_S)):
         if isinstance(request, RequestVote):
             request = replace(request, term=request.term + 1) if request.term > TERM else request
-            must_reset, because = server.grants_vote("n3", request), "it rejects n3's requests"
+            must_reset = server.grants_vote("n3", request)
+            because = "it rejects n3's requests"
             problem = "n1 starts an election even though it granted a vote only {0} s earlier."
         else:
             server.receive("n2", request)
-            must_reset, because = request.term >= TERM, "n2 is a stale leader"
+            must_reset = request.term >= TERM
+            because = "n2 is a stale leader"
             problem = "n1 starts an election even though the current leader sends AppendEntries every {0} s."
+
         server.wait(REACTION_S)
         if server.raft.role == "candidate":
             expect(not must_reset, problem, REACTION_S, rule=RESETS_TIMER)
             return
+
     problem = "n1 does not start an election within {0} s. It keeps resetting its timer even though {1}."
     expect(must_reset, problem, ELECTION_S, because, decided="timer")
 
@@ -161,6 +170,7 @@ def follower_among_built_in_nodes(lab: Lab) -> None:
         leader,
         sorted(cluster.terms()),
     )
+
     cluster.crash(leader)
     cluster.wait(0.1)
     if cluster.leader() == "n3":  # it did not vote, which §6 allows only if it also ignores the candidate's term
@@ -192,6 +202,7 @@ def start_election(lab: Lab) -> None:
             other_term = "n1 requests a vote from {0} in term {1}; expected term {2}."
             expect(request.term == term, other_term, peer, request.term, term)
             server.describes_log(request)
+
     wrong_unit = "n1 sets its timer to {0} s. node.set_timer takes seconds, not milliseconds."
     expect(not lab.milliseconds, wrong_unit, f"{max(lab.milliseconds, default=0):.0f}", decided="timer")
 
@@ -204,25 +215,30 @@ def count_votes(lab: Lab) -> None:
     server = lab.server(servers=4)
     server.time_out()
     server.time_out()
+
     server.receive("n3", VoteReply(1, True))
     server.receive("n4", VoteReply(1, True))
     server.is_now("both votes are from term 1, and the current term is 2", role="candidate", current_term=2)
+
     server.receive("n2", VoteReply(2, True))
     server.is_now("n1 has only 2 of 4 votes (n1 and n2), which is not a majority", role="candidate")
     server.receive("n2", VoteReply(2, True))
     server.is_now("n2's second reply is a duplicate, so n1 still has only 2 of 4 votes", role="candidate")
     server.receive("n3", VoteReply(2, False))
     server.is_now("n3 rejected the request, so n1 still has only 2 of 4 votes", role="candidate")
+
     server.receive("n4", VoteReply(2, True))
     server.is_now("n1 has 3 of 4 votes (n1, n2 and n4)", role="leader")
+
     server = lab.server(servers=5)
-    for term, voter in ((1, "n2"), (2, "n3")):
+    for term, voter in enumerate(("n2", "n3"), start=1):
         server.time_out()
         server.receive("n5", VoteReply(term, False))
         server.receive(voter, VoteReply(term, True))
         server.wait(REACTION_S)
         problem = "n1 becomes the leader of term {0} with only 2 of 5 votes from that term (n1 and {1})."
         expect(server.raft.role != "leader", problem, term, voter, decided="role", unsafe=True)
+
     check_all(lab, cases(VoteReply, OLDER, TERM), _ignores)
 
 
@@ -235,6 +251,7 @@ def heartbeats(lab: Lab) -> None:
     server.elect()
     is_prompt = server.wait(4 * server.tick_s, lambda: server.messages("n2", AppendEntries))
     expect(is_prompt, "n1 does not send {0} to {1}.", "AppendEntries", "n2")
+
     for _ in range(3):
         for peer in ("n2", "n3"):
             expect(server.message(peer, AppendEntries).term == 1, "The heartbeat to {0} has the wrong term.", peer)
@@ -259,6 +276,7 @@ def step_down(lab: Lab) -> None:
     server.elect()
     server.receive("n3", VoteReply(7, False))
     server.is_now("n3 is in term 7", role="follower", current_term=7)
+
     server.time_out()
     problem = (
         "After stepping down, n1 does not start an election within {0} s. Restart the election timer when a leader "
@@ -295,6 +313,7 @@ def initial_election(lab: Lab) -> None:
     cluster.wait()
     terms = cluster.terms()
     expect(len(terms) == 1, "{0} is the leader, but the servers are in different terms: {1}.", leader, sorted(terms))
+
     cluster.wait(2 * clusters.ELECTION_S)
     problem = "The term changed from {0} to {1} even though nothing failed."
     expect(cluster.terms() == terms, problem, terms, cluster.terms())
@@ -312,11 +331,13 @@ def re_election(lab: Lab) -> None:
     cluster.leader()
     cluster.connect(first)
     cluster.wait()
+
     second = cluster.leader()
     other = cluster.others(second)[0]
     cluster.disconnect(second, other)
     cluster.wait(2 * clusters.ELECTION_S)
     expect(not cluster.leaders(), "A server became leader without a majority.")
+
     cluster.connect(other)
     cluster.leader()
     cluster.connect(second)

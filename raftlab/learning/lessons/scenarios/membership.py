@@ -27,6 +27,7 @@ def latest_configuration(lab: Lab) -> None:
     before = server.raft.commit_index
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     _has_peers(server, "n4 is now a member", "n2", "n3", "n4")
+
     index = server.raft.log[-1].index
     server.message("n4", AppendEntries)
     server.acknowledge("n2", index)
@@ -45,8 +46,10 @@ def removed_configuration(lab: Lab) -> None:
     new = Entry(2, 1, _configuration(1, 2, 3, 4))
     server.receive("n2", AppendEntries(1, 1, 1, (new,), 0))
     _has_peers(server, "the log contains a configuration that includes n4", "n2", "n3", "n4")
+
     server.receive("n3", append(2, (1, 1), 2))
     _has_peers(server, "the entry that added n4 was overwritten", "n2", "n3")
+
     if hasattr(server.raft, "on_snapshot"):
         server.install(Entry(5, 2, new.command))
     if server.raft.log[0].index:  # otherwise, lesson 6 is missing
@@ -63,6 +66,7 @@ def one_change_at_a_time(lab: Lab) -> None:
     expect(server.command(_configuration(1, 2, 3, 4)), "n1 is the leader, but on_command returned False.")
     problem = "n1 accepts a second change before the first is committed."
     expect(not server.command(_configuration(1, 2, 3, 4, 5)), problem, unsafe=True)
+
     server = lab.server(1, term=1)
     server.elect()
     expect(
@@ -81,10 +85,12 @@ def remove_leader(lab: Lab) -> None:
     before = server.raft.commit_index
     server.command(_configuration(2, 3))
     index = server.raft.log[-1].index
+
     server.acknowledge("n2", index)
     server.is_now("the members are n2 and n3, but only n2 has the entry", commit_index=before, role="leader")
     server.acknowledge("n3", index)
     server.is_now("n2 and n3 have the entry", commit_index=index)
+
     problem = "n1 is still the leader even though its removal is committed."
     server.becomes(lambda: server.raft.role == "follower", problem, "role")
     server.time_out()
@@ -99,9 +105,11 @@ def returning_server(lab: Lab) -> None:
     server = lab.server(servers=5).lead("n2", "n3", "n4")
     server.command(_configuration(1, 2, 4, 5))
     server.commit("n2", "n4")
+
     server.command(_configuration(1, 2, 3, 4, 5))
     server.follow("n3", terms=())
     server.copies_log("n3", "n3's log is now empty, but n1 does not resend the log starting from entry 1.")
+
     server.commit("n2", "n3", "n4")
     server.command(_configuration(1, 2, 3, 4))  # n5 has never replied
 
@@ -118,6 +126,7 @@ def change_every_server(lab: Lab) -> None:
         new = cluster.add_server()
         cluster.change(*names, new)
         cluster.one(4)
+
         old = names.pop(0)
         names.append(new)
         cluster.change(*names)

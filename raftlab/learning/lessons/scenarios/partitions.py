@@ -7,6 +7,7 @@ from raftlab.simulator.network import Conditions
 LONG_REORDERING = Conditions(loss=0.1, delay_s_max=0.027, straggler=2 / 3, straggler_s=2.2)
 TURNS = 100
 SHORT_S = 0.013  # shorter than a round trip
+_LONG_PAUSE_SHARE = 0.1
 
 
 def commit_own_term(lab: Lab) -> None:
@@ -23,10 +24,12 @@ def commit_own_term(lab: Lab) -> None:
         "(d)",
         commit_index=0,
     )
+
     server.command()
     last = server.raft.log[-1].index
     server.acknowledge("n2", last)
     server.is_now("only 2 of 5 servers (n1 and n2) have an entry from term 4", commit_index=0)
+
     for peer in ("n3", "n4", "n5"):
         server.acknowledge(peer, last)
     server.is_now("a majority has an entry from term 4, which also commits all earlier entries", commit_index=last)
@@ -50,6 +53,7 @@ def figure_8(lab: Lab) -> None:
         away = [name for name in cluster.names if name not in cluster.connected or not cluster.is_up(name)]
         if len(away) > 2:
             cluster.restart(cluster.rng.choice(away))
+
     cluster.reliable()
     cluster.restart(*cluster.names)
     cluster.one(5)
@@ -77,4 +81,5 @@ def _start_everywhere(cluster: Cluster) -> str:
 
 
 def _pause_s(cluster: Cluster) -> float:
-    return cluster.rng.uniform(0, ELECTION_S / 2 if cluster.rng.random() < 0.1 else SHORT_S)
+    longest_s = ELECTION_S / 2 if cluster.rng.random() < _LONG_PAUSE_SHARE else SHORT_S
+    return cluster.rng.uniform(0, longest_s)

@@ -30,6 +30,7 @@ def confirm_leadership(lab: Lab) -> None:
     server.read(1)
     problem = "n1 serves the read immediately, but another server may have become leader."
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
+
     server.follow("n2", "n3")
     server.wait(COPY_S, lambda: server.completed_reads)
     problem = "n1 does not serve the read even though n2 and n3 have replied and confirmed its leadership."
@@ -51,6 +52,7 @@ def reply_before_the_read(lab: Lab) -> None:
         "new leader since then."
     )
     expect(not server.completed_reads, problem, decided="response", unsafe=True)
+
     server.receive("n3", AppendEntries(5, 0, 0, (), 0, round=8))
     server.replies("a reply must echo the round of its request", round=8)
 
@@ -70,6 +72,7 @@ def first_commit_of_the_term(lab: Lab) -> None:
         "n2 and n3 have caught up, but n1 does not serve the read. It must not depend on a client sending a command."
     )
     expect(server.completed_reads, problem)
+
     commit_index = server.commit_index_of_read
     problem = "n1 serves the read before it knows that entries 1 and 2 are committed: its commit_index is {0}."
     expect(commit_index > 2, problem, commit_index, decided="response", unsafe=True)
@@ -86,6 +89,7 @@ def stale_leader(lab: Lab) -> None:
     old = cluster.leader()
     cluster.disconnect(old)
     cluster.one(2)
+
     cluster.note(Text("a client reads from {0}", old))
     cluster.world.client_asks(old, QUERY, is_read=True, respond=lambda _response: None)
     cluster.wait()
@@ -102,15 +106,19 @@ def clients(lab: Lab) -> None:
     for turn in range(6):
         cluster.wait(0.5)
         leader = cluster.leader()
-        cluster.disconnect(leader) if turn % 2 else cluster.crash(leader)
+        fail = cluster.disconnect if turn % 2 else cluster.crash
+        fail(leader)
         cluster.wait(0.7)
         cluster.restart(leader)
     cluster.wait()  # the restarted server may start an election
-    leader, responses = cluster.leader(), list[Response]()
+
+    leader = cluster.leader()
+    responses = list[Response]()
     cluster.note(Text("three clients read from {0} concurrently", leader))
     for _ in range(3):
         cluster.world.client_asks(leader, QUERY, is_read=True, respond=responses.append)
     cluster.wait()
+
     found = sum(isinstance(each, Done) for each in responses)
     expect(found == 3, "Three clients read from {0} concurrently, but only {1} got a response.", leader, found)
     cluster.finish()

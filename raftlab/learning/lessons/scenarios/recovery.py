@@ -24,11 +24,13 @@ def use_stored_state(lab: Lab) -> None:
     server.is_now("this is the term and vote stored on disk", current_term=5, voted_for="n2", role="follower")
     server.has_log("these are the entries stored on disk", 1, 2)
     server.is_now("a stored entry may be uncommitted", commit_index=0)
+
     granted = server.grants_vote("n3", RequestVote(5, 2, 2))
     # Not `refuses_vote`: lesson 1 already penalizes a class that always votes twice.
     expect(not granted, "n1 votes for n3 even though it voted for n2 before restarting.", decided="sent")
     server.receive("n2", append(5, (2, 2)))
     server.replies("entry 2 matches", success=True)
+
     server = lab.server(term=5, voted_for="n1")
     server.is_now("this is the term and vote stored on disk", voted_for="n1")
     server.receive("n2", VoteReply(5, True))
@@ -76,7 +78,8 @@ def save_as_leader(lab: Lab) -> None:
 
 def _commits_only_saved(server: Solo) -> None:
     server.commit("n2")
-    last, saved = server.raft.log[-1].index, server.saved[2][-1].index
+    last = server.raft.log[-1].index
+    saved = server.saved[2][-1].index
     problem = "n1 committed entry {0}, but its on-disk log ends at entry {1}, so only n2 has persisted the entry."
     expect(saved >= server.raft.commit_index, problem, last, saved, unsafe=True)
 
@@ -94,12 +97,14 @@ def persist_1(lab: Lab) -> None:
     cluster.crash(*cluster.names)
     cluster.restart(*cluster.names)
     cluster.one(3)
+
     for _ in range(2):
         leader = cluster.leader()
         cluster.crash(leader)
         cluster.one(2)
         cluster.restart(leader)
         cluster.one(3)
+
     follower = cluster.others(cluster.leader())[0]
     cluster.crash(follower)
     cluster.one(2)
@@ -125,10 +130,12 @@ def persist_3(lab: Lab) -> None:
     cluster.disconnect(away)
     cluster.one(2)
     cluster.crash(leader, follower)
+
     cluster.connect(away)
     cluster.restart(leader)
     cluster.one(2)
     cluster.restart(follower)
     cluster.one(3)
+
     found = len(cluster.proposed.intersection(cluster.committed_commands()))
     expect(found == 4, "Four commands were committed, but the log contains {0}.", found)

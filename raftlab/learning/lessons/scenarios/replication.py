@@ -13,6 +13,7 @@ from raftlab.texts import Text
 AGREEMENT_CALLS_MAX = 200  # for ten entries
 IDLE_CALLS_MAX = 200  # in one second
 COMMANDS = 30
+_COMMAND_BYTES = 5_000
 COPIES_MAX = 10  # per command and follower, because a leader may resend recent entries
 CONFLICTS = 20  # entries that only some servers have
 
@@ -36,9 +37,12 @@ def consistency_check(lab: Lab) -> None:
 def _expected(case: Case) -> tuple[str, AppendReply, list[int]]:
     """What Figure 2 does with the request, its reply, and the terms in its log afterwards."""
     follower = Follower(case.log)
-    reply, log = follower.copy(case.message), follower.terms[1:]
-    effect = "keeps" if tuple(log[: len(case.log)]) == case.log else "overwrites"
-    return effect if reply.success else "rejects", reply, log
+    reply = follower.copy(case.message)
+    log = follower.terms[1:]
+    if not reply.success:
+        return "rejects", reply, log
+    keeps_entries = tuple(log[: len(case.log)]) == case.log
+    return "keeps" if keeps_entries else "overwrites", reply, log
 
 
 def _check_appends(lab: Lab, effect: str) -> None:
@@ -47,7 +51,8 @@ def _check_appends(lab: Lab, effect: str) -> None:
 
 
 def _appends(server: Solo, case: Case) -> None:
-    (_, reply, log), previous = _expected(case), case.message.prev_log_index
+    _, reply, log = _expected(case)
+    previous = case.message.prev_log_index
     if reply.success:
         because = Text("the request verifies the log up to entry {0}", reply.match_index)
         server.replies(because, success=True, match_index=reply.match_index)
@@ -72,6 +77,7 @@ def late_request(lab: Lab) -> None:
     Hint: Messages may arrive late. A stale request with fewer entries must not truncate the log.
     """
     _check_appends(lab, "keeps")
+
     server = lab.server(1, 1, 1)  # unlike in the table, the entries are from the sender's own term
     server.receive("n2", append(1, (1, 1), 1))
     server.ends_with_log("a follower appends new entries and deletes only from the first conflict on", [1, 1, 1])
@@ -85,12 +91,15 @@ def follower_commits(lab: Lab) -> None:
     selected = (case for case in cases(AppendEntries, TERM) if not case.vote)
     committing = (case._replace(message=replace(case.message, leader_commit=5)) for case in selected)
     check_all(lab, committing, _commits, needs_log=True)
+
     server = lab.server(1, 1, 1, term=2)
     server.receive("n2", append(2, (1, 1), 2, 2, commit=2))
     server.is_now("the leader has committed entry 2", commit_index=2)
+
     server.receive("n2", append(2, (1, 1), commit=1))
     _stays_committed(server, 2)
     server.is_now("the request arrived late, and entry 2 remains committed", commit_index=2)
+
     server.receive("n2", append(2, (1, 1), commit=3))
     _stays_committed(server, 2)
     if server.raft.commit_index != 3:  # that is safe too, because entry 3 is from this leader's term
@@ -121,7 +130,9 @@ def up_to_date_log(lab: Lab) -> None:
 
 
 def _compares(server: Solo, case: Case) -> None:
-    request, index, term = case.message, len(case.log), case.log[-1]
+    request = case.message
+    index = len(case.log)
+    term = case.log[-1]
     because = Text("n1's log ends with entry {0} from term {1}", index, term)
     if (request.last_log_term, request.last_log_index) < (term, index):
         server.refuses_vote(because)
@@ -153,8 +164,10 @@ def append_command(lab: Lab) -> None:
     """
     server = lab.server(1, 1, term=1)
     expect(not server.command(), "n1 is a follower, but on_command did not return False.")
+
     server.elect()
     Solo.ends_with_log(server, "a leader never deletes its entries", [1, 1], [1, 1, 2])
+
     last = server.raft.log[-1]
     server.follow("n2", "n3", terms=(1, 1))
     expect(server.command(b"x"), "n1 is the leader, but on_command returned False.")
@@ -163,6 +176,7 @@ def append_command(lab: Lab) -> None:
     expect((new.index, new.term) == (last.index + 1, 2), problem, new.index, new.term, last.index + 1)
     for peer in ("n2", "n3"):
         server.copies_log(peer, Text("n1 does not send the command to {0} within {1} s.", peer, COPY_S))
+
     server = lab.server()
     server.time_out()
     server.command()
@@ -187,6 +201,7 @@ def majority_commits(lab: Lab) -> None:
     server.acknowledge("n2", 2)
     server.acknowledge("n2", 2)
     server.is_now("only 2 of 5 servers (n1 and n2) have the entries", commit_index=0)
+
     server.command()
     server.wait(CALL_FAILS_S)  # so that n3 acknowledges more entries than n2 in a single reply
     server.heartbeat()
@@ -196,6 +211,7 @@ def majority_commits(lab: Lab) -> None:
     )
     server.acknowledge("n3", 3)
     server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=2)
+
     server = lab.server(servers=4).lead("n2")
     server.is_now("only 2 of 4 members (n1 and n2) have the entry", commit_index=0)
     server.receive("n3", AppendReply(7, False))  # unlike in StepDown, the request had entries
@@ -245,6 +261,7 @@ def try_earlier_entries(lab: Lab) -> None:
     if server.wait(COPY_S, lambda: copied[1:]):
         expect(copied[1] == 1, "n1 sends entry 1 with term {0}, but it is from term 1.", copied[1], unsafe=True)
     server.copies_log("n2", Text("n2's log is empty, but n1 does not send it all the entries within {0} s.", COPY_S))
+
     server.receive("n2", AppendReply(3, False, 0))  # arrives late
     server.command()
     for peer in ("n2", "n3"):
@@ -260,13 +277,16 @@ def late_replies(lab: Lab) -> None:
     _lead_through(server, 3)
     deliver_late_reply = server.delay_acknowledgment("n4", 3)
     _lead_again(server, 3)
+
     server.acknowledge("n2", 3)
     server.acknowledge("n2", 1)
     deliver_late_reply()
     server.is_now("n4's reply is from term 1, and those entries have been overwritten", commit_index=0)
+
     server.receive("n5", VoteReply(3, True))
     server.acknowledge("n3", 3)
     server.is_now("3 of 5 servers (n1, n2 and n3) have the entries", commit_index=3)
+
     because = "no follower has acknowledged an entry in this term"
     check_all(lab, cases(AppendReply, OLDER, TERM), lambda server, _: server.is_now(because, commit_index=0))
 
@@ -283,8 +303,9 @@ def rpc_bytes(lab: Lab) -> None:
     cluster.one(3)
     before_bytes = cluster.sent_bytes()
     for number in range(COMMANDS):
-        cluster.one(3, f"{number}".encode().rjust(5_000))
-    spent_bytes, needed_bytes = cluster.sent_bytes() - before_bytes, COMMANDS * 5_000 * 2
+        cluster.one(3, f"{number}".encode().rjust(_COMMAND_BYTES))
+    spent_bytes = cluster.sent_bytes() - before_bytes
+    needed_bytes = COMMANDS * _COMMAND_BYTES * 2  # for two followers
     problem = "The servers sent {0} bytes to replicate {1} bytes of commands."
     expect(spent_bytes <= COPIES_MAX * needed_bytes, problem, f"{spent_bytes:,}", f"{needed_bytes:,}")
 
@@ -319,6 +340,7 @@ def concurrent_starts(lab: Lab) -> None:
         "Five commands were assigned the indexes {0}; expected five different indexes.",
         indexes,
     )
+
     cluster.one(3)
     for index, command in zip(indexes, commands, strict=True):
         expect(cluster.agreed(index, command) == 3, "The command at index {0} was not applied by all servers.", index)
@@ -332,6 +354,7 @@ def backup(lab: Lab) -> None:
     """
     cluster = lab.cluster(5)
     cluster.one(5)
+
     first = cluster.leader()
     (partner, *trio) = cluster.others(first)
     cluster.disconnect(*trio)
@@ -339,20 +362,24 @@ def backup(lab: Lab) -> None:
     for command in lost[:CONFLICTS]:
         cluster.start(first, command)
     cluster.wait(ELECTION_S / 2)
+
     cluster.disconnect(first, partner)
     cluster.connect(*trio)
     cluster.some(CONFLICTS, servers=3)
+
     second = cluster.leader()
     other = next(name for name in trio if name != second)
     cluster.disconnect(other)
     for command in lost[CONFLICTS:]:
         cluster.start(second, command)
     cluster.wait(ELECTION_S / 2)
+
     cluster.disconnect(*cluster.names)
     cluster.connect(first, partner, other)
     cluster.one(3)
     cluster.connect()
     cluster.one(5)
+
     problem = "A command sent to a disconnected leader was committed."
     expect(not set(lost) & set(cluster.committed_commands()), problem, unsafe=True)
 
@@ -365,6 +392,7 @@ def count(lab: Lab) -> None:
     cluster = lab.cluster(3)
     leader = cluster.leader()
     cluster.one(3)
+
     before = cluster.calls()
     for _ in range(10):
         cluster.start(leader)
@@ -372,6 +400,7 @@ def count(lab: Lab) -> None:
     calls = cluster.calls() - before
     if calls > AGREEMENT_CALLS_MAX:
         raise TooManyMessagesError(Text("Replicating ten commands took {0} requests.", calls))
+
     before = cluster.calls()
     cluster.wait(1.0)
     calls = cluster.calls() - before

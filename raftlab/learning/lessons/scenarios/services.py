@@ -9,7 +9,8 @@ def committed_commands(lab: Lab) -> None:
     Hint: A put replaces the value, and an append adds to the end of it.
     """
     cluster = lab.services()
-    first, second = cluster.start("n1"), cluster.start("n2")
+    first = cluster.start("n1")
+    second = cluster.start("n2")
     for op, value in (("put", "a"), ("append", "b"), ("put", "c"), ("append", "d")):
         cluster.commit(cluster.request("c1", op, "x", value))
     cluster.commit(cluster.request("c1", "append", "y", "e"))
@@ -49,7 +50,8 @@ def late_copy(lab: Lab) -> None:
     """
     cluster = lab.services()
     server = cluster.start("n1")
-    early, late = cluster.request("c1", "put", "x", "a"), cluster.request("c1", "put", "x", "b")
+    early = cluster.request("c1", "put", "x", "a")
+    late = cluster.request("c1", "put", "x", "b")
     cluster.commit(early, late, early, cluster.request("c1", "append", "x", "c"))
     server.apply()
 
@@ -75,6 +77,7 @@ def after_a_snapshot(lab: Lab) -> None:
     request = cluster.request("c1", "append", "x", "a")
     cluster.commit(request)
     first.apply()
+
     second = cluster.start("n2", first.snapshot(), first.applied)
     cluster.commit(request, cluster.request("c2", "append", "x", "b"))
     second.apply()

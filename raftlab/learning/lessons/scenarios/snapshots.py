@@ -23,9 +23,11 @@ def compact(lab: Lab) -> None:
     server.has_log("the snapshot does not cover entries 3 and 4", 2, 2)
     found = server.raft.log[0].index
     expect(found == 2, "log[0].index is {0}; expected 2, the last entry in the snapshot.", found)
+
     server.receive("n3", append(3, (3, 2), 3))
     server.replies("entry 3 matches", success=True)
     server.has_log("the leader's entry at index 4 is from term 3", 2, 3)
+
     server.node_has_snapshot(Entry(3, 2, server.raft.log[0].command))
     server.has_log("the log contains the snapshot's last entry", 3)
 
@@ -35,11 +37,14 @@ def install(lab: Lab) -> None:
 
     Hint: Compare the term, not just the index. Everything in a snapshot is committed.
     """
-    for terms, what in (((1, 1), "ends before the snapshot"), ((1, 1, 1, 1, 1, 1), "has a different term at index 5")):
+    short_log = (1, 1)  # the terms of the entries
+    conflicting_log = (1, 1, 1, 1, 1, 1)
+    for terms, what in ((short_log, "ends before the snapshot"), (conflicting_log, "has a different term at index 5")):
         server = lab.server(*terms, term=3)
         server.install(Entry(5, 3, server.raft.log[0].command))
         server.has_log(Text("the log {0}", what))
         server.is_now("the snapshot covers only committed entries", commit_index=5)
+
     server = lab.server(*[3] * 7)
     server.install(Entry(5, 3, server.raft.log[0].command))
     server.has_log("the log contains the snapshot's last entry", 3, 3)
@@ -54,6 +59,7 @@ def request_before_the_log(lab: Lab) -> None:
     server.is_now("a snapshot covers only committed entries", commit_index=3)
     server.receive("n2", append(2, (1, 1), 1, 1, 2, 2, 2))
     server.replies("entries 2 and 3 are in the snapshot, and entries 4 and 5 match", success=True)
+
     server.receive("n2", append(2, (3, 1), 2, 2, 2))  # for a class that acknowledges only the snapshot at first
     server.replies("the entries follow the snapshot", success=True, match_index=6)
     server.has_log("only entry 6 is new", 2, 2, 2)
@@ -70,6 +76,7 @@ def send_snapshot(lab: Lab) -> None:
     server.wait(COPY_S, lambda: server.snapshots)
     expect("n2" in server.snapshots, "n2's log is empty, but n1 does not send it a snapshot.")
     server.copies_log("n2", "n2 has installed the snapshot through entry 3, but n1 does not send entries 4 and later.")
+
     server.follow("n3", terms=(1, 1))
     server.copies_log("n3", "n3's log ends just before the snapshot's last entry, and n1 does not bring it up to date.")
 
@@ -90,11 +97,13 @@ def _commit_many(cluster: Cluster, turns: int, fault: Callable[[str], None] | No
         if fault:
             fault(victim)
         cluster.some(INTERVAL // 2 + cluster.rng.randrange(INTERVAL), servers=2 if fault else 3)
+
         entries = cluster.longest_log()
         problem = Text(
             "A log has grown to {0} entries even though a snapshot is taken every {1} entries.", entries, INTERVAL
         )
         expect(fault or entries <= LOG_ENTRIES_MAX, problem)
+
         cluster.restart(victim)
         cluster.one(3)
 
@@ -130,6 +139,7 @@ def snapshot_all_crash(lab: Lab) -> None:
         for _ in range(2 * INTERVAL):
             cluster.start(leader)
             cluster.wait(0.002)  # so that entries are committed while a snapshot is written
+
         before = cluster.one(3)
         cluster.crash(*cluster.names)
         cluster.restart(*cluster.names)
