@@ -26,9 +26,12 @@ from raftlab.experiments.show import evidence, folded, paragraphs
 from raftlab.foreign.server_copy import FILE, ServerCopy, copy_server
 from raftlab.installed import write_wheel
 
-FOLDER = "bug-report"  # inside the failed run's directory …
-SERVER, RUN = "server", "run"  # … and its subdirectories
-EXPERIMENT, ISSUE, REPEAT = "experiment.yaml", "issue.md", "repeat.sh"
+FOLDER = "bug-report"  # inside the failed run's directory; it contains the next five
+SERVER = "server"
+RUN = "run"
+EXPERIMENT = "experiment.yaml"
+ISSUE = "issue.md"
+REPEAT = "repeat.sh"
 LEFT_OUT = "environment variables, hidden files, private keys, or the path of your home directory"
 
 TITLES = {  # by failure, most serious first
@@ -58,10 +61,12 @@ def write_bug_report(
     violations = check_run(files).violations
     if not violations:
         raise SettingsError(f"The run in {run} did not fail. Choose the directory of a failed experiment.")
+
     failure = most_telling(violations)
     folder = run / FOLDER
     if folder.exists():
         raise SettingsError(f"{folder} already exists. Delete it to write a new report.")
+
     steps = tuple(steps_before(failure, files, experiment.steps))
     try:
         copied = copy_server(server, folder / SERVER)
@@ -71,8 +76,9 @@ def write_bug_report(
                 repeater = Repeater(nodes, seed, kind(failure), Path(runs), limit_s)
                 experiment = repeater.reduce(msgspec.structs.replace(experiment, steps=steps, reach=()), say)
                 outcomes = repeater.repeat(experiment)
-            worst = min(outcomes, key=lambda outcome: min(map(_rank, outcome.failed or ()), default=len(TITLES) + 1))
+            worst = min(outcomes, key=_most_serious_rank)
             shutil.copytree(worst.folder if worst.failed else run, folder / RUN, ignore=shutil.ignore_patterns(FOLDER))
+
         often = how_often(experiment, outcomes)
         say(often)
         _write_script(folder, experiment, seed)
@@ -82,6 +88,7 @@ def write_bug_report(
     except BaseException:  # even after Ctrl-C
         shutil.rmtree(folder, ignore_errors=True)
         raise
+
     say(f"The report includes your files: {', '.join(copied.files)}")
     say(f"It does not include {LEFT_OUT}.")
     if not copied.version:
@@ -99,11 +106,17 @@ def _rank(failure: str) -> int:
     return [*TITLES, failure].index(failure)
 
 
+def _most_serious_rank(outcome: Repetition) -> int:
+    """The lowest rank of a run's failures. A run without any ranks last."""
+    return min(map(_rank, outcome.failed or ()), default=len(TITLES) + 1)
+
+
 def how_often(experiment: Experiment, outcomes: Sequence[Repetition]) -> str:
     """Describe how often each failure occurred, and after which faults. Inconclusive runs do not count."""
     faults = in_words(experiment.steps)
     after = f"after {listed(faults)}" if faults else "without a fault"
     seen = f"Observed with {experiment.nodes} nodes on one machine, {after}"
+
     found = [outcome.failed for outcome in outcomes if outcome.failed is not None]
     counts = Counter(failure for failed in found for failure in failed)
     if not counts:
@@ -144,6 +157,7 @@ def _describe(folder: Path, often: str, copied: ServerCopy) -> str:
         ),
         *(_without_paths(command, folder) for command in copied.commands),
     ]
+
     parts = paragraphs(
         f"# {_title(failure)}",
         often,

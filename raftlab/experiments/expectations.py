@@ -107,12 +107,17 @@ class Observed(msgspec.Struct):
 
 def compare(experiment: Experiment, observed: Observed, time_factor: float) -> list[Result]:
     """One result for each promise and expectation that can be checked with these nodes."""
-    evidence, recovery = observed.evidence, observed.evidence.recovery
+    evidence = observed.evidence
+    recovery = observed.evidence.recovery
     if recovery:
-        results = [Result(WORKS_AGAIN, *recovery, findings=evidence.findings if recovery[0] == "failed" else ())]
+        status, detail = recovery
+        findings = evidence.findings if status == "failed" else ()
+        results = [Result(WORKS_AGAIN, status, detail, findings=findings)]
     else:
         results = [Result(RULES, *_raft_rules(evidence))]
-    results += filter(None, [_majority(observed)])
+
+    if majority := _majority(observed):
+        results.append(majority)
     for name, expected in expected_values(experiment).items():
         if evidence.logs_events or name not in NEED_EVENTS:
             results.append(_expectation(name, expected, observed, time_factor))
@@ -120,14 +125,18 @@ def compare(experiment: Experiment, observed: Observed, time_factor: float) -> l
 
 
 def _expectation(name: str, expected: Any, observed: Observed, time_factor: float) -> Result:
-    evidence, value = observed.evidence, str(expected).lower()
+    evidence = observed.evidence
+    value = str(expected).lower()
     if name in PROMISES and evidence.primary and evidence.primary.asynchronous:
-        expected, value = PROMISES[name], "not promised"
+        expected = PROMISES[name]
+        value = "not promised"
     elif name == "linearizable" and evidence.allows_stale_reads:
         value = "except stale reads"
+
     limit = seconds(expected) * time_factor if name in TIME_LIMITS else expected
     if name == "write_gap_below":  # time spent holding a fault is not the server's fault
         limit += sum(fault.held_s for fault in observed.faults)
+
     status, detail = CHECKS[name](observed, limit)
     if name in TIME_LIMITS and time_factor > 1:
         detail += f" (limit with real nodes: {limit:.3g} s)"
@@ -136,10 +145,11 @@ def _expectation(name: str, expected: Any, observed: Observed, time_factor: floa
 
 def _majority(observed: Observed) -> Result | None:
     """Check for writes acknowledged without a quorum. Ambiguous responses prove nothing."""
-    evidence, weighed = observed.evidence, observed.evidence.histories.weighed
+    evidence = observed.evidence
+    weighed = observed.evidence.histories.weighed
     seen = check_majority(evidence.histories.operations, observed.faults, evidence.nodes, evidence.formed_s)
     found = check_majority(weighed.operations, observed.faults, evidence.nodes, evidence.formed_s)
-    if seen and found and seen[0] == "failed" != found[0]:
+    if seen and found and seen.status == "failed" and found.status != "failed":
         return Result(MAJORITY, "inconclusive", [*weighed.questions, *weighed.other_questions][0])
     return found and Result(MAJORITY, found.status, found.detail, findings=found.findings)
 
@@ -168,15 +178,18 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
 
     If the step stops a majority, the time is measured from when all nodes respond again.
     """
-    slowest_s, last = 0.0, ""
+    slowest_s = 0.0
+    last = ""
     hits = [fault for fault in observed.faults if fault.unseats]
     if not hits:
         return "inconclusive", "no step affected a leader"
+
     for hit in hits:
         possible_s = hit.at_s + seconds(hit.step.duration) + hit.held_s if hit.stops_majority else hit.at_s
         election = next((election for election in observed.evidence.elections if election.at_s > possible_s), None)
         if election is None:
             return "failed", f"no leader was elected after {hit.step.action}"
+
         delay_s = max(0.0, election.at_s - (hit.end_s if hit.stops_majority else hit.at_s))
         if delay_s >= slowest_s:
             slowest_s = delay_s
@@ -186,9 +199,9 @@ def _new_leader_within(observed: Observed, limit_s: float) -> Finding:
 
 def _same_leader(observed: Observed, expected: bool) -> Finding:
     changes = [election for election in observed.evidence.elections if election.at_s >= observed.began_s]
-    detail = (
-        f"{changes[0].node_id} became leader of term {changes[0].term}" if changes else "no candidate won an election"
-    )
+    detail = "no candidate won an election"
+    if changes:
+        detail = f"{changes[0].node_id} became leader of term {changes[0].term}"
     return _status((not changes) == expected), detail
 
 
@@ -207,9 +220,12 @@ def _writes_s(observed: Observed, without_late: bool = False) -> list[float]:
 
 
 def _write_gap(observed: Observed, above_s: float = 0.0, below_s: float = math.inf) -> Finding:
-    writes_s, began_s, ended_s = _writes_s(observed, without_late=above_s > 0), observed.began_s, observed.ended_s
+    writes_s = _writes_s(observed, without_late=above_s > 0)
+    began_s = observed.began_s
+    ended_s = observed.ended_s
     if not writes_s or writes_s[0] > began_s:
         return "inconclusive", "no write was acknowledged before the first step"
+
     points = [began_s, *(at for at in writes_s if began_s < at < ended_s), ended_s]
     gap_s = max(after - before for before, after in itertools.pairwise(points))
     return _status(above_s <= gap_s < below_s), f"longest time without an acknowledged write: {gap_s:.2f} s"

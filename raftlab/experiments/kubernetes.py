@@ -44,9 +44,9 @@ class Kubernetes(RaftNodes):
         self._may_get_machines = True  # some clusters add machines on demand
 
     def cannot_reach(self, situation: str) -> str:
-        return (
-            "The lab cannot lower the snapshot threshold of a Helm release." if situation == "snapshot_catch_up" else ""
-        )
+        if situation == "snapshot_catch_up":
+            return "The lab cannot lower the snapshot threshold of a Helm release."
+        return ""
 
     def __enter__(self) -> Self:
         super().__enter__()
@@ -134,6 +134,7 @@ class Kubernetes(RaftNodes):
         for node_id in set(self.node_ids()[:nodes]) - members:  # removed by an experiment; it rejoins with a new disk
             self._append_log(node_id, self._removed)
             self._release.kubectl("delete", "--wait=false", f"pod/{node_id}", f"pvc/data-{node_id}")
+
         if surplus := self.node_ids()[nodes:]:
             if removed := [node_id for node_id in surplus if node_id in members]:
                 self.control.remove_members(removed, CHANGE_S)
@@ -144,6 +145,7 @@ class Kubernetes(RaftNodes):
             self._release.kubectl("delete", "pvc", "--wait=false", "--ignore-not-found", *claims)
         elif nodes > self._replicas:
             self._scale(nodes)
+
         wanted = set(self.node_ids())
         if problem := self._wait_for_voters(lambda voters: voters == wanted):
             if nodes > self._replicas_before:
@@ -159,14 +161,17 @@ class Kubernetes(RaftNodes):
 
         if wait(has_happened, PLACE_S):
             return ""
+
         if reason := why_not_ready(self._release, NODES, self._replicas):
             if not self._may_get_machines:
                 return f"within {PLACE_S:g} s: {reason}"
             click.echo(f"{reason} Waiting up to {START_S:g} s …")
         if wait(has_happened, START_S - PLACE_S):
             return ""
+
         reason = why_not_ready(self._release, NODES, self._replicas)
-        self._may_get_machines &= not reason
+        if reason:
+            self._may_get_machines = False
         return f"within {START_S:g} s: {reason or 'check `raftctl status`.'}"
 
     def _members(self) -> set[str]:

@@ -22,9 +22,9 @@ class Place(NamedTuple):
 
 
 PLACES = {  # --on defaults to the first suitable entry
-    "simulator": Place(Simulator, None, None),
-    "local": Place(Local, ForeignServer, None),
-    "kubernetes": Place(Kubernetes, ForeignPods, RunningPods),
+    "simulator": Place(own=Simulator, server=None, running=None),
+    "local": Place(own=Local, server=ForeignServer, running=None),
+    "kubernetes": Place(own=Kubernetes, server=ForeignPods, running=RunningPods),
 }
 PLATFORMS = {name: place.own for name, place in PLACES.items() if place.own}
 WITH_SERVER = {name: place.server for name, place in PLACES.items() if place.server}
@@ -33,21 +33,28 @@ RUNNING = {name: place.running for name, place in PLACES.items() if place.runnin
 
 def choose(place: str | None, given: Collection[str], is_running: bool = False) -> tuple[str, type[Platform]]:
     """The platform for this environment, or the first that supports the given options. Raises click.UsageError."""
-    platforms = RUNNING if is_running else WITH_SERVER if "server" in given else PLATFORMS
+    if is_running:
+        platforms = RUNNING
+        what = "An already running server"
+    elif "server" in given:
+        platforms = WITH_SERVER
+        what = "--server"
+    else:
+        platforms = PLATFORMS
+        what = "This command"
+
     place = place or next(iter(platforms))
     if place not in platforms:
-        what = "An already running server" if is_running else "--server" if "server" in given else "This command"
         raise click.UsageError(f"{what} needs --on {' or '.join(platforms)}.")
+
     for name in given:
         if name in options_of(platforms[place]):
             continue
         if able := [other for other, platform in platforms.items() if name in options_of(platform)]:
             raise click.UsageError(f"--{name} needs --on {' or '.join(able)}.")
-        raise click.UsageError(
-            f"--{name} needs --server."
-            if platforms is PLATFORMS
-            else f"--{name} does not work with --server. Remove one of them."
-        )
+        if platforms is PLATFORMS:
+            raise click.UsageError(f"--{name} needs --server.")
+        raise click.UsageError(f"--{name} does not work with --server. Remove one of them.")
     return place, platforms[place]
 
 

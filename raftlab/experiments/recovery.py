@@ -42,8 +42,10 @@ class Recovery(NamedTuple):
 
 def of_processes(seen: Responses) -> Recovery:
     """All nodes that the lab started must be running and responsive."""
-    at_ns, silent_s = int(seen.now_s * 1e9), seen.now_s - seen.asked_s
+    at_ns = int(seen.now_s * 1e9)
+    silent_s = seen.now_s - seen.asked_s
     hanging = [name for name in seen.overdue if name not in seen.exit_codes]
+
     found: list[Finding] = [NodeCrashed(name, code, at_ns=at_ns) for name, code in seen.exit_codes.items()]
     problems = [f"{name} exited with code {code}" for name, code in seen.exit_codes.items()]
     if hanging:
@@ -52,10 +54,13 @@ def of_processes(seen: Responses) -> Recovery:
     if not seen.has_written:
         found.append(_unavailable(seen))
         problems.insert(0, _no_write(seen))
+
     broken = [*seen.exit_codes, *hanging]
-    if not seen.is_complete or {*seen.exit_codes} - {*seen.without_data}:
+    has_crashed_with_data = any(name not in seen.without_data for name in seen.exit_codes)
+    if not seen.is_complete or has_crashed_with_data:
         wiped = f". {listed(seen.without_data)} had restarted without data" if seen.without_data else ""
         return Recovery("failed", f"{'; '.join(problems)}{wiped}", tuple(found), broken)
+
     but = f", except {listed(seen.silent)}, which had restarted without data" if seen.silent else ""
     return Recovery("passed", "; ".join([f"all nodes responded after the last fault{but}", *problems]), (), broken)
 
@@ -76,8 +81,9 @@ def of_pods(seen: Responses) -> Recovery:
 
 def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bool, at_s: float) -> Recovery:
     """Handle several nodes still acknowledging writes at the timeout. If their data agrees, they may be forwarding."""
-    if result.status != "passed" or not primaries[1:]:
+    if result.status != "passed" or len(primaries) < 2:
         return result
+
     detail = f"{listed(primaries)} still acknowledged writes after the last fault"
     if not have_diverged:
         return Recovery("inconclusive", f"{detail}, although only one node did so before the fault")

@@ -43,7 +43,9 @@ class Runner:
     """Runs experiments on one platform until the time limit is reached."""
 
     def __init__(self, platform: Platform, seed: int, limit_s: float, rows: list[Row]) -> None:
-        self._platform, self._seed, self.rows = platform, seed, rows
+        self._platform = platform
+        self._seed = seed
+        self.rows = rows
         self._console = new_console(soft_wrap=True)
         self._until_s = time.monotonic() + limit_s
         self._overhead_s = 0.0  # time that the last experiment took beyond its steps
@@ -61,6 +63,7 @@ class Runner:
             self.rows.append(self._left_out(experiment) or self._try(experiment, repeat))
             if self.rows[-1].status != NOT_RUN:
                 self._overhead_s = min(OVERHEAD_S_MAX, time.monotonic() - began_s - length_s(experiment.steps))
+
         if waiting:
             self._platform.running.close()  # shuts down its cluster
             click.echo(f"Running {jobs} experiments at a time.\n")
@@ -114,40 +117,53 @@ class Runner:
 
     def _run(self, experiment: Experiment, repeat: str) -> Row:
         """Run one experiment, and explain what went wrong."""
-        console, platform = self._console, self._platform
+        console = self._console
+        platform = self._platform
         folder = run_folder.create(experiment.name, repeat)
-        console.print(
-            Text(wrapped(f"{experiment.name}: ", experiment.lesson, 2) if platform.is_raft else experiment.name, "bold")
-        )
+        title = experiment.name
+        if platform.is_raft:
+            title = wrapped(f"{experiment.name}: ", experiment.lesson, indent=2)
+        console.print(Text(title, "bold"))
+
         results = run(experiment, platform, self._seed, folder, self._say)
         show_results(results, console)
-        shown = {result.kind for result in results}
-        if platform.is_raft and (
-            missing := [name for name in (RULES, *expected_values(experiment)) if name not in shown]
-        ):
-            console.print(Text(wrapped(f"  not checked  {', '.join(missing)}: ", "the nodes log no events", 17), "dim"))
-        reached, missed = _situations(results, "passed"), _situations(results, "inconclusive")
+        if platform.is_raft:
+            self._show_unchecked(experiment, results)
+
+        reached = _situations(results, "passed")
+        missed = _situations(results, "inconclusive")
         began_s = None if platform.began_s is None else platform.began_s + platform.utc_offset_s
         run_folder.write_experiment(folder, experiment, began_s, reached)
         platform.save(results)
+
         files, found = examine(folder, platform)
         status = verdict(results)
-        decisive = (result for result in results if result.status == status != "passed")
+        decisive = (result for result in results if result.status == status and status != "passed")
         why = next((f"{result.expectation}: {result.detail}" for result in decisive), "")
+
         # If the lab is at fault, showing the node output would wrongly implicate the server.
         is_of_server = status == "failed" or (status != "passed" and results[0].kind != LAB)
         if is_of_server:
             why = explain(files, found, console) or why
             for remark in platform.remarks():
                 console.print(Text(remark))
+
         console.print(Text(f"{status.upper()}  {experiment.name}", RESULT_STYLES[status]))
         console.print(f"Report: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
             console.print(f"To write a bug report: raftlab experiment bug-report {folder}")
         console.print()
+
         text = evidence(files, found.violations) if is_of_server else ""
         findings = [violation.finding for violation in found.violations if violation.finding]
         return Row(experiment.name, status, why, str(folder), text, findings, reached, missed)
+
+    def _show_unchecked(self, experiment: Experiment, results: Sequence[Result]) -> None:
+        shown = {result.kind for result in results}
+        missing = [name for name in (RULES, *expected_values(experiment)) if name not in shown]
+        if missing:
+            line = wrapped(f"  not checked  {', '.join(missing)}: ", "the nodes log no events", indent=17)
+            self._console.print(Text(line, "dim"))
 
     def _say(self, line: str) -> None:
         self._console.print(Text(fill(line, indent=11), "dim"))
@@ -169,8 +185,12 @@ def _situations(results: Sequence[Result], status: str) -> list[str]:
 
 def possible_jobs(cores: int) -> int:
     """How many experiments fit on the idle cores if each needs `cores`. A starved server would miss deadlines."""
+    if not cores:
+        return 1
+
     available = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return max(1, min(JOBS_MAX, round(available - os.getloadavg()[0]) // cores)) if cores else 1
+    idle = round(available - os.getloadavg()[0])
+    return max(1, min(JOBS_MAX, idle // cores))
 
 
 def run_apart(name: str, command: str) -> tuple[Row, str]:
@@ -181,5 +201,7 @@ def run_apart(name: str, command: str) -> tuple[Row, str]:
         found = msgspec.json.decode(done.stdout)
     except msgspec.DecodeError:
         return Row(name, "inconclusive", f"The lab exited with code {done.returncode}."), done.stderr
+
     rows = [Row(**row) for row in found["experiments"]]
-    return rows[0] if rows else Row(name, "inconclusive", found["error"]), done.stderr
+    row = rows[0] if rows else Row(name, "inconclusive", found["error"])
+    return row, done.stderr

@@ -70,7 +70,9 @@ class PodFaults:
         self._cluster = cluster
 
     def begin(self, fault: Fault) -> str:
-        action, nodes, planned_s = cast(PodAction, fault.step.action), fault.nodes, seconds(fault.step.duration)
+        action = cast(PodAction, fault.step.action)
+        nodes = fault.nodes
+        planned_s = seconds(fault.step.duration)
         match action:
             case "restart" | "lose_disk":
                 self._cluster.delete(nodes, with_volumes=fault.step.kind.wipes)
@@ -86,12 +88,14 @@ class PodFaults:
 
     def end(self, fault: Fault) -> Effect:
         """Wait until deleted pods are back, or clear the fault."""
-        action, names = fault.step.action, listed(fault.nodes)
+        action = fault.step.action
+        names = listed(fault.nodes)
         if action in DELETING:
             problem = self._cluster.wait_for(fault.nodes)
             return Effect("unknown", problem) if problem else Effect(what=f"Kubernetes recreated {names}")
         if action == "kill":
             return Effect(what="Kubernetes restarts killed containers immediately")
+
         over = [name for name in fault.nodes if not self._cluster.end_fault(_NAMES[action], name)]
         if fault.effect.state == "skipped":
             return Effect()
@@ -131,8 +135,10 @@ class RunningDatabase(Deployment):
     def __init__(self, file: Path, release: Release, is_agreed: bool) -> None:
         self._file = read_running(file)
         self._database = database_of(self._file)
-        self._release, self._is_agreed = release, is_agreed
+        self._release = release
+        self._is_agreed = is_agreed
         self._damage = ""  # left by an earlier experiment
+
         self._pods = find_pods(self._release, self._file.pods)
         if waiting := [name for name, pod in self._pods.items() if not pod["status"].get("podIP")]:
             raise RaftLabError(
@@ -142,14 +148,17 @@ class RunningDatabase(Deployment):
         if self._file.service:
             self._release.kubectl("get", "service", self._file.service.partition(":")[0])
         self.nodes = len(self._pods)
+
         # Without Raft, a single primary decides and its replicas follow.
         self.behavior = self._file
         self.is_raft = self._database is None and not self._file.asynchronous
         self.primary = None if self.is_raft else Primary(self._file.asynchronous)
+
         like = next(iter(self._pods.values()))
         modules = self._database.installed if self._database else ()
         self._guests = Guests(self._release, like, self._file.image, modules)
         no_privileges = self._guests.find_place_for_faults(like["spec"].get("nodeName", ""))
+
         self._impossible = find_impossible(self._release, self._pods.values(), no_privileges)
         self.actions = PodFaults.actions - self._impossible.keys()
         cuts: Means = "policies" if "partition" in self.actions else "none"
@@ -200,6 +209,7 @@ class RunningDatabase(Deployment):
             )
         for line in self._limits(actions):
             say(line)
+
         if self._is_agreed or self._is_own_namespace():
             return
         try:

@@ -68,29 +68,33 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     }
     if like and source:
         templates[file] = Template(templates[file]).substitute(SOURCES[like](source, file.parent))
+
     texts = {} if workflow and file.exists() and not like else templates
     if workflow:
         texts |= workflow_for(file)
     if existing := [path for path in texts if path.exists()]:
         raise SettingsError(f"{existing[0]} already exists. Choose another name, or delete it.")
+
     for path, text in texts.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
         click.echo(f"Wrote {path}.")
+
     if workflow:
         click.echo("Add the steps that build your server to the workflow.")
         if any(ADDRESS in text for text in texts.values()):
             click.echo(f"In the workflow, replace {ADDRESS} with the clone URL of the lab's repository.")
-    click.echo(
-        f"Read the comments in {shlex.quote(str(file))}, then run: raftlab server check {shlex.quote(str(file))}"
-    )
+    quoted = shlex.quote(str(file))
+    click.echo(f"Read the comments in {quoted}, then run: raftlab server check {quoted}")
 
 
 def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path]:
     """The path of the user's code, if the template needs it, and the file to write."""
     if like in SOURCES and not paths:
         raise click.UsageError(f"--like {like} needs the path of your code: raftlab server new --like {like} PATH")
-    source, files = (paths[0], paths[1:]) if like in SOURCES else (None, paths)
+
+    files = list(paths)
+    source = files.pop(0) if like in SOURCES else None
     if len(files) > 1:
         raise click.UsageError(f"Got unexpected extra argument ({files[1]})")
     if files and files[0].is_dir():
@@ -109,12 +113,15 @@ def check(file: Path) -> None:
         raise SettingsError(
             f"This server is already running. Run: raftlab experiment run leader-restarted --server {file}"
         )
+
     folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
     has_problems = True
     try:
         deployment = ServerProcesses(file, folder)
         with ServerPlatform(deployment) as platform:
-            has_problems = _check_operations(deployment, folder) | _check_failover(platform, folder / FAILOVER.name)
+            restart_failed = _check_operations(deployment, folder)
+            failover_failed = _check_failover(platform, folder / FAILOVER.name)
+            has_problems = restart_failed or failover_failed
     finally:
         if not has_problems or not any(folder.iterdir()):  # otherwise, the messages refer to the nodes' output
             shutil.rmtree(folder)
@@ -130,7 +137,10 @@ def _check_operations(deployment: ServerProcesses, folder: Path) -> bool:
         if deployment.wipes("kill"):
             return False
         problem = trial.restart(RESTART_S + 2 * cluster.start_s)
-        _show([] if problem else trial.steps, filter(None, [problem]))
+        if problem:
+            _show(steps=[], notes=[problem])
+        else:
+            _show(trial.steps, notes=[])
     return bool(problem)
 
 
@@ -139,16 +149,19 @@ def _check_failover(platform: ServerPlatform, folder: Path) -> bool:
     count = platform.nodes or NODES
     if count < NODES or platform.cannot_reach("failover"):
         return False
+
     click.echo(f"Trying a failover with new nodes, for up to {platform.behavior.failover_timeout_s:g} s")
     folder.mkdir()
     platform.prepare(replace(FAILOVER, nodes=count), 1, folder)
     platform.start_clients()
     for wait_s in play(FAILOVER.steps, platform, warm_up(platform), random.Random(1), platform.begin, lambda _: None):
         time.sleep(wait_s)
+
     (fault,) = platform.faults
     if found := proof("failover", platform.seen(), [fault]):
         _show([f"failover: {fault.nodes[0]} was killed, and {found}"], [])
         return False
+
     why = fault.effect.what
     if fault.can_cause_failover:
         why = f"no write succeeded for {fault.held_s:.0f} s without {fault.nodes[0]}. {SITUATIONS['failover'].setting}"
@@ -157,5 +170,7 @@ def _check_failover(platform: ServerPlatform, folder: Path) -> bool:
 
 
 def _show(steps: Iterable[str], notes: Iterable[str]) -> None:
-    for line in (*(f"✓ {step}" for step in steps), *(f"! {note}" for note in notes)):
-        click.echo(line)
+    for step in steps:
+        click.echo(f"✓ {step}")
+    for note in notes:
+        click.echo(f"! {note}")

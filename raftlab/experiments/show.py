@@ -67,7 +67,9 @@ def coverage(rows: Sequence[Row], impossible: Mapping[str, str], untested: Seque
             by_reason.setdefault(reason, []).append(row.name)
     for name, reason in impossible.items():
         by_reason.setdefault(reason, []).append(name)
-    return Coverage(sorted(covered), [*(f"{', '.join(names)}: {why}" for why, names in by_reason.items()), *untested])
+
+    gaps = [f"{', '.join(names)}: {why}" for why, names in by_reason.items()]
+    return Coverage(sorted(covered), [*gaps, *untested])
 
 
 def wrapped(head: str, text: str, indent: int) -> str:
@@ -78,7 +80,8 @@ def wrapped(head: str, text: str, indent: int) -> str:
 
 
 def fill(text: str, first: str = "", indent: int = 0) -> str:
-    rest, width = " " * (indent or len(first)), max(new_console().width, len(first) + TEXT_WIDTH_MIN)
+    rest = " " * (indent or len(first))
+    width = max(new_console().width, len(first) + TEXT_WIDTH_MIN)
     return textwrap.fill(
         text, width, initial_indent=first, subsequent_indent=rest, break_long_words=False, break_on_hyphens=False
     )
@@ -86,14 +89,16 @@ def fill(text: str, first: str = "", indent: int = 0) -> str:
 
 def show_results(results: Sequence[Result], console: Console) -> None:
     for result in results:
-        line = Text(wrapped(f"  {result.status:<13}{result.expectation + ' ':<28}", result.detail, 17))
-        line.stylize(RESULT_STYLES[result.status], 0, 15)
+        head = f"  {result.status:<13}{result.expectation + ' ':<28}"
+        line = Text(wrapped(head, result.detail, indent=17))
+        line.stylize(RESULT_STYLES[result.status], start=0, end=15)
         console.print(line)
 
 
 def show_table(rows: Sequence[Row], place: str) -> None:
     for row in rows:
-        click.echo(wrapped(f"{row.status:<13}{row.name:<32}", row.why, 15))
+        click.echo(wrapped(f"{row.status:<13}{row.name:<32}", row.why, indent=15))
+
     statuses = [row.status for row in rows]
     counts = ", ".join(f"{statuses.count(status)} {status}" for status in (*RESULT_STYLES, NOT_RUN))
     click.echo(f"{counted(len(rows), 'experiment')} on {place}: {counts}")
@@ -114,9 +119,9 @@ def overall(rows: Sequence[Row]) -> str:
     found = {row.status for row in rows}
     if "failed" in found:
         return "failed"
-    return (
-        "passed" if "passed" in found and found <= {"passed", NOT_RUN} and not _mostly_not_run(rows) else "inconclusive"
-    )
+    if found - {NOT_RUN} == {"passed"} and not _mostly_not_run(rows):
+        return "passed"
+    return "inconclusive"
 
 
 def exit_code(rows: Sequence[Row]) -> int:
@@ -137,11 +142,13 @@ def explain(run: Run, found: Verdict, console: Console) -> str:
     if not run.outputs:
         verdict_table.explain(found, console)
         return found.violations[0].what if found.violations else ""
+
     shown = [found.violations[number] for number in by_severity(found.violations)[:1]]
     for violation in shown:
         verdict_table.show_violation(violation, found.coverage.clients_begin, console, found.coverage.zero)
     if rest := len(found.violations) - len(shown):
         console.print(f"verdict.json lists {counted(rest, 'more violation')}.\n")
+
     events = around(run, shown)
     if any(event["node"] for event in events):
         click.echo("Node output around that time:")
@@ -156,6 +163,7 @@ def around(run: Run, shown: Sequence[Violation]) -> list[Event]:
     moment = next(filter(None, moments), "")
     if not run.outputs or not moment:
         return []
+
     at_s = to_unix_s(moment)
     events = near(fault_events(run.faults), at_s, LINES_MAX)
     for path in run.outputs.values():
@@ -167,6 +175,7 @@ def evidence(run: Run, violations: Sequence[Violation]) -> str:
     """The most serious violation, the operations that prove it, and the node output at that time; "" if none."""
     if not violations:
         return ""
+
     shown = violations[by_severity(violations)[0]]
     printed = [f"{clock(event['ts'])}  {event['node'] or '-':<4} {sentence(event)}" for event in around(run, [shown])]
     return paragraphs(
@@ -203,7 +212,8 @@ def table(titles: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
 @contextlib.contextmanager
 def json_output(rows: Sequence[Row], cover: Callable[[], Coverage] = lambda: Coverage([], [])) -> Iterator[None]:
     """Print the rows as one JSON object at the end, even after an error. All other output goes to standard error."""
-    output, problem = sys.stdout, INTERRUPTED
+    output = sys.stdout
+    problem = INTERRUPTED
     try:
         with contextlib.redirect_stdout(sys.stderr):
             yield

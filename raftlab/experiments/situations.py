@@ -83,6 +83,7 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
     begin_s, end_s = fault.window_s
     if not fault.can_cause_failover:
         return None
+
     # A leader whose process exits has lost its role, even if the lab cannot keep it down.
     has_ended = fault.step.kind.ends_process
     if seen.elections is not None:
@@ -91,12 +92,18 @@ def _first_write_of_successor(seen: Seen, fault: Fault) -> tuple[Operation, str]
             return None
         writes = (write for write in seen.acknowledged(begin_s) if write.end / 1e9 >= won.at_s)
         return min(((write, won.node_id) for write in writes), key=lambda found: found[0].end, default=None)
+
     # After the fault, another node may merely forward writes to the old leader.
-    windows = [*_outage(seen, fault)] if has_ended and begin_s == end_s else [(begin_s, end_s)]
-    writes = (write for window in windows for write in seen.acknowledged(*window) if write.node not in fault.nodes)
-    first = min(
-        (write for write in writes if not write.node.startswith(SERVICE)), key=lambda write: write.end, default=None
-    )
+    windows = [(begin_s, end_s)]
+    if has_ended and begin_s == end_s:
+        windows = list(_outage(seen, fault))
+
+    elsewhere = []
+    for window in windows:
+        for write in seen.acknowledged(*window):
+            if write.node not in fault.nodes and not write.node.startswith(SERVICE):
+                elsewhere.append(write)
+    first = min(elsewhere, key=lambda write: write.end, default=None)
     return (first, first.node) if first else None
 
 
@@ -127,16 +134,18 @@ def _old_leader_read(seen: Seen, fault: Fault) -> str:
     """The read must be pending when the fault ends, because the old leader learns of its successor soon after."""
     if not (found := _first_write_of_successor(seen, fault)):
         return ""
-    end_s = fault.window_s[1]
-    asked = [
-        operation.client
-        for operation in seen.operations
-        if operation.op == "get"
-        and (operation.node or str(operation.client).removeprefix(PROBE)) in fault.nodes
-        and found[0].end < operation.call <= end_s * 1e9
-        and (operation.result == "ok" or operation.call / 1e9 > end_s - PENDING_S)
-    ]
-    return f"{listed(fault.nodes)} received {counted(len(asked), 'read')} after the failover" if asked else ""
+
+    first_write, _ = found
+    _, end_s = fault.window_s
+    count = 0
+    for read in seen.operations:
+        if read.op != "get" or not first_write.end < read.call <= end_s * 1e9:
+            continue
+        node = read.node or str(read.client).removeprefix(PROBE)
+        may_be_pending = read.call / 1e9 > end_s - PENDING_S
+        if node in fault.nodes and (read.result == "ok" or may_be_pending):
+            count += 1
+    return f"{listed(fault.nodes)} received {counted(count, 'read')} after the failover" if count else ""
 
 
 def _write_during_fault(seen: Seen, fault: Fault) -> str:
@@ -152,10 +161,12 @@ def _write_after_fault(seen: Seen, fault: Fault) -> str:
 def _write_without_quorum(seen: Seen, fault: Fault) -> str:
     """A write that started just before the fault counts if the fault blocked it."""
     begin_s, end_s = fault.window_s
-    kind, target = fault.step.kind, fault.step.target
+    kind = fault.step.kind
+    target = fault.step.target
     isolates_leader = kind.cuts_links and fault.can_cause_failover
     if not isolates_leader and not (fault.stops_majority and kind.isolates and target not in SHAPES):
         return ""
+
     hits_minority = isolates_leader or (kind.cuts_links and target == "all")
     # Clients that record no node send their writes to the leader.
     writes = (
@@ -168,7 +179,7 @@ def _write_without_quorum(seen: Seen, fault: Fault) -> str:
 
 
 def _rollback(seen: Seen, fault: Fault) -> str:
-    """Recent syncs or lost writes must show that the lab has watched the files in which the nodes keep their data."""
+    """A power failure counts only if the lab watched the nodes' data files, as recent syncs or lost writes prove."""
     if not fault.step.kind.loses_unsynced or fault.effect.state != "installed":
         return ""
     is_watched = any(at_s > fault.at_s - SYNCED_S for at_s in fault.synced_s.values())
@@ -199,10 +210,12 @@ def _snapshot_catch_up(seen: Seen, fault: Fault) -> str:
     for install in seen.installs:
         if install.node_id not in fault.nodes or install.at_s < fault.window_s[1]:
             continue
+
         if seen.elections is not None:
             if any(election.node_id == install.node_id and election.at_s > install.at_s for election in seen.elections):
                 return f"{install.node_id} installed a snapshot, and then became leader"
             continue
+
         reads = (operation for operation in seen.operations if operation.op == "get" and operation.result == "ok")
         if count := sum(read.node == install.node_id and read.call / 1e9 > install.at_s for read in reads):
             return f"{install.node_id} printed `{install.line}`, and then served {counted(count, 'read')}"
@@ -223,17 +236,23 @@ def _read_after_write(seen: Seen, _: Fault | None) -> str:
 
 
 def _read_elsewhere(seen: Seen, _: Fault | None) -> str:
-    """A replica may lag for only a millisecond, so one read proves little. A rejection is a correct response."""
+    """Count reads right after a write, including rejected ones. It takes many, as a replica may lag for only 1 ms."""
     places = {op.node for op in seen.operations if not str(op.client).startswith(PROBE)}
     has_nodes = sum(not place.startswith(SERVICE) for place in places) > 1
     reads = (op for op in seen.operations if op.op == "get" and op.result != "unknown")
+
     written: dict[str, Operation] = {}
     count = 0
     for op in sorted([*seen.acknowledged(), *reads], key=lambda op: op.end if op.is_write else op.call):
         if op.is_write:
             written[op.key] = op
         elif (write := written.get(op.key)) and op.call - write.end < RIGHT_AFTER_S * 1e9:
-            count += (op.client == write.client and op.node != write.node) if has_nodes else op.client != write.client
+            is_same_client = op.client == write.client
+            if has_nodes:
+                count += is_same_client and op.node != write.node
+            else:
+                count += not is_same_client
+
     where = "at another node" if has_nodes else "by another client"
     return f"{counted(count, 'read')} {where} right after a write" if count >= seen.limits.warm_up_writes else ""
 
