@@ -24,11 +24,34 @@ _EXPIRY_CHECK_S = 0.1
 
 
 class AsyncClaim:
-    """Acquires, renews and releases a lock for the current task."""
+    """Acquires, renews and releases a lock for the current task, the owner.
+
+    The owner calls `acquire`, runs its block in `hold`, and calls `aclose`. Meanwhile, a background task (`_work`) goes
+    through these states:
+
+        ACQUIRING --granted--> RENEWING --lock lost--> INTERRUPTED
+            |                     |                        |
+            | stopped or          | stopped or             | stopped, or the
+            | failed              | failed                 | block has exited
+            |                     v                        |
+            +---------------> RELEASING <------------------+
+
+    - "Stopped" means that `aclose`, the client's `close` or other code has cancelled the background task.
+    - INTERRUPTED raises LockLostError in the block, and waits for the block to exit.
+    - RELEASING (`_end`) gives a running block LEAVE_S to exit, and then releases the claim.
+
+    There is one exception. If the owner and the background task are cancelled together, as when `asyncio.run` ends, the
+    block still needs its lock while it cleans up. But it may also wait for all cancelled tasks. The cancelled task
+    therefore ends without a release, and starts a successor that continues in RENEWING.
+    """
 
     def __init__(self, scope: Scope, engine: AsyncEngine, timeout_s: float, lock: Lock, wait_s: float) -> None:
         scope.check_open()
-        self._scope, self._engine, self._timeout_s, self._lock = scope, engine, timeout_s, lock
+        self._scope = scope
+        self._engine = engine
+        self._timeout_s = timeout_s
+        self._lock = lock
+
         self._owner = asyncio.current_task()
         self._block: Interruption | None = None
         self._is_stopped = False
@@ -136,6 +159,7 @@ class AsyncClaim:
                 async with asyncio.timeout(locking.LEAVE_S):
                     await self._left.wait()
             self._interrupt()
+
         with suppress(NotDoneError):  # the engine was closed
             await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s))
 
@@ -144,7 +168,10 @@ class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"
     """The changes under a prefix. Without `after`, they start at `async with`, or else at the first iteration."""
 
     def __init__(self, scope: Scope, engine: Callable[[], AsyncEngine], timeout_s: float, cursor: WatchCursor) -> None:
-        self._scope, self._engine, self._timeout_s, self._cursor = scope, engine, timeout_s, cursor
+        self._scope = scope
+        self._engine = engine
+        self._timeout_s = timeout_s
+        self._cursor = cursor
         self._changes: deque[Change] = deque()
         self._poll: asyncio.Task[None] | None = None
         self._closed = False
