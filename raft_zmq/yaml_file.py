@@ -55,7 +55,8 @@ def parse_yaml(text: str, place: object) -> Any:
     except (ValueError, RecursionError) as error:  # for example, a date with the month 13
         line, problem = 1, str(error)
     hint = find_wrong_space(text) or _find_curly_quote(text.splitlines()[line - 1 : line])
-    hint = hint or " Quote strings that contain braces." * problem.endswith("got '{'")
+    if not hint and problem.endswith("got '{'"):
+        hint = " Quote strings that contain braces."
     raise SettingsError(f"{place}:{line}: not valid YAML: {problem}.{hint}")
 
 
@@ -69,7 +70,8 @@ def parse_documents(text: str, place: object) -> Iterator[Any]:
 
 def quotes_hint(problem: str) -> str:
     """Suggest quoting if a msgspec error shows that YAML parsed a string as a number, boolean or date."""
-    return " Quote this string." * bool(re.search("Expected `str.*`, got `(int|float|bool|date.*)`", problem))
+    is_unquoted = re.search("Expected `str.*`, got `(int|float|bool|date.*)`", problem)
+    return " Quote this string." if is_unquoted else ""
 
 
 def _find_curly_quote(lines: Sequence[str]) -> str:

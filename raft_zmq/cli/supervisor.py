@@ -109,7 +109,10 @@ class _Supervisor:
         if exit_code is None or exit_code < 0 or self._is_signaled:
             self._wait_while(self._remaining, 0.0 if exit_code is None else CLEANUP_S)
             self._terminate()
-        return LOST if exit_code is None else str(128 - exit_code if exit_code < 0 else exit_code)
+
+        if exit_code is None:
+            return LOST
+        return str(128 - exit_code if exit_code < 0 else exit_code)
 
     def _wait_while(self, condition: Callable[[], object], timeout_s: float) -> None:
         """Forward signals, for no longer than the lock is held."""

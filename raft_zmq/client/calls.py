@@ -50,7 +50,12 @@ class Call(msgspec.Struct, eq=False):
 
     def __post_init__(self) -> None:
         request = self.request
-        payload = request.command if type(request) is Write else request.query if type(request) is Read else b""
+        payload = b""
+        if type(request) is Write:
+            payload = request.command
+        elif type(request) is Read:
+            payload = request.query
+
         self.size_bytes = 64 + len(payload)
         self.due_at = self.deadline_at
         self.resend_after_s = RESEND_S + self.size_bytes / SLOW_BYTES_PER_S  # a large request takes longer to arrive

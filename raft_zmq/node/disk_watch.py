@@ -72,8 +72,11 @@ class DiskWatch:
             self._deleted = self._wal.is_deleted()
             if self.full and not self._deleted:
                 self._wal.retry_allocation()
+
         full = self._wal.disk_full or self._faults.disk_is_full()
-        state = "deleted" if self._deleted else "full" if full else "usable"
+        state = "full" if full else "usable"
+        if self._deleted:
+            state = "deleted"
         if state != self.state:
             self.state = state
             self._log.emit(_EVENTS[state](free_bytes=self._wal.free_bytes))

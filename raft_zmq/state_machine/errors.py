@@ -38,7 +38,10 @@ class SnapshotError(StorageError):
 
 
 def apply_error(machine: object, index: int, operation: bytes, error: Exception) -> ApplyError:
-    quoted = repr(operation[:QUOTED_CHARACTERS_MAX]) + "…" * (len(operation) > QUOTED_CHARACTERS_MAX)
+    quoted = repr(operation[:QUOTED_CHARACTERS_MAX])
+    if len(operation) > QUOTED_CHARACTERS_MAX:
+        quoted += "…"
+
     place = traceback.extract_tb(error.__traceback__)[-1]
     return ApplyError(
         f"{type(machine).__name__}.apply failed at entry {index}, operation {quoted}: {_describe(error)} "

@@ -177,8 +177,12 @@ class Replica:
         sessions, claims = self._sessions.frozen(), self.locks.frozen()
         configurations = (memberships.decode(entry.data) for entry in later if entry.kind == EntryKind.CONFIGURATION)
         version = max([self.protocol_version, *(membership.protocol_version for membership in configurations)])
+        snapshot_format = COPY_FORMAT if later else SNAPSHOT_FORMAT
+        if version >= CHECKED_VERSION:
+            snapshot_format = LOCKS_FORMAT
+
         header = _Header(
-            LOCKS_FORMAT if version >= CHECKED_VERSION else COPY_FORMAT if later else SNAPSHOT_FORMAT,
+            snapshot_format,
             self.last_applied,
             self.last_applied_term,
             self._digest,

@@ -86,7 +86,9 @@ class TextOutput:
             brief, explained = ("", each.remark) if each.unsafe or each.stalls else (each.remark, "")
             count = say(Text("{0} of {1}", f"{each.points:>3}", f"{each.possible:<2}"))
             click.echo(f"  {each.lesson}  {say(each.title):<35}{count}  {say(brief)}".rstrip())
-            names = ", ".join([*each.failed[:NAMES_MAX], *["…"] * (len(each.failed) > NAMES_MAX)])
+            names = ", ".join(each.failed[:NAMES_MAX])
+            if len(each.failed) > NAMES_MAX:
+                names += ", …"
             for remark in (explained, Text("failed: {0}", names) if names and each.attempted else ""):
                 for line in _wrap(say(remark), WIDTH - 7):
                     click.echo(f"       {line}")

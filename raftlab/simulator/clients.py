@@ -71,7 +71,9 @@ class Client:
             return Invocation(op, key)
         if op == "cas":
             return Invocation(op, key, value, self._known.get(key))
-        return Invocation(op, key, value + ";" * (op == "append"))
+        if op == "append":
+            return Invocation(op, key, f"{value};")
+        return Invocation(op, key, value)
 
     def _open_session(self) -> Steps[None]:
         command = OpenSession(f"{self.client_id}/{self.world.now_s}".encode())
