@@ -161,7 +161,7 @@ def test_check_shows_why_a_node_aborted_and_keeps_its_output(tmp_path, monkeypat
 
 @pytest.mark.slow
 def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
-    """Each step that runs a command, except for the installation, and with one experiment instead of all."""
+    """Each step that runs a command, except for the set-up, and with one experiment instead of all."""
     repository = tmp_path / "repository"
     (repository / ".git").mkdir(parents=True)
     experiment, _ = MISTAKES["acknowledges-alone"]
@@ -169,7 +169,7 @@ def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     code, output = raftlab(repository, "server", "new", "--workflow")
     assert code == 0, output
     workflow = yaml.safe_load((repository / ".github" / "workflows" / "raft.yml").read_text())
-    install, test, show = (step["run"] for step in workflow["jobs"]["experiments"]["steps"] if "run" in step)
+    _allow_namespaces, install, test, show = (step["run"] for step in workflow["jobs"]["experiments"]["steps"] if "run" in step)
     assert install.startswith("pip install ")
     assert "raftlab experiment run all --server server.yaml" in test
     page = tmp_path / "page.md"
