@@ -5,9 +5,11 @@ import socket
 import sys
 
 NOT_DONE = ("-READONLY", "-LOADING", "-MASTERDOWN", "-NOREPLICAS")  # try another node
-# A replica rejects GETEX because it is a write command, so only a master serves reads.
-CAS = """local old = redis.call('GETEX', KEYS[1], 'PERSIST')
-if old == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0"""
+# A replica rejects PERSIST because it is a write command, so only a master serves reads.
+GET = """redis.call('PERSIST', KEYS[1])
+return redis.call('GET', KEYS[1])"""
+CAS = """redis.call('PERSIST', KEYS[1])
+if redis.call('GET', KEYS[1]) == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) return 1 end return 0"""
 
 
 def execute(node: str, *words: str) -> dict[str, object]:
@@ -34,7 +36,7 @@ def execute(node: str, *words: str) -> dict[str, object]:
 for request in map(json.loads, sys.stdin):
     key, value = request["key"], str(request.get("value"))
     command = {
-        "get": ("GETEX", key, "PERSIST"),
+        "get": ("EVAL", GET, "1", key),
         "put": ("SET", key, value),
         "cas": ("EVAL", CAS, "1", key, request.get("expected", ""), value),
         "append": ("APPEND", key, value),
