@@ -25,6 +25,7 @@ from raft_zmq.core.membership import Member
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.client_messages import NodeStatus, Read
 from raft_zmq.wire.invocations import Invocation, to_wire
+from raftlab import steady_clock
 from raftlab.checker.gather import HISTORY
 from raftlab.experiments.situations import PROBE
 from raftlab.remote.calls import open_input, serve
@@ -64,7 +65,7 @@ class Control:
 
     def now_s(self) -> float:
         """Unix time, as in the history."""
-        return time.time()
+        return steady_clock.now_s()
 
     def statuses(self) -> dict[str, NodeStatus]:
         """The status of each node that responds."""

@@ -24,7 +24,7 @@ class Conditions:
     def count(self, sender: str, receiver: str, is_broken: bool) -> None:
         """Record a message that is sent now."""
         pair = f"{sender}>{receiver}"
-        sent_s, now_s = self.sent_s[pair], time.time()
+        sent_s, now_s = self.sent_s[pair], time.monotonic()
         sent_s.append(now_s)
         while sent_s[0] < now_s - WINDOW_S:
             sent_s.popleft()
@@ -56,7 +56,7 @@ class Carrier:
 
     def traffic(self) -> dict[str, int]:
         """The number of recent messages between each pair of nodes, keyed by "n1>n2"."""
-        since_s = time.time() - WINDOW_S
+        since_s = time.monotonic() - WINDOW_S
         return {pair: len(sent_s) - bisect(sent_s, since_s) for pair, sent_s in self._conditions.sent_s.items()}
 
     def broken(self) -> dict[str, int]:

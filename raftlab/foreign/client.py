@@ -11,6 +11,7 @@ from typing import assert_never
 import msgspec
 
 from raft_zmq.wire.invocations import Invocation, OperationName
+from raftlab import steady_clock
 from raftlab.foreign.answers import REFUSED, Driver, Http, Program
 from raftlab.foreign.contract import Behavior, HttpClient, Request
 from raftlab.foreign.meaning import Answer
@@ -51,7 +52,6 @@ class History:
         self._written = written  # the keys of all histories
         self._file = path.open("ab", buffering=0)
         self._lock = threading.Lock()
-        self._offset_ns = time.time_ns() - time.monotonic_ns()  # for a monotonic Unix time
         self.answered_s: dict[str, float] = {}  # when each node last responded
         self.acknowledged_s: dict[str, float] = {}  # when it last acknowledged a write
         self.writes: deque[tuple[str, float, float]] = deque(maxlen=WRITES_MAX)  # the node, the start and the duration
@@ -60,7 +60,7 @@ class History:
 
     def now_ns(self) -> int:
         """Unix time."""
-        return time.monotonic_ns() + self._offset_ns
+        return steady_clock.now_ns()
 
     def close(self) -> None:
         self._file.close()

@@ -11,14 +11,13 @@ import shlex
 import time
 from collections.abc import Sequence
 from pathlib import Path
-from time import time_ns
 
 import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.invocations import Invocation, OperationName
-from raftlab import history
+from raftlab import history, steady_clock
 from raftlab.checker.finding_text import render
 from raftlab.checker.findings import Finding, LostWrite, NodeCrashed
 from raftlab.checker.gather import OUTPUT
@@ -270,9 +269,9 @@ class Trial:
     ) -> tuple[history.Operation, Answer]:
         """Send an operation to one node, and record what its response proves."""
         self._requests += 1
-        begun = history.begin("check", self._requests, Invocation(op, key, value), time_ns())
+        begun = history.begin("check", self._requests, Invocation(op, key, value), steady_clock.now_ns())
         answer = msgspec.convert(self._cluster.clients.ask(node, op, key, value or "", ANSWER_S), Answer)
-        ended, write = finish(begun, node, answer, time_ns()), self._acknowledged.get(key)
+        ended, write = finish(begun, node, answer, steady_clock.now_ns()), self._acknowledged.get(key)
         if answer.status or (answer.is_of_node and answer.result != "unknown" and self._acknowledged):
             self._responded.add(node)
         if answer.result == "ok" and op == "put":

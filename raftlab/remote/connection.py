@@ -12,6 +12,7 @@ from typing import IO, Any, cast
 import msgspec
 
 from raft_zmq.errors import RaftLabError
+from raftlab import steady_clock
 
 PYTHON = (sys.executable, "-P")  # -P: the user's files may shadow modules
 
@@ -63,6 +64,7 @@ class Connection:
             command,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
+            env=steady_clock.environment(),
             start_new_session=True,  # it must survive Ctrl-C in order to clean up
         )
         self._turn = threading.Lock()

@@ -16,11 +16,12 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from errno import EIO, ENOSYS
 from pathlib import Path
-from threading import Lock, Thread
+from threading import Event, Lock, Thread
 from typing import TypeVar
 
 import msgspec
 
+from raftlab import steady_clock
 from raftlab.remote import system_calls
 from raftlab.remote.synced_file import SyncedFile
 from raftlab.remote.system_calls import Call, Condition, NotAllowedError
@@ -71,6 +72,7 @@ class Disk:
         self._lock = Lock()
         self._watcher: Thread | None = None
         self._synced_s = 0.0
+        self._outage: Event | None = None  # exists during a power failure, and is set once the node is dead
         self.problem = "the lab was not intercepting its syncs"  # why faults cannot be injected; "" if they can
         self.delay_s = 0.0  # added to each sync
         self.fails = False  # whether every sync fails
@@ -101,8 +103,16 @@ class Disk:
             except OSError as error:
                 self.problem = _cannot_copy(error)
 
+    def cut_power(self) -> None:
+        """Let no more syncs complete. They block until the node has been killed, so it sees no error."""
+        self._outage = Event()
+
     def lose_unsynced(self) -> Loss:
         """Discard the node's unsynced data. Its processes must already have been killed."""
+        if self._outage:
+            self._outage.set()
+            self._outage = None
+
         if self._watcher:
             self._watcher.join(ENDED_S)
             if self._watcher.is_alive():
@@ -151,6 +161,9 @@ class Disk:
             self.syncs += 1
             if self.delay_s:  # even a zero-length sleep takes time
                 time.sleep(self.delay_s)
+            if outage := self._outage:
+                outage.wait()
+                return EIO
             if self.fails:
                 return EIO
         with self._lock:
@@ -171,7 +184,7 @@ class Disk:
                 self._sync_for_server(file)
             case "sync" | "syncfs":
                 self._sync_all()
-                self._synced_s = time.time()
+                self._synced_s = steady_clock.now_s()
             case "msync":
                 for path in _mapped_files(call):
                     with suppress(FileNotFoundError):  # an anonymous mapping, or not a file
@@ -204,7 +217,7 @@ class Disk:
         self._sync(path)
         if path.is_file() and path.resolve().is_relative_to(self._folder.resolve()):
             self._file(path).is_synced_by_server = True
-            self._synced_s = time.time()
+            self._synced_s = steady_clock.now_s()
 
     def _sync_all(self) -> None:
         for path in self._paths():

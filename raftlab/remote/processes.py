@@ -9,6 +9,7 @@ all of its processes (process_tree.py).
 import asyncio
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -19,7 +20,9 @@ from typing import Protocol
 
 import msgspec
 
+from raftlab import steady_clock
 from raftlab.checker.gather import OUTPUT
+from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.remote.calls import open_input, open_pipe, serve
 from raftlab.remote.children import adopt_orphans, environment, kill_children
@@ -32,8 +35,11 @@ OUTPUT_BYTES_MAX = 64 << 20  # per node
 OUTPUT_LINE_BYTES_MAX = 64 << 10
 DATA = "data"
 POLL_S = 0.01
+WITHOUT_DISK_S = 0.1  # how long a node outlives its disk in a power failure
 STOP_S = 5.0  # grace period after SIGTERM
 NOT_RUNNABLE = 126  # a shell's exit code for a program that cannot be executed
+TIMESTAMP = re.compile(rb'(?<=^\{"ts":")[\w:.-]+')  # of a logged event
+JUMP_S_MIN = 0.05  # a smaller difference between the clocks does not matter to the checks
 NO_IO_URING = (
     "raftlab: io_uring is disabled in experiments with disk faults, because the lab cannot see its syncs. If the "
     "server needs it, select its synchronous I/O backend, or skip these experiments."
@@ -136,6 +142,18 @@ async def _line(stream: asyncio.StreamReader) -> bytes:
         return await stream.read(OUTPUT_LINE_BYTES_MAX)
 
 
+def _with_arrival_time(line: bytes) -> bytes:
+    return f"{utc(steady_clock.now_s())} ".encode() + line
+
+
+def _with_steady_time(line: bytes) -> bytes:
+    """Correct an event's timestamp if the system clock has jumped, so that it matches the clients' history."""
+    jump_s = steady_clock.jump_s()
+    if abs(jump_s) < JUMP_S_MIN:
+        return line
+    return TIMESTAMP.sub(lambda logged: utc(to_unix_s(logged[0].decode()) - jump_s).encode(), line)
+
+
 class ProcessControl(Protocol):
     """`Nodes` as the lab sees it through a connection: every call blocks, and structs travel as plain JSON values."""
 
@@ -179,10 +197,10 @@ class Nodes:
 
     def store(self, name: str, line: bytes) -> None:
         """Append a line to a node's output file. Lines without their own timestamp get their arrival time."""
-        time_of_arrival = f"{utc(time.time())} ".encode() if self._ending == OUTPUT else b""
+        stamp = _with_arrival_time if self._ending == OUTPUT else _with_steady_time
         with self._file(name).open("ab") as file:
             if file.tell() < OUTPUT_BYTES_MAX:
-                file.write(time_of_arrival + line + b"\n")
+                file.write(stamp(line) + b"\n")
 
     def _file(self, name: str) -> Path:
         return self._output / f"{name}{self._ending}"
@@ -209,9 +227,18 @@ class Nodes:
         return ""
 
     async def lose_power(self, names: Sequence[str]) -> dict[str, Loss]:
-        """Kill nodes and discard their unsynced data."""
+        """Kill nodes and discard their unsynced data.
+
+        The disks stop first. Otherwise, the pending syncs would complete while the lab is sending its signals, and hide
+        that a node had acknowledged their writes too early.
+        """
+        disks = {name: process.disk for name, process in self._processes.items() if name in names}
+        for disk in disks.values():
+            disk.cut_power()
+        await asyncio.sleep(WITHOUT_DISK_S)
+
         await self.end(names, clean=False, delete_data=False)
-        return {name: process.disk.lose_unsynced() for name, process in self._processes.items() if name in names}
+        return {name: disk.lose_unsynced() for name, disk in disks.items()}
 
     def sync_disks(self, names: Sequence[str]) -> str:
         """Mark everything that these nodes have written as synced."""

@@ -6,7 +6,6 @@ Times are Unix times in nanoseconds.
 import fcntl
 import io
 import shutil
-import time
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -20,6 +19,7 @@ from raft_zmq.errors import NotDoneError, RaftLabError, RejectedError, SettingsE
 from raft_zmq.waiting import wait
 from raft_zmq.wire.invocations import Invocation, Result
 from raftlab.history import begin, to_line
+from raftlab.steady_clock import now_ns
 
 FOLLOW_INTERVAL_S = 0.2
 FOLLOW_START_S_MAX = 60.0  # timeout for the writer's first operation
@@ -109,13 +109,3 @@ def result_of(invocation: Invocation, error: RaftLabError) -> Result:
     """
     rejected = isinstance(error, RejectedError) and error.kind != "session_expired"
     return "fail" if invocation.op != "get" and (rejected or isinstance(error, NotDoneError)) else "unknown"
-
-
-_last_ns = 0
-
-
-def now_ns() -> int:
-    """Monotonic Unix time for the `call` and `return` fields, comparable with the node logs."""
-    global _last_ns
-    _last_ns = max(_last_ns, time.time_ns())
-    return _last_ns

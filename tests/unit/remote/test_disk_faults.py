@@ -11,6 +11,7 @@ import pytest
 
 from raftlab.remote import synced_file, system_calls
 from raftlab.remote.disk import Disk, Loss
+from tests.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(not system_calls.is_possible(), reason="needs Linux on x86-64 or ARM64")
 
@@ -141,6 +142,20 @@ def test_file_that_is_too_large_to_copy_is_reported(tmp_path, monkeypatch, sync)
     with start(disk, tmp_path, f"import os; file = open('log', 'wb'); file.write(b'x' * (2 << 20)); {sync}"):
         pass
     assert "`log` has more than 1 MiB of data" in disk.lose_unsynced().problem
+
+
+def test_sync_neither_completes_nor_fails_once_the_power_is_cut(tmp_path):
+    disk = Disk(tmp_path)
+    disk.cut_power()
+
+    with start(disk, tmp_path, PROGRAM, "fsync") as program:
+        wait_until(lambda: disk.syncs, "the sync to start")
+        with pytest.raises(subprocess.TimeoutExpired):
+            program.wait(0.2)
+        program.kill()
+
+    assert disk.lose_unsynced().files == {"fsync": len("synced")}
+    assert (tmp_path / "fsync").read_bytes() == b""
 
 
 def system_call(name):
