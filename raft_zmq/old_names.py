@@ -43,6 +43,8 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raftlab.drills.companion.goes_on": "raftlab.drills.companion.is_running",
     "raftlab.experiments.describe.Action": "raftlab.actions.Action",
     "raftlab.experiments.catalog.value_line": "raftlab.described_file.value_line",
+    "raftlab.experiments.catalog.REST_S": "raftlab.experiments.streams.REST_S",
+    "raftlab.experiments.command.FIRST": "raftlab.experiments.selection.FIRST",
     "raftlab.experiments.minimize.mistake": "raftlab.experiments.minimize.kind",
     "raftlab.experiments.catalog.to_seconds": "raftlab.experiments.command.to_seconds",
     "raftlab.experiments.run_folder.FILE": "raftlab.experiments.run_folder.RECORD_FILE",

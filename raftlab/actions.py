@@ -47,6 +47,7 @@ class Action(NamedTuple):
     cuts_links: bool = False
     hands_over: bool = False  # a leader gives up its role
     added_members: int = 0
+    stream: Literal["process", "network", "disk"] = "process"  # random steps of one stream never overlap
 
     @property
     def stops(self) -> bool:
@@ -65,20 +66,31 @@ ACTIONS: dict[ActionName, Action] = {
     "restart": Action(
         "Shut down the process gracefully, and restart it at the end of the step.", "restarted", ends_process=True
     ),
-    "partition": Action("Partition the target from the other nodes.", "", ("target", "direction"), cuts_links=True),
-    "delay": Action("Delay all messages that the target sends.", "affected by network latency", ("target", "latency")),
+    "partition": Action(
+        "Partition the target from the other nodes.", "", ("target", "direction"), cuts_links=True, stream="network"
+    ),
+    "delay": Action(
+        "Delay all messages that the target sends.",
+        "affected by network latency",
+        ("target", "latency"),
+        stream="network",
+    ),
     "drop": Action(
         "Drop messages that the target sends.",
         "affected by message loss",
         ("target", "share"),
+        stream="network",
     ),
     "duplicate": Action(
-        "Duplicate messages that the target sends.", "affected by message duplication", ("target", "share")
+        "Duplicate messages that the target sends.",
+        "affected by message duplication",
+        ("target", "share"),
+        stream="network",
     ),
     "slow_disk": Action(
-        "Add latency to each disk sync on the target.", "affected by disk latency", ("target", "latency")
+        "Add latency to each disk sync on the target.", "affected by disk latency", ("target", "latency"), stream="disk"
     ),
-    "full_disk": Action("Fill the target's disk.", "out of disk space"),
+    "full_disk": Action("Fill the target's disk.", "out of disk space", stream="disk"),
     "failing_disk": Action(
         "Make every disk sync on the target fail. If the process exits, restart it at the end of the step.",
         "affected by disk errors",
@@ -106,7 +118,9 @@ ACTIONS: dict[ActionName, Action] = {
     ),
     "snapshot": Action("Make the target write a snapshot.", "asked to write a snapshot"),
     "drop_vote_requests": Action(
-        "Drop the target's vote requests, so that it can vote but cannot be elected.", "unable to request votes"
+        "Drop the target's vote requests, so that it can vote but cannot be elected.",
+        "unable to request votes",
+        stream="network",
     ),
     "delete_pod": Action(
         "Delete the pod, which Kubernetes recreates at once. The simulator restarts the node.",

@@ -1,20 +1,17 @@
 """Where experiments come from: the built-in files, a user's file, or steps drawn at random for a long run."""
 
-import random
 from collections.abc import Sequence
 from pathlib import Path
 
-import msgspec
-
 from raft_zmq.errors import SettingsError
 from raftlab.described_file import Structs, read_file
-from raftlab.experiments.describe import RANDOM_FAULTS, Expectations, Experiment, Step, Workload, seconds
+from raftlab.experiments.describe import RANDOM_FAULTS, Expectations, Experiment, Step, Workload
+from raftlab.experiments.streams import draw_one_at_a_time, draw_overlapping
 
 _INSTALLED = Path(__file__).with_name("files")
 FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "experiments"  # in a checkout
 
 _STRUCTS: Structs = {"": Experiment, "workload": Workload, "steps": Step, "expect": Expectations}
-REST_S = (2.0, 5.0)  # between steps
 NODES = 3  # when mixing steps from several experiments
 
 
@@ -40,32 +37,30 @@ def read(path: Path) -> Experiment:
     return experiment
 
 
-def random_experiment(experiments: Sequence[Experiment], duration_s: float, seed: int, nodes: int) -> Experiment:
+def random_experiment(
+    experiments: Sequence[Experiment], duration_s: float, seed: int, nodes: int, overlap: bool = True
+) -> Experiment:
     """Draw random steps to fill the duration. `nodes` is the required cluster size, or 0 for any.
 
-    Raises SettingsError if no step can be repeated. Membership changes and disk losses are permanent, so they cannot.
+    Raises SettingsError if no step can be repeated.
     """
-    rng = random.Random(seed)
-    steps_of_all = (
-        step for experiment in experiments if "backlog" not in experiment.situations for step in experiment.steps
-    )
-    pool = [step for step in steps_of_all if not step.kind.wipes and not step.kind.added_members]
+    pool: list[Step] = []
+    for experiment in experiments:
+        if "backlog" not in experiment.situations:
+            pool += [step for step in experiment.steps if step.is_repeatable]
+
     if not pool:
         names = ", ".join(experiment.name for experiment in experiments)
         raise SettingsError(
             f"{names} has no step that can be repeated. Choose another experiment, or remove --duration."
         )
-    steps: list[Step] = []
-    at_s = 0.0
-    while at_s < duration_s:
-        step = rng.choice(pool)
-        steps.append(msgspec.structs.replace(step, at=f"{at_s:.1f}s"))
-        at_s += seconds(step.duration) + rng.uniform(*REST_S)
+
+    draw = draw_overlapping if overlap else draw_one_at_a_time
     return Experiment(
         name=RANDOM_FAULTS,
         lesson=f"No sequence of faults causes a lost write (seed {seed}).",
         nodes=nodes or (NODES if len(experiments) > 1 else experiments[0].nodes),
         workload=Workload(clients=4, keys=20),
-        steps=tuple(steps),
+        steps=draw(pool, duration_s, seed),
         expect=Expectations(lost_writes=0, linearizable=True),
     )

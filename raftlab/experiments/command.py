@@ -8,33 +8,27 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import click
-import msgspec
 from click.core import ParameterSource
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.checker.gather import gather
-from raftlab.described_file import item_line
 from raftlab.experiments import catalog
 from raftlab.experiments.bug_report import ISSUE, write_bug_report
 from raftlab.experiments.catalog import random_experiment
-from raftlab.experiments.describe import Experiment, length_s, seconds
-from raftlab.experiments.described_server import NOT_FROM_OUTSIDE
+from raftlab.experiments.describe import Experiment, seconds
 from raftlab.experiments.foreign import ForeignServer
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.platforms import PLACES, PLATFORMS, choose, options_of
+from raftlab.experiments.platforms import PLACES, choose, options_of
+from raftlab.experiments.run_folder import recorded_experiment
 from raftlab.experiments.runner import Runner, possible_jobs
+from raftlab.experiments.selection import Selection, select
 from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, overall, show_coverage, show_table
 from raftlab.experiments.simulator import BUG_NAMES
+from raftlab.experiments.streams import drawn
 from raftlab.foreign.file import describes_pods
 from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import release_options
-
-# `all` starts with the experiments that find the most bugs, because a slow server may run out of time.
-FIRST = (
-    *("leader-isolated", "leader-killed", "leader-restarted", "power-failure", "failing-disk"),
-    *("stale-leader-read", "snapshot-catch-up", "follower-isolated", "leader-paused"),
-)
 
 DEFAULT = ParameterSource.DEFAULT
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
@@ -99,7 +93,7 @@ def show(name: str) -> None:
     help="Test your own server, as described in this file (see `raftlab server new`).",
 )
 @click.option(
-    "--duration", callback=to_seconds, help="Repeat the steps in random order for this long, such as 10m or 90s."
+    "--duration", callback=to_seconds, help="Draw random steps, which may overlap, for this long, such as 10m or 90s."
 )
 @click.option(
     "--time-limit",
@@ -150,40 +144,34 @@ def _run(
 ) -> None:
     """Run the selected experiments, and add their rows to the results."""
     given = [option for option, value in options.items() if value and call.get_parameter_source(option) != DEFAULT]
-    place, kind = choose(place, given, is_running=bool(options["server"]) and describes_pods(options["server"]))
+    is_running = bool(options["server"]) and describes_pods(options["server"])
+    place, kind = choose(place, given, is_running)
     if jobs and jobs > 1 and not kind.cores:
         raise click.UsageError("--jobs needs --on local.")
     if options["raft"]:
         check_file(options["raft"])
+
     options = {option: value for option, value in options.items() if value and option in options_of(kind)}
     platform = kind(**options)
-    chosen, impossible = _choose_experiments(name, place, platform)
-    results.impossible.update(impossible)
-    results.untested.extend(platform.untested())
-    seed = seed if seed is not None else random.randrange(1_000_000) if duration else 1
-    words = [
-        f"--on {place}",
-        f"--seed {seed}",
-        *(
-            f"--{option}" if value is True else f"--{option} {shlex.quote(str(value))}"
-            for option, value in options.items()
-        ),
-    ]
+    selection = select(name, place, platform)
+    results.impossible.update(selection.impossible)
+    results.untested.extend([*platform.untested(), *selection.left_out])
 
-    def repeat(argument: str, *more: str) -> str:
-        return f"raftlab experiment run {shlex.quote(argument)} {' '.join((*words, *more))}"
+    if seed is None:
+        seed = random.randrange(1_000_000) if duration else 1
+    repeated_options = {"on": place, "seed": seed, **options}
+    if duration:
+        repeated_options["duration"] = f"{duration:g}s"
+    planned = _plan(name, selection, platform, seed, duration)
+    commands = {_command(argument, repeated_options): one for argument, one in planned.items()}
 
-    platform.agree([*chosen.values()])
+    platform.agree([*selection.chosen.values()])
     runner = Runner(platform, seed, time_limit or platform.all_s, results.rows)
     with platform:
         if duration:
-            command = repeat(name, f"--duration {duration:g}s")
-            mixed = random_experiment([*chosen.values()], duration, seed, platform.nodes)
-            click.echo(f"Seed {seed}. To repeat the same faults: {command}")
-            runner.run_all({command: mixed})
-        else:
-            commands = {repeat(argument): experiment for argument, experiment in chosen.items()}
-            runner.run_all(commands, jobs or possible_jobs(platform.cores))
+            click.echo(f"Seed {seed}. To repeat the same faults: {_command(name, repeated_options)}")
+        runner.run_all(commands, jobs or possible_jobs(platform.cores))
+
     if "bug" in options and overall(results.rows) == "passed":
         click.echo("This run did not expose the injected bug. Try another experiment or --seed.")
     if place == "simulator":
@@ -191,6 +179,30 @@ def _run(
     if name == "all" and not duration:
         show_table(results.rows, place)
         show_coverage(results.coverage())
+    else:
+        for left_out in selection.left_out:
+            click.echo(f"Not tested: {left_out}")
+
+
+def _plan(
+    name: str, selection: Selection, platform: Platform, seed: int, duration_s: float | None
+) -> dict[str, Experiment]:
+    """The experiments with their final steps, keyed by command-line argument. A duration mixes them into one."""
+    if not duration_s:
+        return {argument: drawn(one, seed) for argument, one in selection.chosen.items()}
+
+    chosen = list(selection.chosen.values())
+    return {name: random_experiment(chosen, duration_s, seed, platform.nodes, overlap=not platform.why_no_overlap)}
+
+
+def _command(argument: str, options: dict[str, object]) -> str:
+    """The command that runs an experiment with these options."""
+    words = ["raftlab", "experiment", "run", argument]
+    for option, value in options.items():
+        words.append(f"--{option}")
+        if value is not True:
+            words.append(str(value))
+    return shlex.join(words)
 
 
 @experiment.command("bug-report")
@@ -213,51 +225,12 @@ def bug_report(folder: Path, time_limit: float) -> None:
         raise SettingsError(f"The run in {folder} did not use --server. To repeat it: {shlex.join(command)}")
     if describes_pods(given["server"]):
         raise SettingsError(f"The lab cannot start this server for a bug report. Send {folder}/report.html instead.")
-    nodes, duration, seed = ForeignServer(server=given["server"]), given["duration"], given["seed"]
-    chosen, _ = _choose_experiments(given["name"], "local", nodes)
-    one = (
-        random_experiment([*chosen.values()], duration, seed, nodes.nodes) if duration else next(iter(chosen.values()))
-    )
-    written = write_bug_report(folder, given["server"], one, seed, time_limit, click.echo)
+
+    failed = recorded_experiment(folder)
+    if failed is None:
+        platform = ForeignServer(server=given["server"])
+        selection = select(given["name"], "local", platform)
+        (failed,) = _plan(given["name"], selection, platform, given["seed"], given["duration"]).values()
+
+    written = write_bug_report(folder, given["server"], failed, given["seed"], time_limit, click.echo)
     click.echo(f"Wrote {written}.zip and the issue draft {written}/{ISSUE}.")
-
-
-def _choose_experiments(name: str, place: str, platform: Platform) -> tuple[dict[str, Experiment], dict[str, str]]:
-    """Return the supported experiments, keyed by command-line argument, and the reason for each unsupported one.
-
-    Raises SettingsError if a single experiment was requested and is unsupported.
-    """
-    possible, problems = {}, {}
-    for argument in catalog.names() if name == "all" else [name]:
-        path = catalog.find(argument)
-        one = catalog.read(path)
-        if found := _problem(path, one, place, platform):
-            where, problems[argument] = found
-            continue
-        try:
-            possible[argument] = msgspec.structs.replace(one, nodes=platform.nodes or one.nodes)
-        except ValueError as error:  # a step targets a node that does not exist
-            where, problems[argument] = str(path), str(error)
-    if name != "all" and problems:
-        hint = f" Available with --server: {', '.join(_choose_experiments('all', place, platform)[0])}."
-        raise SettingsError(f"{where}: {problems[name]}{hint * problems[name].endswith(NOT_FROM_OUTSIDE)}")
-    order = {argument: number for number, argument in enumerate(FIRST)}
-    ordered = sorted(
-        possible.items(), key=lambda item: (order.get(item[0], len(order)), item[1].nodes, length_s(item[1].steps))
-    )
-    if not platform.starts_nodes:  # a node that loses its disk may never rejoin
-        ordered.sort(key=lambda item: any(step.kind.wipes for step in item[1].steps))
-    return dict(ordered), problems
-
-
-def _problem(path: Path, one: Experiment, place: str, platform: Platform) -> tuple[str, str] | None:
-    """The location of the first step or situation that these nodes do not support, and the reason."""
-    for number, step in enumerate(one.steps):
-        problem = platform.forbids(step)
-        if step.action not in platform.actions:
-            able = [other for other, kind in PLATFORMS.items() if step.action in kind.actions]
-            reason = f"{place} does not support {step.action}. Platforms that do: {', '.join(able)}."
-            problem = platform.lacks(step.action) or reason
-        if problem:
-            return f"{path}:{item_line(path, 'steps', number)}", problem
-    return next(((str(path), why) for why in map(platform.cannot_reach, one.situations) if why), None)

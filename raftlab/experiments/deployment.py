@@ -39,6 +39,7 @@ class Deployment(Protocol):
     actions: frozenset[str]
     starts_nodes: bool
     is_raft: bool
+    why_no_overlap: str
     primary: Primary | None  # set if a single node acknowledges writes and the replicas do not vote
 
     def lacks(self, action: str) -> str: ...

@@ -12,6 +12,7 @@ from raftlab.actions import ACTIONS
 SECONDS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 SHAPES = ("ring", "bridge")  # partition topologies
 GROUPS = ("leader", "follower", "other_follower", "minority", "majority", "all")
+RANDOM_GROUPS = ("random_node", "random_minority", "random_majority")  # chosen without regard to the leader
 # The situations in situations.py, and the subset that a step can wait for.
 HOLDS = ("failover", "old_leader_read", "write_during_fault", "backlog")
 SITUATION_NAMES = (
@@ -30,8 +31,8 @@ ActionName = Annotated[actions.ActionName, Meta(description=f"one of {', '.join(
 Target = Annotated[
     str,
     Meta(
-        pattern=rf"^({'|'.join((*GROUPS, *SHAPES))}|n[1-9]\d*)$",
-        description=f"one of {', '.join((*GROUPS, *SHAPES))}, or a node such as n1",
+        pattern=rf"^({'|'.join((*GROUPS, *RANDOM_GROUPS, *SHAPES))}|n[1-9]\d*)$",
+        description=f"one of {', '.join((*GROUPS, *RANDOM_GROUPS, *SHAPES))}, or a node such as n1",
     ),
 ]
 Hold = Annotated[str, Meta(pattern=f"^({'|'.join(HOLDS)})$", description=f"one of {', '.join(HOLDS)}")]
@@ -80,6 +81,11 @@ class Step(_Fields, frozen=True, kw_only=True):
     def kind(self) -> actions.Action:
         return ACTIONS[self.action]
 
+    @property
+    def is_repeatable(self) -> bool:
+        """Whether the cluster returns to its former state. Membership changes and disk losses are permanent."""
+        return not self.kind.wipes and not self.kind.added_members
+
     def __post_init__(self) -> None:
         allowed = ("action", "at", "duration", "until", *self.kind.options)
         for field in msgspec.structs.fields(Step):
@@ -105,12 +111,13 @@ class Expectations(_Fields, frozen=True, kw_only=True):
 
 
 class Experiment(_Fields, frozen=True, kw_only=True):
-    """The contents of an experiment file."""
+    """The contents of an experiment file. With a `duration`, its steps are drawn at random (streams.py)."""
 
     name: Annotated[str, Meta(pattern="^[a-z0-9-]+$", description="lowercase letters, digits and hyphens")]
     lesson: Annotated[str, Meta(min_length=1, description="one sentence")]
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] = 3
     workload: Workload = Workload()
+    duration: Duration | UnsetType = UNSET
     steps: Annotated[tuple[Step, ...], Meta(description="a list of steps")]
     reach: Reach | UnsetType = UNSET
     expect: Expectations
@@ -118,7 +125,9 @@ class Experiment(_Fields, frozen=True, kw_only=True):
     @property
     def situations(self) -> list[str]:
         """The situations that a run must reach to pass: those in `reach`, and those that steps wait for."""
-        return [*dict.fromkeys([*(self.reach or ()), *(step.until for step in self.steps if step.until)])]
+        declared = self.reach or ()
+        awaited = [step.until for step in self.steps if step.until]
+        return list(dict.fromkeys([*declared, *awaited]))
 
     def __post_init__(self) -> None:
         added = sum(step.kind.added_members > 0 for step in self.steps)
@@ -126,6 +135,8 @@ class Experiment(_Fields, frozen=True, kw_only=True):
         for step in self.steps:
             if step.target.startswith("n") and step.target not in names:
                 raise ValueError(f"steps: target {step.target} is not one of the {len(names)} nodes.")
+            if self.duration and not step.is_repeatable:
+                raise ValueError(f"duration: {step.action} cannot be repeated. Remove the step or the duration.")
 
 
 class Moment(NamedTuple):

@@ -60,6 +60,7 @@ class DescribedServer(Deployment):
         self._server, self._home, self._impossible = server, home, impossible
         self.behavior = server
         self.nodes = server.nodes or 0
+        self.why_no_overlap = IN_MEMORY if server.in_memory else ""
         self.primary = Primary(asynchronous=True) if server.asynchronous else None
         self.actions = (ProcessFaults.actions | DiskFaults.actions | NetworkFaults.actions).difference(impossible)
         self._carries_messages = server.shares_addresses or server.has_pair_addresses
@@ -69,9 +70,11 @@ class DescribedServer(Deployment):
 
     def forbids(self, step: Step) -> str:
         """An in-memory server loses its data if a majority stops at once, and has no disk to inject faults into."""
+        if self.nodes == 1 and step.action in NetworkFaults.actions:
+            return "A single node sends no messages."
         if not self._carries_messages and step.action in NetworkFaults.actions:
             return NO_PROXY
-        if self._server.in_memory and step.kind.ends_process and step.target in ("all", "majority"):
+        if self._server.in_memory and step.kind.ends_process and step.target in ("all", "majority", "random_majority"):
             return IN_MEMORY
         if self._server.in_memory and step.action in DiskFaults.actions:
             return "The server keeps nothing on disk, so disk faults have no effect."

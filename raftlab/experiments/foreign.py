@@ -55,6 +55,7 @@ class ServerPlatform(LivePlatform):
         self.nodes, self.actions = deployment.nodes, deployment.actions
         self.starts_nodes, self.is_raft = deployment.starts_nodes, deployment.is_raft
         self.time_factor, self.all_s = self._pace.time_factor, self._pace.all_s
+        self.why_no_overlap = deployment.why_no_overlap
         self.active = []
         self._crashes: dict[str, int] = {}  # exit codes of nodes that crashed, and that a later step restarted
 
@@ -205,7 +206,7 @@ class ServerPlatform(LivePlatform):
         if fault.step.target == "leader" or (needs_leader and self._led.state == "unknown"):
             fault.effect = self._led
         if fault.step.target == "bridge":  # followers send each other nothing, so the leader must not be the bridge
-            leader = self.leader()
+            leader = self.leader_now() if self.active else self.leader()
             fault.nodes = tuple(sorted(fault.nodes, key=lambda name: name != leader))
             fault.links, fault.at_s = links(fault.step, fault.nodes, fault.nodes), self.now_s()
         if self.starts_nodes and (fault.step.kind.ends_process or fault.step.kind.may_crash):

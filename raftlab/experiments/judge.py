@@ -10,7 +10,7 @@ from raftlab.checker.findings import NodeCrashed
 from raftlab.checker.linearizability.final_state import CONVERGED_NS
 from raftlab.checker.weigh import STATUS
 from raftlab.checker.words import counted, listed
-from raftlab.experiments.describe import HOLDS, Experiment, length_s
+from raftlab.experiments.describe import HOLDS, RANDOM_GROUPS, Experiment, length_s
 from raftlab.experiments.expectations import FAULTS, LAB, MAJORITY, REACH, RULES, Observed, Result, Status, compare
 from raftlab.experiments.situations import SITUATIONS, Seen, primaries, proof
 from raftlab.experiments.targets import Effect, Fault
@@ -92,8 +92,22 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
 def without_effect(faults: Sequence[Fault]) -> list[str]:
     """Describe the steps that never took effect. If several steps are identical, only one needs to."""
     acted = {(fault.step.action, fault.step.target) for fault in faults if fault.effect.state == "installed"}
-    missed = (fault for fault in faults if (fault.step.action, fault.step.target) not in acted)
+    missed = [fault for fault in faults if (fault.step.action, fault.step.target) not in acted]
+    if any(fault.step.target in RANDOM_GROUPS for fault in faults):
+        missed = [fault for fault in missed if not _is_masked(fault, faults)]
+
     return [*dict.fromkeys(f"{fault.step.action}: {fault.effect.what}" for fault in missed)]
+
+
+def _is_masked(fault: Fault, faults: Sequence[Fault]) -> bool:
+    """Whether a random fault may have had no effect because of another one: a stopped node sends no messages to drop.
+
+    Some other fault of its stream must have taken effect. Nothing can mask a fault that stops a node.
+    """
+    effective = [other for other in faults if other.effect.state == "installed"]
+    overlaps = any(other.at_s < fault.end_s and fault.at_s < other.end_s for other in effective)
+    has_substitute = any(other.step.kind.stream == fault.step.kind.stream for other in effective)
+    return overlaps and has_substitute and not fault.step.kind.stops
 
 
 def declared(experiment: Experiment, seen: Seen, faults: Sequence[Fault]) -> Iterator[tuple[str, bool, str]]:

@@ -35,6 +35,7 @@ class Kubernetes(RaftNodes):
     """The nodes of a release. It is scaled to the size that an experiment needs, and scaled back afterwards."""
 
     actions = NodeFaults.actions | PodDeletion.actions
+    why_no_overlap = "The nodes of a release inject their own faults, so random faults cannot overlap. Use --on local."
     control_module = CONTROL
     control_pod = POD
 

@@ -79,7 +79,15 @@ class Local(RaftNodes):
         own = self._processes, self._processes.restart
         # If the lab does not intercept syncs, the nodes inject disk faults themselves.
         disks = [DiskFaults(*own)] if self._has_watched_disks else []
-        self.injectors = (ProcessFaults(*own), *disks, NodeFaults(self.control, self.add_node))
+        self.injectors = (
+            ProcessFaults(*own),
+            *disks,
+            NodeFaults(self.control, self.add_node, self._stopped_from_outside),
+        )
+
+    def _stopped_from_outside(self) -> set[str]:
+        faults = (fault for fault in self.active if not isinstance(self._injector(fault), NodeFaults))
+        return {node_id for fault in faults if fault.step.kind.stops for node_id in fault.nodes}
 
     def _start(self, nodes: Sequence[LocalNode]) -> None:
         """Start new nodes, without inheriting any RAFT_* environment variables."""

@@ -52,9 +52,13 @@ class NodeFaults:
 
     actions: ClassVar[frozenset[str]] = frozenset((*NETWORK_FAULTS, *DISK_FAULTS, *PROCESS_FAULTS, *REQUESTS))
 
-    def __init__(self, control: "Control", add_node: Callable[[str], str]) -> None:
+    def __init__(
+        self, control: "Control", add_node: Callable[[str], str], stopped: Callable[[], set[str]] = set
+    ) -> None:
+        """`stopped` returns the nodes that the lab has stopped from outside, which cannot receive a request."""
         self._control = control
         self._add_node = add_node
+        self._stopped = stopped
         self._active: list[Fault] = []
 
     def begin(self, fault: Fault) -> str:
@@ -90,15 +94,23 @@ class NodeFaults:
                 | "lose_disk"
                 | "power_failure"
             ):
-                options: Any = {"share": step.share, "seconds": seconds(step.latency)}
-                options["duration_s"] = duration_s
-                with ThreadPoolExecutor(len(fault.nodes)) as pool:
-                    troubles = [*pool.map(lambda node_id: control.fault(node_id, step.action, **options), fault.nodes)]
+                troubles = self._inject(fault, duration_s)
             case "failing_disk" | "clock_skew" | "delete_pod":
                 raise AssertionError(f"a node cannot inject {step.action} itself")
             case _:
                 assert_never(step.action)
         return "; ".join(filter(None, troubles))
+
+    def _inject(self, fault: Fault, duration_s: float) -> list[str]:
+        """Send the fault to those of its nodes that are running. Returns their error messages."""
+        running = [node_id for node_id in fault.nodes if node_id not in self._stopped()]
+        if not running:
+            return [f"another step had stopped {listed(fault.nodes)}"]
+
+        step = fault.step
+        options: Any = {"share": step.share, "seconds": seconds(step.latency), "duration_s": duration_s}
+        with ThreadPoolExecutor(len(running)) as pool:
+            return list(pool.map(lambda node_id: self._control.fault(node_id, step.action, **options), running))
 
     def end(self, fault: Fault) -> Effect:
         """The nodes have confirmed the fault and clear it themselves. Only a holdable fault must be cleared early."""
@@ -112,8 +124,12 @@ class NodeFaults:
 
     def _cut(self, fault: Fault, duration_s: float) -> list[str]:
         """Block each link at both ends, so that it stays cut if a node restarts. Nodes that are down are skipped."""
+        running = self._control.statuses()
+        if not running:
+            return ["no node responded"]
+
         troubles = []
-        for node_id in self._control.statuses():
+        for node_id in running:
             to_peers = {to for sender, to in fault.links if sender == node_id}
             from_peers = {sender for sender, to in fault.links if to == node_id}
             blocked: list[tuple[set[str], Literal["both", "from", "to"]]] = [

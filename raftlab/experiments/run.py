@@ -19,6 +19,7 @@ from raftlab.experiments.majority import unconfirmed
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.situations import SITUATIONS, Seen, proof
 from raftlab.experiments.steps import POLL_S, play
+from raftlab.experiments.streams import drawn
 from raftlab.experiments.targets import Fault
 from raftlab.simulator.checker import ViolationError
 
@@ -32,6 +33,7 @@ Say = Callable[[str], None]
 
 def run(experiment: Experiment, platform: Platform, seed: int, folder: Path, say: Say) -> list[Result]:
     """Run the experiment inside the platform's context. Returns one result per expectation, Raft's rules first."""
+    experiment = drawn(experiment, seed)
     platform.prepare(experiment, seed, folder)
     try:
         return _run(experiment, platform, random.Random(seed), say)

@@ -99,6 +99,14 @@ def write_record(folder: Path, experiment: Experiment, observed: Observed, time_
     (folder / RECORD_FILE).write_bytes(msgspec.json.encode(_Record(experiment, rest, time_factor), enc_hook=str))
 
 
+def recorded_experiment(folder: Path) -> Experiment | None:
+    """The experiment with the steps that ran; None if an early version wrote the directory."""
+    path = folder / RECORD_FILE
+    if not path.exists():
+        return None
+    return msgspec.convert(msgspec.json.decode(path.read_bytes())["experiment"], Experiment)
+
+
 def judge(folder: Path) -> list[Result]:
     """Check the recorded run again."""
     found = msgspec.json.decode((folder / RECORD_FILE).read_bytes(), type=_Record)

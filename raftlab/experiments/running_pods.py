@@ -131,6 +131,7 @@ class RunningDatabase(Deployment):
     # Some databases take half a minute to fail over, and some have slow disks.
     pace = Pace(time_factor=20.0, all_s=900.0, write_interval_s=3.0, restart_s=60.0, rejoin_s=60.0)
     starts_nodes = False
+    why_no_overlap = "The lab does not overlap random faults in a running database, because it cannot repair one."
 
     def __init__(self, file: Path, release: Release, is_agreed: bool) -> None:
         self._file = read_running(file)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
 from raftlab.experiments import targets
-from raftlab.experiments.describe import GROUPS, Step, schedule, seconds
+from raftlab.experiments.describe import GROUPS, RANDOM_GROUPS, Step, schedule, seconds
 from raftlab.experiments.situations import Seen, proof
 from raftlab.experiments.targets import Fault
 
@@ -82,7 +82,7 @@ def play(
 
 
 def _choose(step: Step, cluster: Cluster, spared: Sequence[Fault], rng: random.Random) -> Fault:
-    if step.target in targets.EVERY_NODE:
+    if step.target in (*targets.EVERY_NODE, *RANDOM_GROUPS):
         leader = ""
     elif step.target in GROUPS:
         leader = cluster.leader()

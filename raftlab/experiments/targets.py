@@ -93,7 +93,9 @@ def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[s
     """
     followers = [node_id for node_id in node_ids if node_id != leader]
     rng.shuffle(followers)
-    minority = [leader, *followers][: (len(node_ids) - 1) // 2] if leader else []
+    minority_size = (len(node_ids) - 1) // 2
+    minority = [leader, *followers][:minority_size] if leader else []
+
     match target:
         case "leader":
             return [leader] if leader else []
@@ -103,6 +105,12 @@ def _nodes(target: str, node_ids: Sequence[str], leader: str, busy: Collection[s
             return minority
         case "majority":
             return [node_id for node_id in node_ids if node_id not in minority] if leader else []
+        case "random_node":
+            return [rng.choice(node_ids)]
+        case "random_minority":
+            return sorted(rng.sample(node_ids, max(1, minority_size)))
+        case "random_majority":
+            return sorted(rng.sample(node_ids, len(node_ids) - minority_size))
         case _ if target in EVERY_NODE:
             return list(node_ids)
         case _:

@@ -169,7 +169,9 @@ def test_workflow_shows_the_cause_on_the_page_of_the_run(tmp_path):
     code, output = raftlab(repository, "server", "new", "--workflow")
     assert code == 0, output
     workflow = yaml.safe_load((repository / ".github" / "workflows" / "raft.yml").read_text())
-    _allow_namespaces, install, test, show = (step["run"] for step in workflow["jobs"]["experiments"]["steps"] if "run" in step)
+    _allow_namespaces, install, test, show = (
+        step["run"] for step in workflow["jobs"]["experiments"]["steps"] if "run" in step
+    )
     assert install.startswith("pip install ")
     assert "raftlab experiment run all --server server.yaml" in test
     page = tmp_path / "page.md"

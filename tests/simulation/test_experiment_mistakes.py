@@ -65,6 +65,16 @@ def restart_loses_the_last_entry(sound, disk):
     return sound(disk)
 
 
+@bug(Server, "crash", "overlapping-faults")
+def crash_on_a_slow_disk_loses_entries(sound, server, *given):
+    is_slow = min(server.sync_s) >= 0.02
+    fate = sound(server, *given)
+    if is_slow and not any(other.up for other in server.world.servers.values()):
+        for other in server.world.servers.values():
+            del other.disk.log.entries[-3:]
+    return fate
+
+
 @bug(Disk, "sync", "failing-disk")
 def ignores_failed_syncs(sound, disk):
     if disk.failing_sync:

@@ -28,7 +28,7 @@ client: ./client.py --fast
 def long_run():
     """Random faults for ten minutes."""
     return random_experiment(
-        [catalog.read(catalog.find(name)) for name in ("leader-killed", "leader-isolated")], 600, 1, 3
+        [catalog.read(catalog.find(name)) for name in ("leader-killed", "leader-isolated")], 600, 1, 3, overlap=False
     )
 
 

@@ -3,7 +3,6 @@
 import pytest
 
 from raftlab.checker.facts import Histories
-from raftlab.experiments.command import _choose_experiments
 from raftlab.experiments.describe import Expectations, Experiment, Step
 from raftlab.experiments.expectations import Evidence
 from raftlab.experiments.foreign import ForeignServer
@@ -11,6 +10,7 @@ from raftlab.experiments.judge import verdict
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
+from raftlab.experiments.selection import select
 from raftlab.experiments.situations import Limits, Seen
 from raftlab.experiments.targets import Effect, Fault, links
 from tests.unit.experiments.operations import NODES, get, put
@@ -108,5 +108,5 @@ def test_fault_is_repeated_once_the_cluster_has_had_time_to_form(tmp_path, voter
 @pytest.mark.parametrize(("asynchronous", "is_run"), [("false", True), ("true", False)])
 def test_asynchronous_server_is_not_expected_to_wait_for_a_quorum(tmp_path, asynchronous, is_run):
     (file := tmp_path / "server.yaml").write_text(f"node: env {{peers}}\nclient: env\nasynchronous: {asynchronous}\n")
-    chosen, _ = _choose_experiments("all", "local", ForeignServer(server=file))
+    chosen = select("all", "local", ForeignServer(server=file)).chosen
     assert any(experiment.expect.write_gap_above for experiment in chosen.values()) == is_run

@@ -15,12 +15,12 @@ from raftlab.checker.checks.clients import acknowledged_writes
 from raftlab.checker.facts import Fault, Histories, Primary, Run
 from raftlab.checker.gather import gather
 from raftlab.experiments import running_pods, targets
-from raftlab.experiments.command import _choose_experiments
 from raftlab.experiments.describe import Step
 from raftlab.experiments.foreign import RunningPods, ServerPlatform
 from raftlab.experiments.platforms import choose
 from raftlab.experiments.recovery import Responses, of_pods
 from raftlab.experiments.running_pods import RunningDatabase, find_impossible, renaming
+from raftlab.experiments.selection import select
 from raftlab.foreign.file import describes_pods, read_running
 from raftlab.foreign.running import containers_of, database_of, owners_of
 from raftlab.remote import pod_log
@@ -208,14 +208,14 @@ def test_no_fault_follows_one_that_did_not_end(platform):
 
 
 def test_faults_are_announced_within_80_columns(platform, capsys):
-    platform.agree([*_choose_experiments("all", "kubernetes", platform)[0].values()])
+    platform.agree([*select("all", "kubernetes", platform).chosen.values()])
     shown = capsys.readouterr().out
     assert "DELETE THEM WITH THEIR VOLUMES" in " ".join(shown.split())
     assert max(map(len, shown.splitlines())) <= 80
 
 
 def test_volumes_are_deleted_last(platform):
-    chosen, impossible = _choose_experiments("all", "kubernetes", platform)
+    chosen, impossible, _ = select("all", "kubernetes", platform)
     assert "minority-partition" in impossible
     deletes = [any(step.action == "lose_disk" for step in experiment.steps) for experiment in chosen.values()]
     assert deletes[-1]

@@ -1,0 +1,124 @@
+"""Random faults: how they are drawn, fitted to a platform, and judged."""
+
+from itertools import combinations
+from unittest import mock
+
+import pytest
+from msgspec.structs import replace
+
+from raft_zmq.errors import SettingsError
+from raftlab.experiments import catalog
+from raftlab.experiments.describe import Step, seconds
+from raftlab.experiments.foreign import ForeignServer
+from raftlab.experiments.judge import without_effect
+from raftlab.experiments.raft_nodes import NodeFaults
+from raftlab.experiments.run import run
+from raftlab.experiments.selection import select
+from raftlab.experiments.simulator import Simulator
+from raftlab.experiments.streams import drawn
+from raftlab.experiments.targets import Effect, Fault
+
+ALL = {name: catalog.read(catalog.find(name)) for name in catalog.names()}
+OVERLAPPING = ALL["overlapping-faults"]
+
+
+def overlapping_streams(steps):
+    return {
+        tuple(sorted([first.kind.stream, second.kind.stream]))
+        for first, second in combinations(steps, 2)
+        if seconds(second.at) < seconds(first.at) + seconds(first.duration)
+    }
+
+
+def server(folder, more=""):
+    file = folder / "server.yaml"
+    file.write_text(f"node: cat {{i}} {{peers}}\nclient: cat\n{more}\n")
+    return ForeignServer(server=file)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_streams_overlap_each_other_but_not_themselves(seed):
+    steps = catalog.random_experiment(list(ALL.values()), 600, seed, 0).steps
+    assert overlapping_streams(steps) == {("disk", "network"), ("disk", "process"), ("network", "process")}
+
+
+def test_platform_without_overlap_gets_one_fault_at_a_time():
+    steps = catalog.random_experiment(list(ALL.values()), 600, 1, 0, overlap=False).steps
+    assert not overlapping_streams(steps)
+
+
+def test_single_stream_keeps_its_target_and_situation():
+    steps = catalog.random_experiment([ALL["leader-killed"]], 60, 1, 0).steps
+    assert {(step.target, step.until) for step in steps} == {("leader", "failover")}
+
+
+def test_every_seed_draws_every_built_in_step():
+    expected = {replace(step, at="0s") for step in OVERLAPPING.steps}
+    for seed in range(200):
+        assert {replace(step, at="0s") for step in drawn(OVERLAPPING, seed).steps} == expected
+
+
+def test_stream_depends_on_the_seed_and_not_on_other_streams():
+    def without_disks(experiment):
+        return replace(experiment, steps=tuple(step for step in experiment.steps if step.kind.stream != "disk"))
+
+    assert drawn(without_disks(OVERLAPPING), 1) == without_disks(drawn(OVERLAPPING, 1))
+    assert drawn(OVERLAPPING, 1) != drawn(OVERLAPPING, 2)
+
+
+def test_step_starts_on_time_while_all_nodes_are_down(tmp_path):
+    pool = (Step(action="kill", target="all", duration="9s"), Step(action="partition", duration="100ms"))
+    platform = Simulator()
+
+    run(replace(OVERLAPPING, steps=pool, duration="9s", reach=()), platform, 1, tmp_path, print)
+
+    assert len(platform.faults) > 2
+    assert all(fault.nodes and fault.late_s < 0.001 for fault in platform.faults)
+
+
+def test_permanent_step_cannot_be_drawn():
+    with pytest.raises(ValueError, match="lose_disk cannot be repeated"):
+        replace(ALL["lost-disk"], duration="10s")
+
+
+def test_all_overlaps_faults_early(tmp_path):
+    assert "overlapping-faults" in list(select("all", "local", server(tmp_path)).chosen)[:4]
+
+
+def test_unsupported_random_steps_are_left_out_and_named(tmp_path):
+    selection = select("overlapping-faults", "local", server(tmp_path, "nodes: 1"))
+
+    assert "network" not in {step.kind.stream for step in selection.chosen["overlapping-faults"].steps}
+    assert "partition in overlapping-faults: A single node sends no messages." in selection.left_out
+
+
+def test_in_memory_server_is_spared(tmp_path):
+    with pytest.raises(SettingsError, match="keeps nothing on disk"):
+        select("overlapping-faults", "local", server(tmp_path, "in_memory: true"))
+
+
+def fault(action, at_s, state="installed"):
+    step = Step(action=action, target="random_node")
+    return Fault(step, ("n1",), at_s=at_s, end_s=at_s + 2, effect=Effect(state, "nothing"))
+
+
+@pytest.mark.parametrize(
+    ("faults", "missed"),
+    [
+        ([fault("drop", 0, "skipped"), fault("kill", 0), fault("delay", 5)], []),
+        ([fault("drop", 0, "skipped"), fault("kill", 0)], ["drop: nothing"]),
+        ([fault("drop", 0, "skipped"), fault("delay", 5)], ["drop: nothing"]),
+        ([fault("power_failure", 0, "skipped"), fault("delay", 0), fault("kill", 5)], ["power_failure: nothing"]),
+    ],
+)
+def test_only_a_masked_fault_may_have_no_effect(faults, missed):
+    assert without_effect(faults) == missed
+
+
+def test_stopped_node_is_not_asked_to_drop_messages():
+    control = mock.Mock(**{"fault.return_value": ""})
+    injector = NodeFaults(control, add_node=None, stopped=lambda: {"n1"})
+
+    assert injector.begin(Fault(Step(action="drop"), ("n1",))) == "another step had stopped n1"
+    assert injector.begin(Fault(Step(action="drop"), ("n1", "n2"))) == ""
+    assert [call.args for call in control.fault.call_args_list] == [("n2", "drop")]
