@@ -42,11 +42,17 @@ def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) 
 
 
 def faults_before(run: Run, ts: str) -> list[str]:
-    """Describe the faults active at this time, or else the most recent earlier ones, in chronological order."""
+    """Describe the faults active at this time, or else the most recent earlier ones, in chronological order.
+
+    The last crash is always included, because the data that it lost may be missed only during a later fault.
+    """
     # A run can stop before the planned end of a fault.
     begun = [replace(fault, end_ts="") if fault.end_ts > ts else fault for fault in faults_of(run) if fault.ts <= ts]
     acting = [fault for fault in begun if not fault.end_ts]
-    return [describe(fault) for fault in (acting or begun)[-FAULTS_MAX:]]
+    crashes = [fault for fault in begun if action_named(fault.action).ends_process]
+
+    shown = [*(acting or begun)[-FAULTS_MAX:], *crashes[-1:]]
+    return [describe(fault) for fault in begun if fault in shown]
 
 
 def describe(fault: Fault) -> str:

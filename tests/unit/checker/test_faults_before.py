@@ -1,0 +1,15 @@
+"""The faults that are listed as the evidence of a violation."""
+
+from raftlab.checker.facts import Fault, Run
+from raftlab.checker.fault_words import faults_before
+from raftlab.checker.words import utc
+
+
+def test_active_fault_does_not_hide_the_last_crash():
+    spans = [("kill", 1, 2), ("power_failure", 3, 4), ("pause", 5, 6), ("slow_disk", 7, 20)]
+    faults = [Fault(ts=utc(at_s), end_ts=utc(end_s), action=action, nodes=("n1",)) for action, at_s, end_s in spans]
+
+    crash, active = faults_before(Run(faults=faults), utc(10))
+
+    assert "without power" in crash
+    assert "disk latency" in active
