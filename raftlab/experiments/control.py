@@ -122,7 +122,8 @@ class Control:
             self._probing[node_id].start()
 
     def _read_from(self, node_id: str) -> None:
-        engine, invocation = self._probes[node_id], Invocation("get", self._key)
+        engine = self._probes[node_id]
+        invocation = Invocation("get", self._key)
         query = msgspec.msgpack.encode(to_wire(invocation))
         with contextlib.suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", invocation) as record:
             address = self._addresses[node_id]

@@ -42,11 +42,19 @@ def lacked(behavior: Behavior, situation: str) -> str:
 
 def not_tested(behavior: Behavior) -> list[str]:
     """The operations that the description omits, and the anomalies that it allows."""
+    gaps = []
+
     missing = [op for op in MORE_OPERATIONS if op not in behavior.more_operations]
-    twice = ", so duplicate writes go undetected" * (len(missing) == len(MORE_OPERATIONS))
-    found = [f"{listed(missing)}: not described in server.yaml{twice}"] if missing else []
-    found += ["stale reads: allowed by server.yaml"] * (behavior.stale_reads or behavior.asynchronous)
-    return found + ["lost writes: allowed by server.yaml"] * behavior.asynchronous
+    if len(missing) == len(MORE_OPERATIONS):
+        gaps.append(f"{listed(missing)}: not described in server.yaml, so duplicate writes go undetected")
+    elif missing:
+        gaps.append(f"{listed(missing)}: not described in server.yaml")
+
+    if behavior.stale_reads or behavior.asynchronous:
+        gaps.append("stale reads: allowed by server.yaml")
+    if behavior.asynchronous:
+        gaps.append("lost writes: allowed by server.yaml")
+    return gaps
 
 
 class DescribedServer(Deployment):
@@ -57,7 +65,9 @@ class DescribedServer(Deployment):
     is_raft = True
 
     def __init__(self, server: ServerDescription, home: Path, impossible: dict[str, str]) -> None:
-        self._server, self._home, self._impossible = server, home, impossible
+        self._server = server
+        self._home = home
+        self._impossible = impossible
         self.behavior = server
         self.nodes = server.nodes or 0
         self.why_no_overlap = IN_MEMORY if server.in_memory else ""
@@ -120,7 +130,8 @@ class ServerProcesses(DescribedServer):
             why = "requires Linux if all nodes get the same address list. Use {peers}."
             impossible |= dict.fromkeys(NetworkFaults.actions, why)
         super().__init__(server, file.parent, impossible)
-        self._data, self._network = data, NetworkChoice(server, file.parent)
+        self._data = data
+        self._network = NetworkChoice(server, file.parent)
         self._carries_messages |= not self._network.why_proxy
 
     def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
@@ -135,7 +146,8 @@ class ServerPods(DescribedServer):
 
     def __init__(self, file: Path, release: Release, registry: str) -> None:
         super().__init__(read_server(file, runs_here=False), file.parent, {})
-        self._release, self._registry = release, registry
+        self._release = release
+        self._registry = registry
 
     def open(self, cleanup: ExitStack) -> None:  # noqa: ARG002
         """Build the image."""

@@ -51,10 +51,15 @@ class ServerPlatform(LivePlatform):
     _primaries: Sequence[str] = ()  # set if the cluster has not settled on a single primary
 
     def __init__(self, deployment: Deployment) -> None:
-        self._deployment, self._pace, self.behavior = deployment, deployment.pace, deployment.behavior
-        self.nodes, self.actions = deployment.nodes, deployment.actions
-        self.starts_nodes, self.is_raft = deployment.starts_nodes, deployment.is_raft
-        self.time_factor, self.all_s = self._pace.time_factor, self._pace.all_s
+        self._deployment = deployment
+        self._pace = deployment.pace
+        self.behavior = deployment.behavior
+        self.nodes = deployment.nodes
+        self.actions = deployment.actions
+        self.starts_nodes = deployment.starts_nodes
+        self.is_raft = deployment.is_raft
+        self.time_factor = self._pace.time_factor
+        self.all_s = self._pace.all_s
         self.why_no_overlap = deployment.why_no_overlap
         self.active = []
         self._crashes: dict[str, int] = {}  # exit codes of nodes that crashed, and that a later step restarted
@@ -91,8 +96,10 @@ class ServerPlatform(LivePlatform):
         self._crashes = {}
         self._cluster = cluster = self._provide_cluster(experiment)
         self._is_intact = not self.starts_nodes  # an error can abort the experiment at any time
+
         trial = begin(cluster, folder)
-        self._forwards, self._proxy = trial.forwards, cluster.proxy if trial.uses_proxy else None
+        self._forwards = trial.forwards
+        self._proxy = cluster.proxy if trial.uses_proxy else None
         self.formed_s = 0.0 if self.behavior.ready or self._deployment.primary else None  # replicas never vote
         self.limits = Limits(
             warm_up_writes=WARM_UP_WRITES,
@@ -100,10 +107,13 @@ class ServerPlatform(LivePlatform):
             hold_s=self.behavior.failover_timeout_s,
             backlog_writes=self.behavior.snapshot_writes,
         )
+
         if cluster.has_watched_disks:
             cluster.control.sync_disks(cluster.names)  # Linux would also flush everything about 30 s after startup
         self.injectors = self._deployment.injectors(cluster, trial)
-        self._clients, self._processes = cluster.clients, cluster.control
+        self._clients = cluster.clients
+        self._processes = cluster.control
+
         self._set_clock(self._clients.now_s)
         self.late_s()  # discard earlier stalls
         self._names = cluster.names
@@ -145,36 +155,47 @@ class ServerPlatform(LivePlatform):
 
     def _find_leader(self) -> bool:
         stopped = {name for fault in self.active if fault.step.kind.stops for name in fault.nodes}
+        running = [name for name in self._names if name not in stopped]
         if self.behavior.leader:
-            return self._ask_for_leader([name for name in self._names if name not in stopped])
+            return self._ask_for_leader(running)
+
         writes = self._writes(self._pace.write_interval_s)
         if "leader" in self.behavior.lacks:
             return self._pick_any(sorted(writes.keys() - stopped))
+        return self._infer_leader(running, writes)
+
+    def _infer_leader(self, running: Sequence[str], writes: dict[str, list[float]]) -> bool:
+        """Identify the leader from the latencies of recent writes and from the traffic between the nodes."""
         assert self._cluster
         needs_messages = len(writes) > 1 or self._forwards
         if needs_messages and (past := self._cluster.shortcuts()):  # the leader would look like any other node
             self._led = Effect("unknown", f"leader unknown, because {past[0]} {NAME_LEADER}")
             return True
-        if (
-            len(writes) > 1
-            and self._proxy
-            and not any(fault.step.action in NetworkFaults.actions for fault in self.active)
-        ):
-            self._proxy.change([], dict.fromkeys(self._names, FORWARD_S), {})
-            time.sleep(self._pace.write_interval_s)
-            writes = self._writes(self._pace.write_interval_s)
-            self._proxy.change([], {}, {})
-        running = [name for name in self._names if name not in stopped]
-        traffic = self._cluster.traffic() if needs_messages else {}
-        sent = {
-            name: min((traffic.get(f"{name}>{to}", 0) for to in running if to != name), default=0) for name in running
-        }
+
+        has_network_fault = any(fault.step.action in NetworkFaults.actions for fault in self.active)
+        if len(writes) > 1 and self._proxy and not has_network_fault:
+            writes = self._writes_on_slow_network(self._proxy)
         writes = {name: writes[name] for name in running if name in writes}
+
+        traffic = self._cluster.traffic() if needs_messages else {}
+        sent = {}
+        for name in running:
+            counts = [traffic.get(f"{name}>{peer}", 0) for peer in running if peer != name]
+            sent[name] = min(counts, default=0)
+
         leader, self._led = find_leader(writes, sent, self._proxy is not None, self._forwards)
         self._last_leader = leader or self._last_leader
         if leader and self._led.state == "unknown":
             self._led = Effect("unknown", f"{self._led.what}. {NAME_LEADER}")
         return self._led.state == "installed"
+
+    def _writes_on_slow_network(self, proxy: Carrier) -> dict[str, list[float]]:
+        """Delay all peer messages for a moment, so that forwarded writes take measurably longer."""
+        proxy.change([], dict.fromkeys(self._names, FORWARD_S), {})
+        time.sleep(self._pace.write_interval_s)
+        writes = self._writes(self._pace.write_interval_s)
+        proxy.change([], {}, {})
+        return writes
 
     def _pick_any(self, working: Sequence[str]) -> bool:
         """Without a leader, any node that acknowledges writes takes its place in the experiment."""
@@ -191,10 +212,8 @@ class ServerPlatform(LivePlatform):
         if len(found) != 1 or not self._writes(self._pace.write_interval_s):
             self._led = Effect("unknown", f"leader unknown: `leader` succeeds for {counted(len(found), 'node')}")
             return False
-        self._last_leader, self._led = (
-            found[0],
-            Effect("installed", f"{found[0]} was the leader, according to `leader`"),
-        )
+        self._last_leader = found[0]
+        self._led = Effect("installed", f"{found[0]} was the leader, according to `leader`")
         return True
 
     def _writes(self, within_s: float) -> dict[str, list[float]]:
@@ -208,7 +227,9 @@ class ServerPlatform(LivePlatform):
         if fault.step.target == "bridge":  # followers send each other nothing, so the leader must not be the bridge
             leader = self.leader_now() if self.active else self.leader()
             fault.nodes = tuple(sorted(fault.nodes, key=lambda name: name != leader))
-            fault.links, fault.at_s = links(fault.step, fault.nodes, fault.nodes), self.now_s()
+            fault.links = links(fault.step, fault.nodes, fault.nodes)
+            fault.at_s = self.now_s()
+
         if self.starts_nodes and (fault.step.kind.ends_process or fault.step.kind.may_crash):
             self._note_crashes()
         super().begin(fault)
@@ -264,8 +285,10 @@ class ServerPlatform(LivePlatform):
         if self._responses().is_complete:
             wait(lambda: not self._responses().not_rejoined, self._pace.rejoin_s)
         self._recovery = self._deployment.check_recovery(self._responses())
+
         is_split = self._recovery.status == "passed" and not wait(self._has_one_primary, self.limits.hold_s, POLL_S)
         self._primaries = primaries(self.seen(), self._ended_s) if is_split else []
+
         self._clients.stop(self._responses().overdue)
         if self._recovery.status == "passed":
             self._asked_s = self.now_s()  # … even during the final reads
@@ -308,6 +331,7 @@ class ServerPlatform(LivePlatform):
             (self.folder / PRIMARY_FILE).write_bytes(msgspec.json.encode(self._deployment.primary))
         if self.behavior.stale_reads:
             (self.folder / PROMISES_FILE).write_bytes(msgspec.json.encode(Promises(stale_reads=True)))
+
         run = gather(self.folder)
         self.histories = run.histories
         recovery = with_primaries(self._recovery, self._primaries, bool(run.histories.explanations), self._asked_s)

@@ -35,7 +35,8 @@ class ProcessFaults:
     actions: ClassVar[frozenset[str]] = frozenset(get_args(ProcessAction))
 
     def __init__(self, processes: ProcessControl, restart: Restart) -> None:
-        self._processes, self._restart = processes, restart
+        self._processes = processes
+        self._restart = restart
 
     def begin(self, fault: Fault) -> str:
         stopped = _stopped(self._processes, fault.nodes)
@@ -72,7 +73,8 @@ class DiskFaults:
     actions: ClassVar[frozenset[str]] = frozenset(get_args(DiskAction))
 
     def __init__(self, processes: ProcessControl, restart: Restart) -> None:
-        self._processes, self._restart = processes, restart
+        self._processes = processes
+        self._restart = restart
         self._active: list[Fault] = []
         self._syncs: dict[int, int] = {}  # sync count at the start of each fault
 
@@ -152,7 +154,8 @@ class NetworkFaults:
     actions: ClassVar[frozenset[str]] = frozenset(get_args(NetworkAction))
 
     def __init__(self, proxy: Carrier, find_shortcuts: Callable[[], Sequence[Shortcut]]) -> None:
-        self._proxy, self._find_shortcuts = proxy, find_shortcuts
+        self._proxy = proxy
+        self._find_shortcuts = find_shortcuts
         self._active: list[Fault] = []
         self._before: dict[int, dict[str, int]] = {}  # affected message counts at the start of each fault
 
@@ -167,7 +170,8 @@ class NetworkFaults:
         shortcuts = self._find_shortcuts()
         self._active.remove(fault)
         self._change()
-        before, after = self._before.pop(id(fault)), self._proxy.broken()
+        before = self._before.pop(id(fault))
+        after = self._proxy.broken()
         count = sum(after[pair] - before.get(pair, 0) for pair in after if _concerns(fault, *pair.split(">")))
         if past := next((link for link in shortcuts if _concerns(fault, link.sender, link.to)), None):
             return Effect("skipped", str(past))

@@ -26,7 +26,9 @@ CONVERGED_S = CONVERGED_NS / 1e9  # after the last write; the final reads wait a
 def verdict(results: Sequence[Result]) -> Status:
     """Whether a run with these results failed, is inconclusive or passed."""
     found = {_status(result, results) for result in results}
-    return "failed" if "failed" in found else "passed" if found == {"passed"} else "inconclusive"
+    if "failed" in found:
+        return "failed"
+    return "passed" if found == {"passed"} else "inconclusive"
 
 
 def _status(result: Result, results: Sequence[Result]) -> Status:
@@ -46,24 +48,34 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     results = [*compare(experiment, observed, time_factor), *_check_reach(experiment, observed)]
     if missed := without_effect(observed.faults):
         results.insert(0, Result(FAULTS, "inconclusive", "; ".join(missed)))
+
     needs_lab = not observed.evidence.logs_events  # this project's nodes do not depend on the lab
-    still_s = max(STILL_S, length_s(experiment.steps) / 2) if needs_lab else math.inf
+    longest_stall_s = max(observed.late_s.values(), default=0.0)
     late = "longest stall: " + ", ".join(f"{part} {time_s:.2f} s" for part, time_s in observed.late_s.items())
-    if max(observed.late_s.values(), default=0.0) > (LATE_S if any(map(_is_excusable, results)) else still_s):
+    if longest_stall_s > _harmless_stall_s(experiment, results, needs_lab):
         slow = f"too slow to check everything ({late}). Close other programs and try again"
         results.insert(0, Result(LAB, "inconclusive", slow))
     elif needs_lab:
         results.append(Result(LAB, "passed", late))
+
     return [replace(result, status=_status(result, results)) for result in results]
+
+
+def _harmless_stall_s(experiment: Experiment, results: Sequence[Result], needs_lab: bool) -> float:
+    """The longest stall of the lab that casts no doubt on these results."""
+    if any(map(_is_excusable, results)):
+        return LATE_S
+    if needs_lab:
+        return max(STILL_S, length_s(experiment.steps) / 2)
+    return math.inf
 
 
 def _check_reach(experiment: Experiment, observed: Observed) -> list[Result]:
     """One result for each declared situation, and one for each phase that did not complete."""
     found = [*declared(experiment, observed.seen, observed.faults)]
     if observed.limits:
-        times_s = observed.began_s, observed.ended_s
         evidence = observed.evidence
-        phases = [*incomplete_phases(observed.seen, *times_s, evidence.forwards)]
+        phases = [*incomplete_phases(observed.seen, observed.began_s, observed.ended_s, evidence.forwards)]
         if evidence.allows_stale_reads or (evidence.primary and evidence.primary.asynchronous):
             phases += divergence(observed.seen, observed.ended_s)
         found += [(name, False, why) for name, why in phases]
@@ -75,12 +87,14 @@ def as_observed(fault: Fault, seen: Seen) -> Fault:
     begin_s, end_s = fault.acted_s
     if not fault.step.kind.stops:
         return fault
+
     # A client program may also report a definite failure when it cannot connect, so only HTTP proves a rejection.
     responses = (sent for sent in seen.operations if sent.result == "ok" or STATUS.match(sent.answer))
     during = (sent for sent in responses if begin_s <= sent.call / 1e9 <= sent.end / 1e9 <= end_s)
     executed = [sent.node for sent in during if sent.node in fault.nodes]
     if not executed:
         return fault
+
     what = (
         f"{listed(sorted(set(executed)))} answered {counted(len(executed), 'request')} during the "
         "fault. The client program must contact only the given node, and the node's command must start all of its "
@@ -141,14 +155,16 @@ def incomplete_phases(seen: Seen, began_s: float, ended_s: float, forwards: bool
     is_foreign = seen.elections is None
     warm_up = [*seen.acknowledged(end_s=began_s)]
     if len(warm_up) < seen.limits.warm_up_writes:
-        fix = " If the server is slow, increase `start_timeout_s` in server.yaml." * is_foreign
+        fix = " If the server is slow, increase `start_timeout_s` in server.yaml." if is_foreign else ""
         yield (
             "warm_up",
             f"only {len(warm_up)} of {seen.limits.warm_up_writes} writes succeeded before the first step.{fix}",
         )
+
     if not forwards and len(several := primaries(seen, ended_s)) > 1:
         fix = "If the server needs more time, increase `failover_timeout_s` in server.yaml."
         yield "one_primary", f"{listed(several)} still accept writes, so the final reads may miss a loss. {fix}"
+
     reads = _reads(seen, ended_s * 1e9)
     written = {write.key for write in seen.acknowledged()}
     if unread := written - {read.key for read in reads}:
@@ -161,6 +177,7 @@ def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
     values: dict[str, dict[str, object]] = defaultdict(dict)
     for read in _reads(seen, since_ns):
         values[read.key][read.node] = read.output
+
     if key := next((key for key, found in values.items() if len({*found.values()}) > 1), None):
         what = f"{listed(sorted(values[key]))} still disagree on key {key}, {CONVERGED_S:g} s after the last write"
         yield "convergence", f"{what}. A node has lost data or is lagging badly."

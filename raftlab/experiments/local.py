@@ -51,9 +51,9 @@ class Local(RaftNodes):
         self._settings: dict[str, Setting] = {**SETTINGS, "implementation": str(raft.resolve()) if raft else ""}
 
     def lacks(self, action: str) -> str:
-        return super().lacks(action) or f"{action} is unavailable: {system_calls.problem()}" * (
-            action in DiskFaults.actions
-        )
+        if action in DiskFaults.actions:
+            return f"{action} is unavailable: {system_calls.problem()}"
+        return super().lacks(action)
 
     def cannot_reach(self, situation: str) -> str:
         return self.lacks("snapshot") if situation == "snapshot_catch_up" and "snapshot" not in self.actions else ""
@@ -67,20 +67,23 @@ class Local(RaftNodes):
         self._data = folder / processes.DATA
         self._processes: processes.ProcessControl = start_process(processes, str(folder))
         self.running.callback(self._processes.close)
+
         self._cluster = files.create(self._data, files.numbered(experiment.nodes))
         self._cluster.settings = self._settings | (SNAPSHOTS if "snapshot_catch_up" in experiment.situations else {})
         files.create_keys(self._data)
         files.write_client_config(self._data, self._cluster)
+
         self._start(self._cluster.nodes)
         with RaftClient(load(self._data / "client.yaml")) as client:
             bootstrap(client, START_S, self._check_running)
+
         command = [sys.executable, "-P", "-m", CONTROL, str(folder)]
         self.connect_control(command, (self._data / "client.yaml").read_text(encoding="utf-8"))
-        own = self._processes, self._processes.restart
+
         # If the lab does not intercept syncs, the nodes inject disk faults themselves.
-        disks = [DiskFaults(*own)] if self._has_watched_disks else []
+        disks = [DiskFaults(self._processes, self._processes.restart)] if self._has_watched_disks else []
         self.injectors = (
-            ProcessFaults(*own),
+            ProcessFaults(self._processes, self._processes.restart),
             *disks,
             NodeFaults(self.control, self.add_node, self._stopped_from_outside),
         )

@@ -42,11 +42,13 @@ def check_majority(
     found = _separations(operations, faults, nodes)
     if not found:
         return None
+
     proven = [cut for cut in found if cut.has_rival or (formed_s is not None and cut.fault.at_s >= formed_s)]
     alone = [write for cut in proven for write in cut.writes]
     if len(alone) >= ALONE_MIN:
         finding = WriteWithoutQuorum(_acknowledged_by(alone), len(alone), min(alone, key=lambda write: write.end))
         return MajorityCheck("failed", headline(finding), (finding,))
+
     alone = [write for separation in found for write in separation.writes]
     if not alone:
         return MajorityCheck("passed", "no node acknowledged a write without a quorum")
@@ -54,6 +56,7 @@ def check_majority(
         return MajorityCheck(
             "passed", f"only {counted(len(alone), 'write')} acknowledged without a quorum: too few to prove a violation"
         )
+
     what = (
         f"{listed(_acknowledged_by(alone))} acknowledged {counted(len(alone), 'write')} without a majority of the nodes"
     )
@@ -77,20 +80,28 @@ def _acknowledged_by(writes: Sequence[Operation]) -> tuple[str, ...]:
 def _separations(operations: Sequence[Operation], faults: Sequence[Fault], nodes: Collection[str]) -> list[Separation]:
     """Empty if writes reached the other side anyway, for example because the client program contacts another node."""
     found = []
-    for fault in (fault for fault in faults if fault.effect.state == "installed"):
+    for fault in faults:
         unreachable = {node: _unreachable(node, fault) for node in nodes}
         cut_off = [node for node in nodes if 2 * len(unreachable[node]) >= len(nodes)]
-        during = [*_during(fault, operations)] if cut_off else []
+        if fault.effect.state != "installed" or not cut_off:
+            continue
+
+        during = [*_during(fault, operations)]
         changes = [write for write in during if not write.changed_nothing]
         writes = {node: [write for write in changes if write.node == node] for node in nodes}
-        for node in cut_off:
-            values = {write.value for write in writes[node] if write.op != "incr"}
-            if any(read.op == "get" and read.node in unreachable[node] and read.output in values for read in during):
-                return []
-        if cut_off:
-            has_rival = any(writes[node] and writes.get(other) for node in cut_off for other in unreachable[node])
-            found.append(Separation(fault, [write for node in cut_off for write in writes[node]], has_rival))
+        if any(_were_read_at(unreachable[node], writes[node], during) for node in cut_off):
+            return []
+
+        has_rival = any(writes[node] and writes.get(other) for node in cut_off for other in unreachable[node])
+        without_quorum = [write for node in cut_off for write in writes[node]]
+        found.append(Separation(fault, without_quorum, has_rival))
     return found
+
+
+def _were_read_at(nodes: Collection[str], writes: Sequence[Operation], operations: Sequence[Operation]) -> bool:
+    """Whether a read at one of these nodes returned the value of one of these writes."""
+    values = {write.value for write in writes if write.op != "incr"}
+    return any(read.op == "get" and read.node in nodes and read.output in values for read in operations)
 
 
 def _unreachable(node: str, fault: Fault) -> set[str]:

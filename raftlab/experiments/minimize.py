@@ -100,7 +100,10 @@ class Repeater:
     """
 
     def __init__(self, platform: Platform, seed: int, wrong: str, folder: Path, limit_s: float) -> None:
-        self._platform, self._seed, self._wrong, self._folder = platform, seed, wrong, folder
+        self._platform = platform
+        self._seed = seed
+        self._wrong = wrong
+        self._folder = folder
         self._runs = 0
         self._until_s = time.monotonic() + limit_s
         self._longest_s = 0.0  # duration of the slowest run
@@ -112,7 +115,8 @@ class Repeater:
             return msgspec.structs.replace(experiment, steps=tuple(without_pauses(steps)), reach=())
 
         def fails(steps: Sequence[Step]) -> bool:
-            runs, found = 0, False
+            runs = 0
+            found = False
             while runs < TRIES and not found and self._has_time(RUNS + 1):
                 runs += 1
                 found = bool(self._run(with_steps(steps)).failed)

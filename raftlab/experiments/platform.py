@@ -89,7 +89,9 @@ class Platform(Cluster):
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
         """Start the nodes for this experiment, or reuse running ones. The evidence goes into `folder`."""
-        self.experiment, self.seed, self.folder = experiment, seed, folder
+        self.experiment = experiment
+        self.seed = seed
+        self.folder = folder
         self.faults: list[Fault] = []  # all faults started so far
         self.active: list[Fault] = []
         self.began_s: float | None = None  # when the warm-up ended
@@ -194,8 +196,10 @@ class LivePlatform(Platform):
     def _set_clock(self, ask: Callable[[], float]) -> None:
         """Synchronize with the clients' clock, which `ask` reads."""
         before_s = time.monotonic()
-        now_s, after_s = ask(), time.monotonic()
-        self._offset_s, self.clock_error_s = now_s - after_s, after_s - before_s
+        now_s = ask()
+        after_s = time.monotonic()
+        self._offset_s = now_s - after_s
+        self.clock_error_s = after_s - before_s
         self._lateness.take()
 
     def late_s(self) -> dict[str, float]:

@@ -69,7 +69,8 @@ class NodeFaults:
         return self._request(fault, seconds(step.duration) + held_s)
 
     def _request(self, fault: Fault, duration_s: float) -> str:
-        step, control = fault.step, self._control
+        step = fault.step
+        control = self._control
         match step.action:
             case "partition":
                 troubles = self._cut(fault, duration_s)
@@ -241,7 +242,8 @@ class RaftNodes(LivePlatform):
                 fault.effect += Effect("installed" if sum(own) else "skipped", did)
 
     def _settled(self, statuses: dict[str, NodeStatus]) -> bool:
-        leader, voters = leader_of(statuses), voters_of(statuses)
+        leader = leader_of(statuses)
+        voters = voters_of(statuses)
         if leader is None or not voters:
             return False
         self._voters = len(voters)

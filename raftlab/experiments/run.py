@@ -72,11 +72,13 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
         platform.wait_until(platform.now_s() + platform.limits.warm_up_s)
         platform.formed_s = platform.now_s()
         inject([step], platform.formed_s)
+
     _wait(platform, lambda: _has_reached_the_rest(experiment, platform), platform.limits.hold_s)
     ended_s = platform.now_s()
     platform.stop_clients()
     late_s = platform.late_s()
     is_healthy = platform.wait_until_healthy(HEALTHY_S)
+
     observed = Observed(platform.evidence(), platform.faults, began_s, ended_s, late_s, platform.limits)
     platform.record(observed)
     results = check(experiment, observed, platform.time_factor)
@@ -87,7 +89,8 @@ def _run(experiment: Experiment, platform: Platform, rng: random.Random, say: Sa
 
 def warm_up(platform: Platform) -> float:
     """Run the clients until enough writes are acknowledged. Returns the time at which the steps start."""
-    began_s, limits = platform.now_s() + WARM_UP_S, platform.limits
+    began_s = platform.now_s() + WARM_UP_S
+    limits = platform.limits
     platform.wait_until(began_s)
     _wait(platform, lambda: sum(1 for _ in platform.seen().acknowledged()) >= limits.warm_up_writes, limits.warm_up_s)
     return max(began_s, platform.now_s())

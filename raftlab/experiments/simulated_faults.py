@@ -95,7 +95,8 @@ class SimulatedFaults(Cluster):
     def begin(self, fault: Fault) -> str:
         """Apply the fault to each node. Returns an error message, or ""."""
         self._active.append(fault)
-        action, world = fault.step.action, self._world
+        action = fault.step.action
+        world = self._world
         self._before[id(fault)] = world.counts[COUNTS.get(action, "")]
         match action:
             case "transfer_leadership":
@@ -137,6 +138,10 @@ class SimulatedFaults(Cluster):
                     pass  # nothing to undo
                 case _:
                     assert_never(fault.step.action)
+
+        return self._effect(fault)
+
+    def _effect(self, fault: Fault) -> Effect:
         if fault.step.kind.added_members and not self._world.counts[_name_of(fault)]:
             return Effect("skipped", "the leader rejected the membership change")
         before = self._before.pop(id(fault))
@@ -162,7 +167,8 @@ class SimulatedFaults(Cluster):
         fault.synced_s = dict.fromkeys(fault.nodes, self._world.now_s)  # a simulated disk sees every write
 
     def _begin_on(self, server: Server, action: NodeAction, fault: Fault) -> None:
-        world, step = self._world, fault.step
+        world = self._world
+        step = fault.step
         match action:
             case "kill":
                 server.crash("killed")
@@ -203,7 +209,8 @@ class SimulatedFaults(Cluster):
         if leader is None:
             return "there is no leader"
         current = leader.core.status().membership
-        voters, learners = list(current.voters), list(current.learners)
+        voters = list(current.voters)
+        learners = list(current.learners)
         if fault.step.kind.added_members > 0:
             server = self._world.add_server()  # named as `targets.next_name` predicted
             learners.append(Member(server.node_id, incarnation=server.disk.incarnation))

@@ -40,7 +40,9 @@ class Simulator(Platform):
     def __init__(self, *, raft: Path | None = None, bug: str = "") -> None:
         if raft and bug:
             raise SettingsError("--bug applies only to the built-in Raft. Remove --raft.")
-        self._make_raft, self._options = (load_factory(raft), {}) if raft else (Raft, ENTRY_BY_ENTRY)
+
+        self._make_raft = load_factory(raft) if raft else Raft
+        self._options = {} if raft else ENTRY_BY_ENTRY
         if raft:
             self.actions = self.actions - LACKS
         self._bug = bug
@@ -104,7 +106,8 @@ class Simulator(Platform):
     def save(self, results: Sequence[Result]) -> None:
         """Save the run, along with the smallest set of faults that explains a failure."""
         super().save(results)
-        world, faults = self._world, self.faults
+        world = self._world
+        faults = self.faults  # `smallest` replaces both
         violation = next((result.violation for result in results if result.violation), None)
         explained = violation and explain(violation, world)
         fewest = smallest(self.experiment, self) if verdict(results) == "failed" else None

@@ -69,11 +69,13 @@ def play(
             began_s += fault.held_s
             end(fault)
             continue
+
         yield max(0.0, began_s + at_s - cluster.now_s())
         spared = begun if step.target == "other_follower" else [*active.values()]
         until_s = cluster.now_s() + TARGET_S
         while not (fault := _choose(step, cluster, spared, rng)).nodes and cluster.now_s() < until_s:
             yield POLL_S
+
         fault.end_s = began_s + at_s + seconds(fault.step.duration)
         fault.late_s = max(0.0, fault.at_s - began_s - at_s)
         active[number] = fault
@@ -95,19 +97,23 @@ def _last(fault: Fault, cluster: Cluster, due_s: float, futile: set[str]) -> Ite
     """Wait until the step is due to end and its situation has occurred."""
     until = fault.step.until
     probes = until == "old_leader_read"
-    yield max(0.0, due_s - PROBE_S * probes - cluster.now_s())
+    probe_s = PROBE_S if probes else 0.0
+    yield max(0.0, due_s - probe_s - cluster.now_s())
     if not until or not fault.nodes or fault.effect.state == "skipped":
         return
+
     awaited = "failover" if probes else until
     fault.end_s = math.inf
     is_possible = awaited not in futile and (awaited != "failover" or fault.can_cause_failover)
     waits = is_possible and cluster.can_hold(fault) and not proof(awaited, cluster.seen(), [fault])
     if waits and not (yield from _await(awaited, fault, cluster)):
         futile.add(awaited)
+
     if probes:
         for node_id in fault.nodes:
             cluster.probe(node_id)
         yield PROBE_S
+
     fault.end_s = cluster.now_s()
     fault.held_s = max(0.0, fault.end_s - due_s) if waits else 0.0
 

@@ -16,6 +16,7 @@ EVERY_NODE = ("all", *SHAPES)  # targets that need no leader
 
 Link = tuple[str, str]  # messages from the first node to the second
 FORWARD_S = 0.04  # delay added to each peer message while the lab looks for the leader
+FORWARDED_S_MIN = 1.5 * FORWARD_S  # a forwarded write is delayed twice more, which is measured with some noise
 FEW = 3  # messages that any node may send to a peer in that time, such as liveness probes
 
 
@@ -155,15 +156,19 @@ def find_leader(
     if not others and not forwards:
         count = counted(len(writes[first]), "write")
         return first, Effect("installed", f"{first} was the leader: it had just acknowledged {count}")
+
     # Nodes that forward writes to the leader need one more round trip.
     later_s = median(writes[others[0]]) - median(writes[first]) if others else 0.0
-    if delayed and later_s > 1.5 * FORWARD_S and {*sent} <= {*writes}:
+    if delayed and later_s > FORWARDED_S_MIN and {*sent} <= {*writes}:
         return first, Effect(
             "installed", f"{first} was the leader: writes to {others[0]} took {1000 * later_s:.0f} ms longer"
         )
+
     # All nodes look equally fast if the client program finds the leader itself. But only the leader sends entries to
     # every peer.
-    first, second, *_ = [*sorted({**writes, **sent}, key=lambda name: -sent.get(name, 0)), "another node"]
+    busiest = sorted({**writes, **sent}, key=lambda name: -sent.get(name, 0))
+    first = busiest[0]
+    second = busiest[1] if len(busiest) > 1 else "another node"
     if sent.get(first, 0) > 2 * sent.get(second, 0) + FEW:
         return first, Effect("installed", f"{first} was the leader: it sent the most messages to its peers")
     known = " and send messages to all peers" if sent.get(second) else ", and the lab cannot see their messages"

@@ -40,7 +40,7 @@ def _mistakes(op: MoreOperation, key: str, ask: Ask, read: Read) -> Iterator[str
         assert_never(op)
     for value, expected, output in requests:
         answer = ask(op, key, value, expected)
-        found = answer.swapped if op == "cas" else answer.value if op == "incr" else None
+        found = {"cas": answer.swapped, "incr": answer.value}.get(op)
         if answer.result != "ok":
             yield f"the node responded `{answer.said[:SAID_MAX]}`, which does not count as success"
         if found not in (output, None):

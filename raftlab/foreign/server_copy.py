@@ -82,7 +82,9 @@ def _copy_named(command: str, home: Path, target: Path) -> str:
 
 def _installed(name: str) -> str:
     """The portable name of an installed program; "" if the program belongs to the user."""
-    return "python3" if name.startswith("python") else name if shutil.which(name) else ""
+    if name.startswith("python"):
+        return "python3"
+    return name if shutil.which(name) else ""
 
 
 def _copy_all(home: Path, target: Path) -> None:

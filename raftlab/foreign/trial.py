@@ -122,10 +122,9 @@ class Trial:
             wrong_s = min(wrong_s, now_s) if is_answer else math.inf
             if now_s > min(began_s + limit_s, wrong_s + problem.slow_start_s):
                 # This advice would be misleading any earlier: in pods, most servers take a few seconds to listen.
-                fix = (
-                    f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
-                    * problem.is_refused
-                )
+                fix = ""
+                if problem.is_refused:
+                    fix = f" After {limit_s:.0f} s, they still refuse connections. {self._cluster.address_fix}"
                 slow = " If the server starts slowly, increase `start_timeout_s` in server.yaml."
                 return problem.text if is_answer else f"{problem.text}{fix}{slow}{self._printed()}"
             if now_s > show_s and not is_answer:

@@ -91,13 +91,15 @@ class InvariantChecker:
         if isinstance(item, Received) and message and granted and self.counts_votes_at_once:
             self._count_vote(server, item.sender, item.incarnation, message.term)
         if isinstance(item, SnapshotWritten):
-            log, config = server.core.log, server.config
+            log = server.core.log
+            config = server.config
             below = log.entries(log.first_index, item.index)
             bytes_max = KEPT_LOGS * config.snapshot_log_bytes
             self._check(invariants.compaction_is_bounded, server.node_id, below, config.trailing_entries, bytes_max)
 
     def _count_vote(self, server: CheckedServer, voter: str, incarnation: str, term: int) -> None:
-        after, membership = view_of(server), server.core.status().membership
+        after = view_of(server)
+        membership = server.core.status().membership
         if term == after.term > self._term_at_start[after.node_id] and membership.is_voter(voter, incarnation):
             votes = self._votes.setdefault((after.node_id, server.disk.incarnation, term), {after.node_id})
             votes.add(voter)
@@ -111,9 +113,11 @@ class InvariantChecker:
 
     def round(self, server: CheckedServer, ready: Ready) -> None:
         """Called after `ready()`, before the server acts on the result."""
-        after, seen = view_of(server), self.seen
+        after = view_of(server)
+        seen = self.seen
         before = self._views[after.node_id]
-        memory, disk = server.core.log, server.disk
+        memory = server.core.log
+        disk = server.disk
         self._check(invariants.term_never_goes_back, before, after)
         self._check(invariants.vote_never_changes, before, after)
         self._check(invariants.election_safety, seen, after)
@@ -138,7 +142,8 @@ class InvariantChecker:
             self._check(invariants.read_is_fresh, seen, after, memory, read.read_index, committed_before)
 
     def _check_entries(self, before: View, after: View, ready: Ready, log: Log) -> None:
-        entries, reset_to = ready.entries, ready.reset_log_to
+        entries = ready.entries
+        reset_to = ready.reset_log_to
         if reset_to is not None:
             self._check(invariants.snapshot_keeps_what_matches, after.node_id, log, reset_to)
         elif entries:
@@ -170,7 +175,8 @@ class InvariantChecker:
         return used
 
     def _check_commit(self, server: CheckedServer, before: View, after: View, used: Sequence[Membership]) -> None:
-        log, seen = server.core.log, self.seen
+        log = server.core.log
+        seen = self.seen
         self._check(invariants.only_leaders_commit_first, seen, before, after)
         self._check(invariants.leader_commits_its_own_term, before, after, log)
         self._check(invariants.commits_what_was_committed, seen, after, log)
@@ -183,7 +189,8 @@ class InvariantChecker:
 
     def written(self, server: CheckedServer, ready: Ready) -> None:
         """Called after a write, before its sync."""
-        log, disk = server.core.log, server.disk
+        log = server.core.log
+        disk = server.disk
         end = disk.log.last_index, disk.log.term_at(disk.log.last_index)
         if ready.entries:
             end = ready.entries[-1].index, ready.entries[-1].term
