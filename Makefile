@@ -157,9 +157,10 @@ tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
 simulate: $(VENV) ## simulate random faults with SEEDS= seeds from FIRST_SEED=
 	raftlab simulate --seeds $(SEEDS) $(if $(FIRST_SEED),--first-seed $(FIRST_SEED))
 
-golden: $(DEV) ## update the expected outputs; read the diff afterwards
+golden: $(DEV) ## update the expected outputs and the reference pages
 	python -m tests.simulation.golden --write
 	python -m tests.outputs --write
+	python -m tools.reference
 
 fuzz: $(DEV) ## fuzz each reader of untrusted bytes for FUZZ_SECONDS=
 	python -m tests.fuzz --seconds $(FUZZ_SECONDS)

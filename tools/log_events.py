@@ -29,7 +29,7 @@ Each line starts with these fields:
 The term of a log entry is in `entry_term` or `last_log_term`. New versions may add fields, so programs should ignore
 unknown ones. "§" refers to a section of the Raft paper, and "thesis" to Ongaro's dissertation.
 
-This page is generated from `raft_zmq/events.py`: `python -m tools.log_events > docs/log-events.md`.
+`make golden` generates this page from `raft_zmq/events.py`.
 """
 _FIELD: Final = re.compile(r"^    (?P<name>\w+): [^#\n]+  # (?P<meaning>.+)$", re.MULTILINE)
 _TYPES: Final[dict[object, str]] = {

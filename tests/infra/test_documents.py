@@ -17,6 +17,7 @@ from raftlab.learning.runtime import limits
 from tests.infra.documents import documents
 from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
+from tools.reference import pages
 
 PROGRAMS: dict[str, click.Command] = {"raftctl": raftctl, "raft-node": raft_node, "raftlab": raftlab}
 COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>)]+")
@@ -122,6 +123,11 @@ def test_page_states_the_limits_of_a_students_program():
         f"moves on to the next submission after {limits.SUBMISSION_S_MAX / 60:g} minutes.",
     ):
         assert sentence in page
+
+
+@pytest.mark.parametrize("page", pages.GENERATORS)
+def test_reference_page_is_current(page):
+    assert (ROOT / page).read_text(encoding="utf-8") == pages.current_text(page), "run: python -m tools.reference"
 
 
 def test_performance_page_shows_the_stored_results():

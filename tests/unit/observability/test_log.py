@@ -16,7 +16,6 @@ from raft_zmq.events import EVENTS, Applied, BecameLeader, FaultCleared, PeerRej
 from raft_zmq.observability.log import EventLog
 from raft_zmq.wire.client_messages import NodeStatus
 from tests.waiting import TIMEOUT_S
-from tools import log_events
 
 ROOT = Path(__file__).parents[3]
 EVENTS_BY_CLASS = {event.__name__: event for event in EVENTS.values()}
@@ -132,11 +131,6 @@ def test_unread_output_drops_lines_and_reports_the_gap():
         log.message("error", "later")
         assert json.loads(reader.readline())["text"] == "later"
         log.flush()
-
-
-def test_reference_page_is_up_to_date():
-    page = ROOT / "docs" / "log-events.md"
-    assert page.read_text() == log_events.reference(), "run: python -m tools.log_events > docs/log-events.md"
 
 
 def test_each_producer_of_an_event_or_status_gives_all_fields():
