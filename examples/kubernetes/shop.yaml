@@ -1,4 +1,4 @@
-# Two replicas of shop.py. See "Connect a Deployment" in docs/operations.md.
+# Two replicas of shop.py. See "Connect a Deployment" in docs/kubernetes.md.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,4 +1,4 @@
-"""The format of a log record: header, body and end mark (see docs/storage.md).
+"""The format of a log record: header, body and end mark (see docs/reference/file-formats.md).
 
 Each sync writes one record, so only the last record of the log can be incomplete. The checksum covers the body and the
 record's position, sequence number and term. A record in the wrong place therefore fails the check too.

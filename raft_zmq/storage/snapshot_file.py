@@ -1,4 +1,4 @@
-"""The format of a snapshot file: blocks whose checksums form a chain (see docs/storage.md).
+"""The format of a snapshot file: blocks whose checksums form a chain (see docs/reference/file-formats.md).
 
 Each checksum includes the checksum of the previous block, so a block is valid only at its own position in its own file.
 The first block holds the metadata, the last one the number of chunks and the file size. A reader returns the same

@@ -1,4 +1,4 @@
-"""The write-ahead log: one record per sync, in preallocated segments (see docs/storage.md).
+"""The write-ahead log: one record per sync, in preallocated segments (see docs/reference/file-formats.md).
 
 Every segment begins with a record of the complete state. Older segments can therefore be deleted once a snapshot covers
 their entries.

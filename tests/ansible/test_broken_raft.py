@@ -16,13 +16,8 @@ class Bug(NamedTuple):
     guarantee: str
 
 
+# The tutorial commits without a majority, and tests/machines/test_readme.py runs it.
 BUGS = {
-    "commit without a majority": Bug(
-        file="raft_zmq/core/rules.py",
-        correct="quorum.reached_by_majority(state.membership, match_indexes(state))",
-        wrong="state.log.stable_index",
-        guarantee="Writes need a majority",
-    ),
     "no election restriction": Bug(
         file="raft_zmq/core/log.py",
         correct="(last_term, last_index) >= (self.last_term, self.last_index)",

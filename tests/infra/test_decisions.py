@@ -23,4 +23,4 @@ def test_decision_record_is_complete_and_listed(path):
     number, title = re.fullmatch(r"# (\d+)\. (.+)", text.splitlines()[0]).groups()
     assert int(number) == int(path.name.split("-")[0])
     assert re.findall(r"^## (.+)$", text, re.MULTILINE) == PARTS
-    assert f"{number}. [{title}]({path.name})" in (FOLDER / "README.md").read_text().splitlines()
+    assert f"| {number} | [{title}]({path.name}) |" in (FOLDER / "README.md").read_text().splitlines()

@@ -11,6 +11,7 @@ import pytest
 
 from raft_zmq.client import config
 from raft_zmq.local import cluster as local
+from tests.ports import free_port
 from tests.waiting import TIMEOUT_S
 
 PAGE = Path(__file__).parents[2] / "docs" / "python.md"
@@ -34,7 +35,8 @@ def directory(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
 @pytest.mark.parametrize("code", [FIRST, *(FIRST + other for other in OTHERS)], ids=range(1 + len(OTHERS)))
 def test_python_examples(directory, tmp_path, code):
     program = tmp_path / "program.py"
-    program.write_text(code.replace("/tmp/raft", str(directory)))
+    ports = f"{free_port()}:{free_port()}"
+    program.write_text(code.replace("/tmp/raft", str(directory)).replace("7001:7000", ports))
     done = subprocess.run([sys.executable, str(program)], timeout=TIMEOUT_S, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     assert done.stdout.splitlines() == re.findall(r"print\(.*\)  # (.*)", code)

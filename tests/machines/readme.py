@@ -1,4 +1,4 @@
-"""Runs the commands of the README's console blocks as a reader would, and checks what they print."""
+"""Runs the commands of the README and the tutorial as a reader would, and checks what they print."""
 
 import re
 import shlex
@@ -14,17 +14,19 @@ from tests.servers.foreign import HTTP, SERVERS
 from tests.verdicts import stall_in_output, without_stall
 
 README = ROOT / "README.md"
+TUTORIAL = ROOT / "docs" / "tutorial.md"
 
 
 @dataclass(frozen=True)
 class Step:
-    """What a command of the README does."""
+    """What a documented command does."""
 
     prints: str  # a regular expression
     exit_code: int = 0
     prepare: Callable[[Path], None] | None = None  # what the text asks the reader to do first
     added: str = ""  # arguments for a command that cannot run inside a test
     needs_docker: bool = False  # the text says so
+    local_only: bool = False  # the tutorial offers it under "Without Docker"
 
 
 def export_submissions(folder: Path) -> None:
@@ -41,8 +43,11 @@ def describe_server(folder: Path) -> None:
             experiment.unlink()
 
 
-STEPS = {
+README_STEPS = {
     "make lab": Step(r"VERDICT: passed.*Next steps"),
+    "source .venv/bin/activate": Step(r"\A\Z"),
+    "kubectl logs client -n raft": Step(r"find the leader.*compare the nodes", needs_docker=True),
+    "kubectl logs raft-0 -n raft": Step(r'"event":"node_started","node":"raft-0"', needs_docker=True),
     "make test": Step(r"make test-code: .*make test-lab: ", added="--dry-run"),
     "make .venv && source .venv/bin/activate": Step(r"Nothing to be done|is up to date"),
     "ansible-playbook site.yml --tags preflight,cluster,build": Step(r"✓ Build the images.*Done: "),
@@ -66,11 +71,47 @@ STEPS = {
     "raftctl local down --dir /tmp/raft": Step(r"Stopped n2, n3"),
 }
 
+IN_POD = "kubectl exec raft-1 -n raft -- raftctl"
+HEALTHY = r"DIGEST.* leader .*3 of 3 voters responding"
+REPLICATED = r"write_appended.*write_committed.*write_applied"
+TUTORIAL_STEPS = {
+    "kubectl get pods -n raft": Step(r"client +\S+ +Completed.*raft-2 +\S+ +Running", needs_docker=True),
+    f"{IN_POD} status": Step(HEALTHY, needs_docker=True),
+    "raftctl local up --dir build/local": Step(r"Started raft-0, raft-1, raft-2", local_only=True),
+    "export RAFTCTL_CONFIG=build/local/client.yaml": Step(r"\A\Z", local_only=True),
+    "raftctl status": Step(HEALTHY, local_only=True),
+    f"{IN_POD} put color blue": Step(r"\Aok\n\Z", needs_docker=True),
+    "for pod in raft-0 raft-1 raft-2; do kubectl logs $pod -n raft; done | grep color=blue | sort": Step(
+        REPLICATED, needs_docker=True
+    ),
+    "raftctl put color blue": Step(r"\Aok\n\Z", local_only=True),
+    "grep -h color=blue build/local/raft-*.log | sort": Step(REPLICATED, local_only=True),
+    f"{IN_POD} transfer raft-0": Step(r"New leader: raft-0", needs_docker=True),
+    "kubectl delete pod raft-0 -n raft": Step(r'pod "raft-0" deleted', needs_docker=True),
+    f"{IN_POD} get color": Step(r"\Ablue\n\Z", needs_docker=True),
+    "kubectl rollout status statefulset/raft -n raft": Step(r"complete", needs_docker=True),
+    "raftctl transfer raft-0": Step(r"New leader: raft-0", local_only=True),
+    "raftctl local kill --dir build/local raft-0": Step(r"Killed raft-0", local_only=True),
+    "raftctl get color": Step(r"\Ablue\n\Z", local_only=True),
+    "raftctl local start --dir build/local raft-0": Step(r"Started raft-0", local_only=True),
+    "sed -i.bak 's/index = quorum.reached_by_majority.*/index = state.log.stable_index/' raft_zmq/core/rules.py": Step(
+        r"\A\Z"
+    ),
+    "make lab LAB_CONVERGE=true": Step(r"fail +Writes need a majority.*VERDICT: failed", exit_code=2),
+    "mv raft_zmq/core/rules.py.bak raft_zmq/core/rules.py": Step(r"\A\Z"),
+    "make destroy": Step(r"✓ Remove the lab"),
+}
+STEPS = README_STEPS | TUTORIAL_STEPS
+
 
 def commands(text: str) -> list[str]:
-    """The commands in all code blocks, without comments. Blocks of output and of Python contain none."""
-    blocks = re.findall(r"^ *```(\w*)\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL)
-    lines = [line for language, block in blocks if language not in ("text", "python") for line in block.splitlines()]
+    """The commands in all code blocks, without comments. In a console block, lines without a prompt are output."""
+    lines = []
+    for language, block in re.findall(r"^ *```(\w*)\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL):
+        if language == "console":
+            lines += [line for line in block.splitlines() if line.startswith("$ ")]
+        elif language not in ("text", "python", "diff"):
+            lines += block.splitlines()
     return [re.sub(r"^\$ | +#.*", "", line) for line in lines]
 
 
@@ -105,7 +146,7 @@ class Terminal:
         return printed
 
     def follow(self, command: str) -> str:
-        """Run a command of the README, and return its checked output."""
+        """Run a documented command, and return its checked output."""
         step = STEPS[command]
         if step.prepare:
             step.prepare(self._folder)

@@ -1,4 +1,4 @@
-"""Every command of the README works, in order, in a fresh clone."""
+"""Every command of the README and the tutorial works, in order, in a fresh clone."""
 
 import re
 import shutil
@@ -9,15 +9,25 @@ from pathlib import Path
 import pytest
 
 from tests.machines.conftest import clone
-from tests.machines.readme import README, STEPS, Terminal, commands
+from tests.machines.readme import README, STEPS, TUTORIAL, Terminal, commands
 
 pytestmark = pytest.mark.timeout(1800)
 
 COMMANDS = commands(README.read_text())
+TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
 
 
 def test_every_command_has_an_expected_output() -> None:
-    assert list(STEPS) == COMMANDS, "update STEPS in tests/machines/readme.py"
+    assert set(STEPS) == {*COMMANDS, *TUTORIAL_COMMANDS}, "update the steps in tests/machines/readme.py"
+
+
+def test_spanish_tutorial_has_the_same_commands() -> None:
+    assert commands((TUTORIAL.parent / "es" / TUTORIAL.name).read_text()) == TUTORIAL_COMMANDS
+
+
+def test_tutorial_shows_the_line_that_it_changes() -> None:
+    (line,) = re.findall(r"```diff\n-(.+\n)", TUTORIAL.read_text())
+    assert (README.parent / "raft_zmq/core/rules.py").read_text().count(line) == 1
 
 
 @pytest.mark.parametrize("language", ["console", "sh", ""])
@@ -45,19 +55,39 @@ def terminal(tmp_path: Path, programs: Path) -> Iterator[Terminal]:
 
 
 @pytest.mark.slow
-def test_readme_without_docker(terminal: Terminal, programs: Path) -> None:
+def test_readme_and_tutorial_without_docker(terminal: Terminal, programs: Path) -> None:
     (programs / "docker").symlink_to(str(shutil.which("false")))
-    printed = {command: terminal.follow(command) for command in COMMANDS if not STEPS[command].needs_docker}
+
+    # Both pages start with `make lab`, so the tutorial takes over the lab once the README is done with it.
+    assert TUTORIAL_COMMANDS[0] == COMMANDS[0]
+    handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml") + 1
+    both = [*COMMANDS[:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]
+    printed = {command: terminal.follow(command) for command in both if not STEPS[command].needs_docker}
+
     assert "The lab uses local processes" in printed["make lab"]
     assert "raftctl local up" in printed["make lab"]
     assert "helm" not in printed["make lab"]
 
 
+def add_kubernetes_tools(programs: Path) -> None:
+    for name in ("docker", "kind", "helm", "kubectl"):
+        (programs / name).symlink_to(str(shutil.which(name)))
+
+
+@pytest.mark.kind
+@pytest.mark.slow
+def test_tutorial_on_kind(terminal: Terminal, programs: Path) -> None:
+    """It cannot share the README's lab, where the next steps turn off the logging of writes."""
+    add_kubernetes_tools(programs)
+    for command in TUTORIAL_COMMANDS:
+        if not STEPS[command].local_only:
+            terminal.follow(command)
+
+
 @pytest.mark.kind
 @pytest.mark.slow
 def test_readme_on_kind(terminal: Terminal, programs: Path) -> None:
-    for name in ("docker", "kind", "helm", "kubectl"):
-        (programs / name).symlink_to(str(shutil.which(name)))
+    add_kubernetes_tools(programs)
     for command in COMMANDS:
         printed = terminal.follow(command)
         if command == "make lab":

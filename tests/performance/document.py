@@ -1,6 +1,8 @@
-"""Write docs/performance/results.json, and the tables in docs/performance.md between two markers."""
+"""Write docs/performance/results.json, and the tables between two markers in the documentation."""
 
+import re
 from collections import defaultdict
+from pathlib import Path
 
 import msgspec
 
@@ -10,10 +12,19 @@ from tests.performance.plan import ROOT
 from tests.performance.rows import ROWS, method
 
 DOCUMENT = ROOT / "docs" / "performance.md"
+README = ROOT / "README.md"
+APPENDIX = ROOT / "docs" / "performance" / "results.md"
 RESULTS = ROOT / "docs" / "performance" / "results.json"
 PICTURE = ROOT / "docs" / "performance" / "throughput-latency.svg"
 BEGIN = "<!-- measured: begin; `make bench` writes the lines up to the next marker -->"
 END = "<!-- measured: end -->"
+HEADLINES = {  # title: (row, figure)
+    "writes/s, 1 client": ("compare", "writes/s, 1 client"),
+    "writes/s, 64 clients": ("compare", "writes/s, 64 clients"),
+    "reads/s, 64 clients": ("compare", "reads/s, 64 clients"),
+    "writes/s, one Python program with 64 tasks": ("libraries", "writes/s, 64 tasks"),
+}
+NOT_MEASURED = "not measured"
 
 
 def update(new: dict[str, Result]) -> None:
@@ -22,17 +33,45 @@ def update(new: dict[str, Result]) -> None:
     results = {name: found[name] for name in ROWS if name in found}
     rows = (msgspec.json.encode({name: row})[1:-1] for name, row in results.items())
     RESULTS.write_bytes(b"{\n" + b",\n".join(rows) + b"\n}\n")  # a line for each row
-    before, _, rest = DOCUMENT.read_text().partition(BEGIN)
-    DOCUMENT.write_text("\n\n".join([before + BEGIN, tables(results), END + rest.partition(END)[2]]))
+
+    _write_between_markers(README, summary(results))
+    _write_between_markers(DOCUMENT, summary(results))
+    _write_between_markers(APPENDIX, tables(results))
+
+
+def _write_between_markers(page: Path, text: str) -> None:
+    before, _, rest = page.read_text(encoding="utf-8").partition(BEGIN)
+    page.write_text("\n\n".join([before + BEGIN, text, END + rest.partition(END)[2]]), encoding="utf-8")
+
+
+def summary(results: dict[str, Result]) -> str:
+    lines = ["| measurement | raft-zmq | etcd |", "|---|---:|---:|"]
+    for title, (row, what) in HEADLINES.items():
+        note = next((figure.note for figure in results[row].figures if figure.what == what), "")
+        rates = dict(re.findall(r"(ours|etcd) ([\d,]+)/s", note))
+        lines.append(f"| {title} | {rates.get('ours', NOT_MEASURED)} | {rates.get('etcd', NOT_MEASURED)} |")
+
+    ours = _result_of(results["failover"], "median")
+    etcd = _result_of(results["failover"], "etcd's median")
+    lines.append(f"| failover after the leader is killed, median | {ours} | {etcd} |")
+
+    machine = results["compare"].machine
+    lines += ["", f"The nodes and clients share {machine['cores']} cores ({machine['processor']})."]
+    return "\n".join(lines)
+
+
+def _result_of(row: Result, prefix: str) -> str:
+    return next((figure.result for figure in row.figures if figure.what.startswith(prefix)), NOT_MEASURED)
 
 
 def tables(results: dict[str, Result]) -> str:
-    return "\n\n".join([_conditions(results), *(_section(name, result) for name, result in results.items())])
+    sections = [_section(name, result) for name, result in results.items()]
+    return "\n\n".join([*sections, "## Conditions", _conditions(results)])
 
 
 def _section(name: str, result: Result) -> str:
     title, how = method(ROWS[name])
-    lines = [f"### {title}", "", how, ""]
+    lines = [f"## {title}", "", how, ""]
     if result.doubts:
         lines += [f"**Do not rely on these figures:** {'; '.join(result.doubts)}.", ""]
     lines += ["| measurement | result |", "|---|---|"]

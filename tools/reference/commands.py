@@ -49,7 +49,7 @@ def _options(context: click.Context) -> Iterator[tuple[str, str]]:
     for parameter in context.command.params:
         if context.command is raft_node and parameter.name in Settings.__struct_fields__:
             continue  # settings have their own page
-        if record := parameter.get_help_record(context):
+        if isinstance(parameter, click.Option) and (record := parameter.get_help_record(context)):
             flags, meaning = record
             yield f"`{flags}`", meaning
 

@@ -35,7 +35,7 @@ def reference() -> str:
 def _notes(prefix: str, counters: type) -> dict[str, str]:
     """A counter's help text only repeats its name, so the page adds the comment on its field."""
     fields = _COMMENTED_FIELD.findall(inspect.getsource(counters))
-    return {prefix + name: f" ({comment})" for name, comment in fields}
+    return {prefix + name: f": {comment}" for name, comment in fields}
 
 
 def _metrics_of_a_leader() -> Metrics:

@@ -50,7 +50,7 @@ def _class(definition: ast.ClassDef, lines: list[str]) -> Iterator[str]:
             continue
         if member.name == "__init__" and definition.name.endswith("Client"):  # the library creates the other objects
             yield from _function(member, definition.name)
-        elif not member.name.startswith("_"):
+        elif not member.name.startswith("_") and ast.get_docstring(member):  # overrides have no docstring
             yield f"### {definition.name}.{member.name}\n"
             yield from _function(member, member.name)
 

@@ -1,4 +1,4 @@
-"""The guarantees of docs/python.md for both clients. Those that need real processes are in tests/integration."""
+"""docs/python-guarantees.md holds for both clients. Tests that need real processes are in tests/integration."""
 
 import asyncio
 import copy

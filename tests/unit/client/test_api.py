@@ -18,7 +18,7 @@ from raft_zmq.state_machine import errors as machine_errors
 from raft_zmq.storage import errors as storage_errors
 from tests.infra.named_tests import ROOT, defines
 
-PAGE = (ROOT / "docs" / "python.md").read_text()
+PAGES = "".join((ROOT / "docs" / name).read_text() for name in ("python.md", "python-guarantees.md"))
 ERRORS = {
     name: kind
     for module in (errors, watch, machine_errors, storage_errors)
@@ -57,14 +57,14 @@ def test_clients_survive_pickling(kind):
 
 
 def test_documented_names_are_exported():
-    documented = set(re.findall(r"`(\w+(?:Error|Client))`", PAGE)) - {"TimeoutError"}
+    documented = set(re.findall(r"`(\w+(?:Error|Client))`", PAGES)) - {"TimeoutError"}
     assert documented <= set(raft_zmq.__all__) <= set(dir(raft_zmq))
     assert all(getattr(raft_zmq, name).__name__ == name for name in raft_zmq.__all__)
 
 
 def test_clients_differ_only_as_documented():
     blocking, awaited = ({name for name in vars(kind) if name[0] != "_"} for kind in (RaftClient, AsyncClient))
-    listed = re.findall(r"`(\w+)`", PAGE.partition("Only `RaftClient` has")[2].partition(".\n")[0])
+    listed = re.findall(r"`(\w+)`", PAGES.partition("Only `RaftClient` has")[2].partition(".\n")[0])
     assert blocking ^ awaited == {*listed, "ask_node"}  # which is deprecated
     for name in (*awaited, "__init__"):
         first, second = (inspect.signature(getattr(kind, name)).parameters for kind in (RaftClient, AsyncClient))
@@ -73,7 +73,7 @@ def test_clients_differ_only_as_documented():
 
 def test_each_guarantee_names_a_test():
     _header, *rows = re.findall(
-        r"^\| .*", PAGE.partition("## Know the guarantees")[2].partition("\n## ")[0], re.MULTILINE
+        r"^\| .*", PAGES.partition("## Know the guarantees")[2].partition("\n## ")[0], re.MULTILINE
     )
     for row in rows:
         file, name = re.search(r'\(\.\./(\S+) "(\w+)"\) \|$', row).groups()
