@@ -6,12 +6,13 @@ Ansible's own output goes to build/ansible.log. With `ansible-playbook -v`, it g
 import atexit
 import os
 import re
+import sys
 import textwrap
 import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 from ansible import context
 from ansible.errors import AnsibleError
@@ -146,7 +147,7 @@ class Screen:
 
     def __init__(self, is_check: bool) -> None:
         self._mark = ("~", "yellow") if is_check else ("✓", "green")
-        self._console = Console(highlight=False)
+        self._console = Console(file=unlocked_stdout(), highlight=False)
         self._progress: Progress | None = None
         self._follower: Follower | None = None
         self._name = ""
@@ -156,8 +157,11 @@ class Screen:
 
     def start_step(self, name: str) -> None:
         """Show that a step has started."""
-        self._name, self._started_s = name, time.monotonic()
-        self.has_work, self.messages = False, []
+        self._name = name
+        self._started_s = time.monotonic()
+        self.has_work = False
+        self.messages = []
+
         columns = (
             SpinnerColumn(),
             TextColumn("{task.description}"),
@@ -205,6 +209,15 @@ class Screen:
             self._console.print(Text(wrap(indent + line, width), style), soft_wrap=True)
 
 
+def unlocked_stdout() -> TextIO:
+    """Open standard output a second time, for the threads of the spinner and the Follower.
+
+    Each Display, including LogFile, adds its lock to sys.stdout. Those threads would take these locks and the console's
+    in the opposite order to Ansible, and deadlock with one of its messages, such as the one after Ctrl-C.
+    """
+    return open(sys.stdout.fileno(), "w", encoding=sys.stdout.encoding, errors="replace", closefd=False)
+
+
 def wrap(line: str, width: int) -> str:
     """Break a long line between words. A command in backticks stays whole if it fits, so that it can be copied."""
     indent = line[: len(line) - len(line.lstrip())]
@@ -230,7 +243,8 @@ class Follower:
         self._thread.join()
 
     def _run(self) -> None:
-        position, ended = 0, False
+        position = 0
+        ended = False
         while not ended:
             ended = self._ended.wait(POLL_S)
             if OUTPUT.exists():
