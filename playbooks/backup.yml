@@ -11,11 +11,10 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined and kube_context is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
+      when: kube_context is not defined
 
     - name: Back up the data
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/operations"
+      ansible.builtin.import_role:
+        name: ../../roles/operations
         tasks_from: backup

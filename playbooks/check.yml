@@ -12,9 +12,8 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined and kube_context is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
+      when: kube_context is not defined
 
     - name: Check that the release is on Kubernetes
       ansible.builtin.assert:

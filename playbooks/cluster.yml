@@ -10,27 +10,29 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
-
-    - name: Start the local registry
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/registry"
-      when: lab_platform_used == "kind" and registry_state is not defined
-
-    - name: Create the kind cluster
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/kind_cluster"
-      when: lab_platform_used == "kind"
-
-    - name: Create the lab's namespace  # the context's default, which `helm install` needs
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/raft_release"
-        tasks_from: namespace
-      when: raft_release_new_cluster and not ansible_check_mode
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Explain why the step is skipped
       ansible.builtin.debug:
         msg: The {{ lab_platform_used }} platform does not need a kind cluster.
       when: lab_platform_used != "kind" and "cluster" in ansible_run_tags
+
+    - name: Skip the step unless the platform is kind
+      ansible.builtin.meta: end_host
+      when: lab_platform_used != "kind"
+      tags: always
+
+    - name: Start the local registry  # included, because it sets registry_state
+      ansible.builtin.include_role:
+        name: ../../roles/registry
+      when: registry_state is not defined
+
+    - name: Create the kind cluster
+      ansible.builtin.import_role:
+        name: ../../roles/kind_cluster
+
+    - name: Create the lab's namespace  # the context's default, which `helm install` needs
+      ansible.builtin.import_role:
+        name: ../../roles/raft_release
+        tasks_from: namespace
+      when: raft_release_new_cluster and not ansible_check_mode

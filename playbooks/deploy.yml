@@ -10,29 +10,27 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
-    - name: Find the images
+    - name: Find the images  # included, because it sets images_tag
       ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+        name: ../../roles/images
         tasks_from: find
       when: lab_platform_used != "local" and images_tag is not defined
 
     - name: Install the chart
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/raft_release"
+      ansible.builtin.import_role:
+        name: ../../roles/raft_release
       when: lab_platform_used != "local"
 
     - name: Start local nodes
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/local_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/local_cluster
       when: lab_platform_used == "local"
 
     - name: Discard the previous run's pass
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/validate"
+      ansible.builtin.import_role:
+        name: ../../roles/validate
         tasks_from: forget
       when: not lab_is_up_to_date
 

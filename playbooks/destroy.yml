@@ -11,30 +11,28 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Check that the lab is not a kind cluster in a stopped Docker
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/kind_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/kind_cluster
         tasks_from: check_absent
       when: lab_platform_asked == "auto" and lab_platform_used == "local"
 
     - name: Stop the local nodes
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/local_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/local_cluster
         tasks_from: stop
 
     - name: Remove the release
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/raft_release"
+      ansible.builtin.import_role:
+        name: ../../roles/raft_release
         tasks_from: clear
       when: lab_platform_used == "kubernetes"
 
     - name: Remove the images
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+      ansible.builtin.import_role:
+        name: ../../roles/images
         tasks_from: remove
       when: lab_platform_used != "local"
 
@@ -45,26 +43,26 @@
       loop: [wheelhouse, local, kind.yaml, lib]
 
     - name: Remove the cluster  # late, because the tasks above do not need kind
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/kind_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/kind_cluster
         tasks_from: remove
       when: lab_platform_used == "kind"
 
     - name: Remove the registry  # after the cluster, because its label identifies the lab's owner
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/registry"
+      ansible.builtin.import_role:
+        name: ../../roles/registry
         tasks_from: remove
       when: lab_platform_used == "kind"
 
     - name: Remove kind's network
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/kind_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/kind_cluster
         tasks_from: remove_network
       when: lab_platform_used == "kind"
 
     - name: List the labs whose directory is not visible
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
+      ansible.builtin.import_role:
+        name: ../../roles/lab_platform
         tasks_from: name_abandoned
       when: lab_platform_used == "kind"
 

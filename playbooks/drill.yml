@@ -10,13 +10,11 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Set up the problem, and show what an operator sees
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/drill"
+      ansible.builtin.import_role:
+        name: ../../roles/drill
       when: not ansible_check_mode
 
     - name: Describe the change

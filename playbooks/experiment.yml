@@ -10,13 +10,11 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Run the experiment, collect the logs and check them
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/experiment"
+      ansible.builtin.import_role:
+        name: ../../roles/experiment
       when: not ansible_check_mode
 
     - name: Describe the change

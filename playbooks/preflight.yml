@@ -20,25 +20,23 @@
       tags: always
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Freeze the environment  # it depends on the platform
       ansible.builtin.import_tasks: tasks/freeze_environment.yml
 
     - name: Check that the log directory is unused
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/logs"
-        tasks_from: check.yml
+      ansible.builtin.import_role:
+        name: ../../roles/logs
+        tasks_from: check
 
     - name: Check your own Raft  # before the old cluster is deleted
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+      ansible.builtin.import_role:
+        name: ../../roles/images
         tasks_from: check_raft
       when: lab_raft != "" and lab_platform_used != "local"
 
     - name: Install missing tools
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/tools"
+      ansible.builtin.import_role:
+        name: ../../roles/tools
       when: lab_tools_needed | bool

@@ -11,28 +11,27 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Check the requirements
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/publish"
+      ansible.builtin.import_role:
+        name: ../../roles/publish
         tasks_from: check
 
     - name: Install missing tools
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/tools"
+      ansible.builtin.import_role:
+        name: ../../roles/tools
 
     - name: Build the images
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+      ansible.builtin.import_role:
+        name: ../../roles/images
       vars: &registry
         images_registry: "{{ lab_registry }}"
         images_platform: "{{ lab_remote_platform }}"
 
     - name: Push the images
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+      ansible.builtin.import_role:
+        name: ../../roles/images
         tasks_from: push
       vars: *registry
 
@@ -43,8 +42,8 @@
           DOCKER_DEFAULT_PLATFORM selects another platform.
 
     - name: Package the chart
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/publish"
+      ansible.builtin.import_role:
+        name: ../../roles/publish
       when: not ansible_check_mode
 
     - name: Describe the change

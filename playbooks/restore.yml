@@ -11,17 +11,16 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined and kube_context is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
+      when: kube_context is not defined
 
-    - name: Find the images
+    - name: Find the images  # included, because it sets images_tag
       ansible.builtin.include_role:
-        name: "{{ lab_roles }}/images"
+        name: ../../roles/images
         tasks_from: find
       when: images_tag is not defined and lab_platform_used | default('') == "kind"
 
     - name: Restore a backup
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/operations"
+      ansible.builtin.import_role:
+        name: ../../roles/operations
         tasks_from: restore

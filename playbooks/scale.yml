@@ -11,13 +11,12 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined and kube_context is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
+      when: kube_context is not defined
 
     - name: Change the number of nodes  # noqa: var-naming[no-role-prefix]
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/operations"
+      ansible.builtin.import_role:
+        name: ../../roles/operations
         tasks_from: scale
       vars:  # no default, because a forgotten option would delete nodes
         lab_nodes: "{{ undef('Choose the number of nodes with -e lab_nodes=5') }}"

@@ -10,25 +10,23 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
 
     - name: Discard the previous run's pass
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/validate"
+      ansible.builtin.import_role:
+        name: ../../roles/validate
         tasks_from: forget
 
     - name: Run the client and stop the local nodes
       when: not ansible_check_mode
       block:
         - name: Run the client
-          ansible.builtin.include_role:
-            name: "{{ lab_roles }}/scenario"
+          ansible.builtin.import_role:
+            name: ../../roles/scenario
       always:
         - name: Stop the local nodes
-          ansible.builtin.include_role:
-            name: "{{ lab_roles }}/local_cluster"
+          ansible.builtin.import_role:
+            name: ../../roles/local_cluster
             tasks_from: stop
           when: lab_platform_used == "local" and not lab_converge | bool
 

@@ -11,17 +11,18 @@
       ansible.builtin.import_tasks: tasks/settings.yml
 
     - name: Select the platform
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/lab_platform"
-      when: lab_platform_used is not defined
+      ansible.builtin.import_tasks: tasks/platform.yml
+
+    - name: Skip the step unless the platform is kind
+      ansible.builtin.meta: end_host
+      when: lab_platform_used != "kind"
+      tags: always
 
     - name: Start the local registry
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/registry"
-      when: lab_platform_used == "kind" and registry_state is not defined
+      ansible.builtin.import_role:
+        name: ../../roles/registry
 
     - name: Start the kind cluster
-      ansible.builtin.include_role:
-        name: "{{ lab_roles }}/kind_cluster"
+      ansible.builtin.import_role:
+        name: ../../roles/kind_cluster
         tasks_from: start
-      when: lab_platform_used == "kind"

@@ -11,7 +11,7 @@ from tests.ansible.conftest import ROOT
 
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
 PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
-NO_WORK = ("include_role", "import_role", "import_tasks", "assert", "debug")
+NO_WORK = ("include_role", "import_role", "import_tasks", "assert", "debug", "meta")
 WIRING = ROOT / "inventory" / "group_vars" / "lab" / "wiring.yml"
 
 
@@ -69,7 +69,7 @@ def test_playbook_needs_no_ansible_cfg(playbook: str) -> None:
     assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
     assert play["tags"] == playbook.removeprefix("start_").removesuffix(".yml")
     assert play["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
-    assert text.count("include_role:") == text.count('name: "{{ lab_roles }}/')
+    assert text.count("_role:") == text.count("name: ../../roles/")
 
 
 def test_empty_error_output_falls_back_to_the_message() -> None:

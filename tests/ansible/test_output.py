@@ -6,12 +6,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-import click
 import jinja2
 import pytest
 import yaml
 
-from client.scenario_log import ScenarioLog
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
 from tests.waiting import wait_until
 
@@ -43,6 +41,11 @@ def test_run_without_a_task_says_so(verbose: list[str]) -> None:
     command = [PLAYBOOK_COMMAND, str(ROOT / "playbooks" / "deploy.yml"), "--tags=build", *verbose]
     done = subprocess.run(command, capture_output=True, text=True, timeout=280)
     assert "No task matched, so nothing was done." in done.stdout + done.stderr
+
+
+def test_list_of_tasks_shows_the_work_of_the_roles() -> None:
+    listed = set(re.findall(r"(\w+) : ", run("--list-tasks", playbook=SITE)))
+    assert listed >= {"tools", "registry", "kind_cluster", "images", "raft_release", "scenario", "logs", "validate"}
 
 
 def test_unknown_tag_is_rejected() -> None:
@@ -131,6 +134,31 @@ def test_advice_after_an_interrupt_keeps_the_data(tmp_path: Path) -> None:
     assert "make" not in shown
 
 
+PRINT_DURING_A_MESSAGE = """
+import threading
+from ansible.utils.display import Display
+from playbooks.callback_plugins.lab import LOG, LogFile, Screen
+
+display = Display()
+LogFile(LOG)
+follower = threading.Thread(target=Screen(is_check=False).print, args=["a line of a long task"])
+
+with display._lock:  # as in Display.display
+    follower.start()
+    follower.join(timeout=5)
+    display.display("User interrupted execution", stderr=True)
+"""
+
+
+def test_line_of_a_task_and_message_of_ansible_do_not_deadlock(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PYTHONPATH", str(ROOT))
+
+    done = subprocess.run([sys.executable, "-c", PRINT_DURING_A_MESSAGE], capture_output=True, text=True, timeout=60)
+
+    assert done.stderr == "User interrupted execution\n"
+    assert done.stdout == "  a line of a long task\n"
+
+
 def test_a_missing_program_is_named(tmp_path: Path) -> None:
     task = {"name": "Read the version", "ansible.builtin.command": {"argv": ["helm-5", "version"]}}
     shown = run(playbook=write_playbook(tmp_path, [task]))
@@ -153,22 +181,12 @@ def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: 
     assert line.startswith(f"[ERROR]: Cannot write {tmp_path}/build/ansible.log: ")
 
 
-def test_restart_that_kubernetes_does_not_count_is_explained(capsys: pytest.CaptureFixture[str]) -> None:
+def test_restart_that_kubernetes_does_not_count_is_explained() -> None:
     """A killed node starts again in its container, so `kubectl get pods` shows no restart."""
-    with ScenarioLog("client", "", "").step("kill the leader raft-0 while 2 clients run", ""):
-        pass
-    tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "main.yml").read_text())
-    steps = next(task["vars"]["scenario_steps"] for task in tasks if "scenario_steps" in task.get("vars", {}))
-    steps = steps.replace("\\", r"\\")  # as Ansible does
-    environment = jinja2.Environment()
-    environment.filters["regex_findall"] = lambda text, pattern: re.findall(pattern, text)
-    known = {"scenario_output": click.unstyle(capsys.readouterr().out), "scenario_namespace": "raft"}
-    shown = environment.from_string(steps).render(scenario_platform="kind", **known)
-    assert "1: kill the leader raft-0" in shown
-
     tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "faults.yml").read_text())
     (message,) = (task["ansible.builtin.debug"]["msg"] for task in tasks if "ansible.builtin.debug" in task)
-    faults = environment.from_string(message, globals={"scenario_faults": {"stdout": ""}, **known})
+    known = {"scenario_faults": {"stdout": ""}, "scenario_namespace": "raft"}
+    faults = jinja2.Environment().from_string(message, globals=known)
     assert "kubectl logs POD -n raft | grep node_started" in faults.render(scenario_platform="kind")
     assert "kubectl" not in faults.render(scenario_platform="local")
 

@@ -6,8 +6,7 @@ ansible_pipelining: true
 ansible_python_interpreter: "{{ ansible_playbook_python }}"
 
 lab_root: "{{ inventory_dir | dirname }}"
-# Relative to playbooks/roles, where Ansible looks first. The user's ANSIBLE_ROLES_PATH may have roles with our names,
-# and Ansible rejects an absolute path with a comma.
+# The path by which playbooks name a role. playbooks/tasks/settings.yml loads this file if the variable is undefined.
 lab_roles: ../../roles
 lab_build_dir: "{{ lab_root }}/build"
 lab_local_dir: "{{ lab_build_dir }}/local"
@@ -54,10 +53,11 @@ lab_has_passed: >-
 lab_tests_nodes: "{{ lab_server == '' and not lab_has_passed }}"
 
 # For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
-lab_path_command: >-
-  {{ '' if lookup('ansible.builtin.env', 'VIRTUAL_ENV') == lab_activate | dirname | dirname else
-     'source ' ~ lab_activate | replace(lab_root ~ '/', '') | quote if lab_activate is file else
-     'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}
+lab_path_command: "{{ '' if lab_venv_is_active else lab_source_command or lab_export_command }}"
+lab_venv_is_active: "{{ lookup('ansible.builtin.env', 'VIRTUAL_ENV') == lab_activate | dirname | dirname }}"
+lab_source_command: >-
+  {{ 'source ' ~ lab_activate | replace(lab_root ~ '/', '') | quote if lab_activate is file else '' }}
+lab_export_command: "{{ 'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}"
 lab_destroy_command: >-
   {{ 'make destroy' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook playbooks/destroy.yml' }}
 # The command that a verdict suggests to repeat the run. Without the run's own settings, it could delete data.

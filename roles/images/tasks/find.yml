@@ -1,9 +1,9 @@
 ---
 - name: Compute the tag
-  ansible.builtin.include_tasks: tag.yml
+  ansible.builtin.import_tasks: tag.yml
 
 - name: Check whether the images exist
-  ansible.builtin.include_tasks: check.yml
+  ansible.builtin.import_tasks: check.yml
 
 - name: Check that the images exist
   ansible.builtin.assert:

@@ -1,13 +1,13 @@
 ---
-- name: Check your own Raft
+- name: Check your own Raft  # included, because it sets images_raft_check
   ansible.builtin.include_tasks: check_raft.yml
-  when: images_raft != "" and images_raft_check is not defined
+  when: images_raft != "" and images_raft_check.rc is not defined
 
 - name: Compute the tag
-  ansible.builtin.include_tasks: tag.yml
+  ansible.builtin.import_tasks: tag.yml
 
 - name: Prepare the wheelhouse
-  ansible.builtin.include_tasks: wheelhouse.yml
+  ansible.builtin.import_tasks: wheelhouse.yml
 
 - name: Create the directory for your own Raft
   ansible.builtin.file:
@@ -24,7 +24,7 @@
   when: images_raft != ""
 
 - name: Check whether the images exist
-  ansible.builtin.include_tasks: check.yml
+  ansible.builtin.import_tasks: check.yml
 
 - name: Build the images
   ansible.builtin.command:
@@ -34,16 +34,16 @@
       - DOCKER_DEFAULT_PLATFORM={{ images_platform }}
       - docker
       - build
-      - --tag={{ item.1[1] }}:{{ item.0 }}
-      - --target={{ item.1[0] }}{{ '-own-raft' if item.1[0] == 'server' and item.0 != images_source_tag }}
+      - --tag={{ item.name }}:{{ item.tag }}
+      - --target={{ item.stage }}
       - --build-arg=BASE_IMAGE={{ images_base }}
       - --build-arg=VERSION={{ images_version }}
-      - --build-arg=REVISION={{ item.0 }}
+      - --build-arg=REVISION={{ item.tag }}
       - --build-arg=RAFT={{ images_raft | basename }}
       - "{{ images_source_dir }}"
-  loop: "{{ images_tags | product(images_targets | zip(images_names)) }}"
+  loop: "{{ images_targets | images_builds(images_names, images_tags, images_source_tag) }}"
   loop_control:
-    label: "{{ item.1[0] }} {{ item.0 }}"
+    label: "{{ item.target }} {{ item.tag }}"
   changed_when: true
   when: images_found.rc != 0
 

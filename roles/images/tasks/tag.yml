@@ -32,16 +32,12 @@
 
 - name: Compute the tag from the hashes
   ansible.builtin.set_fact:
-    images_source_tag: "src-{{ images_inputs | join(' ') | hash('sha256') | truncate(12, true, '') }}"
-    images_version: >-
-      {{ images_chart.version }}
+    images_source_tag: "src-{{ images_files | images_source_hash(images_source_dir, images_settings) }}"
+    images_version: "{{ images_chart.version }}"
   vars:
     images_chart: "{{ lookup('ansible.builtin.file', images_source_dir ~ '/chart/Chart.yaml') | from_yaml }}"
-    images_files: "{{ (images_code.files + images_build_files.files) | sort(attribute='path') }}"
-    images_inputs: >-
-      {{ [images_chart.version, images_base, images_base_python, images_target_architecture]
-         + images_files | map(attribute='path') | map('relpath', images_source_dir) | list
-         + images_files | map(attribute='checksum') | list }}
+    images_files: "{{ images_code.files + images_build_files.files }}"
+    images_settings: "{{ [images_chart.version, images_base, images_base_python, images_target_architecture] }}"
 
 - name: Add the hash of your own Raft
   ansible.builtin.set_fact:

@@ -1,5 +1,5 @@
 ---
-- name: Start the cluster
+- name: Start the cluster  # included, because it sets kind_cluster_is_new
   ansible.builtin.include_tasks: start.yml
   when: kind_cluster_is_new is not defined
 
@@ -38,4 +38,4 @@
       when: not kind_cluster_is_new
 
     - name: Connect the registry
-      ansible.builtin.include_tasks: registry.yml
+      ansible.builtin.import_tasks: registry.yml

@@ -1,7 +1,7 @@
 ---
 - name: Find the cluster
-  ansible.builtin.include_tasks: find.yml
+  ansible.builtin.import_tasks: find.yml
 
 - name: Delete the cluster
-  ansible.builtin.include_tasks: delete.yml
+  ansible.builtin.import_tasks: delete.yml
   when: kind_cluster_older.stdout_lines | length > 0

@@ -1,6 +1,6 @@
 ---
 - name: Find the previous run's cluster
-  ansible.builtin.include_tasks: find.yml
+  ansible.builtin.import_tasks: find.yml
 
 - name: Decide whether to create a cluster
   ansible.builtin.set_fact:
@@ -18,7 +18,7 @@
   when: not kind_cluster_is_new
 
 - name: Delete the previous run's cluster
-  ansible.builtin.include_tasks: delete.yml
+  ansible.builtin.import_tasks: delete.yml
   when: kind_cluster_is_new and kind_cluster_older.stdout_lines | length > 0
   vars:
     kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."

@@ -94,9 +94,10 @@
 
 - name: Set the platform
   ansible.builtin.set_fact:
-    lab_platform_used: >-
-      {{ lab_platform_asked if lab_platform_asked != 'auto' else 'kind' if lab_platform_engine.rc == 0 else 'local' }}
+    lab_platform_used: "{{ lab_platform_detected if lab_platform_asked == 'auto' else lab_platform_asked }}"
     lab_platform_architecture: "{{ lab_platform_engine.stdout | default('') | trim }}"
+  vars:
+    lab_platform_detected: "{{ 'kind' if lab_platform_engine.rc == 0 else 'local' }}"
 
 - name: Check the file with your own Raft
   ansible.builtin.assert:
@@ -128,19 +129,12 @@
 
 - name: Select the name and the port of this lab
   ansible.builtin.set_fact:
-    lab_platform_cluster: "{{ (lab_platform_own | map('first') + lab_platform_free) | first }}"
-    lab_platform_port: "{{ (lab_platform_own | map(attribute=2) + lab_platform_free_ports) | first }}"
+    lab_platform_cluster: "{{ lab_platform_lab.name }}"
+    lab_platform_port: "{{ lab_platform_lab.port }}"
   vars:
-    lab_platform_names: >-
-      {{ [lab_platform_cluster_name] + range(2, 100) | map('regex_replace', '^', lab_platform_cluster_name ~ '-') }}
-    lab_platform_own: >-
-      {{ lab_platform_containers | selectattr(3, 'equalto', lab_platform_checkout)
-         | selectattr(0, 'in', lab_platform_names) }}
-    lab_platform_taken: "{{ lab_platform_containers | map('first') + lab_platform_containers | map(attribute=1) }}"
-    lab_platform_free: "{{ lab_platform_names | reject('in', lab_platform_taken) }}"
-    lab_platform_ports: >-
-      {{ range(lab_platform_registry_port | int, lab_platform_registry_port | int + 99) | map('string') }}
-    lab_platform_free_ports: "{{ lab_platform_ports | reject('in', lab_platform_containers | map(attribute=2)) }}"
+    lab_platform_lab: >-
+      {{ lab_platform_containers
+         | lab_platform_select_lab(lab_platform_checkout, lab_platform_cluster_name, lab_platform_registry_port) }}
 
 - name: Set the addresses of the cluster and the registry
   ansible.builtin.set_fact:

@@ -9,6 +9,4 @@
       and `docker rm --force --volumes LAB-registry`.
   when: lab_platform_abandoned | length > 0
   vars:
-    lab_platform_abandoned: >-
-      {{ lab_platform_containers | selectattr(3) | rejectattr(3, 'directory')
-         | map('join', '|') | map('regex_replace', '^([^|]*).*[|](.*)$', '\1 (\2)') }}
+    lab_platform_abandoned: "{{ lab_platform_containers | lab_platform_abandoned_labs }}"

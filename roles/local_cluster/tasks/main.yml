@@ -6,7 +6,7 @@
   when: local_cluster_implementation != ""
 
 - name: Compare the running nodes with this checkout
-  ansible.builtin.include_tasks: compare.yml
+  ansible.builtin.import_tasks: compare.yml
   when: local_cluster_converge
 
 - name: Report what will be deleted
@@ -21,7 +21,7 @@
   when: not local_cluster_is_current | default(false)
   block:
     - name: Start the nodes
-      ansible.builtin.include_tasks: start.yml
+      ansible.builtin.import_tasks: start.yml
       when: not ansible_check_mode
 
     - name: Describe the change

@@ -1,6 +1,6 @@
 ---
 - name: Stop the previous run's nodes
-  ansible.builtin.include_tasks: stop.yml
+  ansible.builtin.import_tasks: stop.yml
 
 - name: Delete the previous run's data
   ansible.builtin.file:
@@ -31,7 +31,7 @@
           - "{{ '--raft=' ~ (local_cluster_implementation | realpath) if local_cluster_implementation else '' }}"
   rescue:
     - name: Stop all nodes
-      ansible.builtin.include_tasks: stop.yml
+      ansible.builtin.import_tasks: stop.yml
 
     - name: Report the error
       ansible.builtin.fail:

@@ -1,6 +1,6 @@
 ---
 - name: Find the release
-  ansible.builtin.include_tasks: check_exists.yml
+  ansible.builtin.import_tasks: check_exists.yml
 
 - name: Take a backup, and check that it can be restored
   ansible.builtin.shell:

@@ -1,6 +1,6 @@
 ---
 - name: Read the release
-  ansible.builtin.include_tasks: find.yml
+  ansible.builtin.import_tasks: find.yml
 
 - name: Check that the release exists
   ansible.builtin.assert:

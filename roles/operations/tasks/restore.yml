@@ -6,7 +6,7 @@
   check_mode: false
 
 - name: Look for a release
-  ansible.builtin.include_tasks: find.yml
+  ansible.builtin.import_tasks: find.yml
 
 - name: Install an empty release
   ansible.builtin.command:
@@ -19,7 +19,7 @@
     operations_empty: {replicas: "{{ operations_nodes | int }}", startCluster: false}
 
 - name: Find the new release
-  ansible.builtin.include_tasks: find.yml
+  ansible.builtin.import_tasks: find.yml
 
 - name: Restore the backup
   when: not ansible_check_mode

@@ -6,7 +6,7 @@
     quiet: true
 
 - name: Find the release
-  ansible.builtin.include_tasks: check_exists.yml
+  ansible.builtin.import_tasks: check_exists.yml
 
 - name: Wait until all voters are ready  # recently started voters need a moment
   ansible.builtin.command:

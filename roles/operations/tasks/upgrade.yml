@@ -1,6 +1,6 @@
 ---
 - name: Find the release
-  ansible.builtin.include_tasks: check_exists.yml
+  ansible.builtin.import_tasks: check_exists.yml
 
 - name: Read Helm's version
   ansible.builtin.command:

@@ -13,9 +13,7 @@ operations_scale: >-
 
 # The state of the cluster, from the last `raftctl status`
 operations_states: "{{ operations_status.stdout | default('[]', true) | from_json | map(attribute='status') | select }}"
-operations_leader: >-
-  {{ operations_states | selectattr('role', 'eq', 'leader') | sort(attribute='term') | last | default({}, true) }}
+operations_leader: "{{ operations_states | operations_newest_leader }}"
 operations_voters: "{{ operations_leader.voters | default([]) }}"
-operations_missing: >-
-  {{ operations_voters | difference(operations_states | selectattr('ready') | map(attribute='node_id')) }}
+operations_missing: "{{ operations_states | operations_unready_voters }}"
 operations_healthy: "{{ operations_voters | length > 0 and operations_missing | length == 0 }}"

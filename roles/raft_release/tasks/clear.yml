@@ -1,6 +1,6 @@
 ---
 - name: Check the owner of the namespace
-  ansible.builtin.include_tasks: check_owner.yml
+  ansible.builtin.import_tasks: check_owner.yml
 
 - name: Clear the namespace
   when: raft_release_exists
@@ -21,11 +21,15 @@
       ansible.builtin.debug:
         msg: >-
           {{ 'Would delete' if ansible_check_mode else 'Deleting' }}
-          {{ 'the release ' ~ raft_release_name ~ ' in' if raft_release_given else 'the' }} namespace
-          {{ raft_release_namespace }} with its volumes and keys.
-          {{- '' if raft_release_given else ' Helm releases: ' ~ (raft_release_names | join(', ') or 'none') ~ '.' }}
+          {{ raft_release_only_release if raft_release_given else raft_release_whole_namespace }}
           {{- raft_release_hint | default('') }}
       changed_when: ansible_check_mode
+      vars:
+        raft_release_only_release: >-
+          the release {{ raft_release_name }} in namespace {{ raft_release_namespace }} with its volumes and keys.
+        raft_release_whole_namespace: >-
+          the namespace {{ raft_release_namespace }} with its volumes and keys.
+          Helm releases: {{ raft_release_names | join(', ') or 'none' }}.
 
     - name: Remove the release
       ansible.builtin.command:

@@ -3,13 +3,13 @@
   when: not raft_release_new_cluster
   block:
     - name: Remove the previous run's release
-      ansible.builtin.include_tasks: clear.yml
+      ansible.builtin.import_tasks: clear.yml
       when: not raft_release_converge
       vars:
         raft_release_hint: " To keep them, add `-e lab_converge=true`."
 
     - name: Create the namespace
-      ansible.builtin.include_tasks: namespace.yml
+      ansible.builtin.import_tasks: namespace.yml
 
 - name: Hash the chart
   ansible.builtin.find:
@@ -26,14 +26,14 @@
          | to_json(sort_keys=true) | hash('sha256') }}
 
 - name: Compare the release with the chart and the values
-  ansible.builtin.include_tasks: compare.yml
+  ansible.builtin.import_tasks: compare.yml
   when: raft_release_converge and not raft_release_new_cluster
 
 - name: Install or upgrade the release
   when: not raft_release_is_current | default(false)
   block:
     - name: Run Helm
-      ansible.builtin.include_tasks: install.yml
+      ansible.builtin.import_tasks: install.yml
       when: not ansible_check_mode
 
     - name: Describe the change

@@ -1,6 +1,6 @@
 ---
 - name: Check the owner of the namespace
-  ansible.builtin.include_tasks: check_owner.yml
+  ansible.builtin.import_tasks: check_owner.yml
 
 - name: Create the lab's namespace
   ansible.builtin.command:

@@ -1,5 +1,5 @@
 ---
-- name: Check the owner of the namespace
+- name: Check the owner of the namespace  # included, because local nodes do not need that role
   ansible.builtin.include_role:
     name: ../../roles/raft_release
     tasks_from: check_owner

@@ -37,12 +37,7 @@
   vars: &pod
     scenario_status: "{{ (scenario_pod.stdout | default('{}', true) | from_json).status | default({}) }}"
     scenario_phase: "{{ scenario_status.phase | default('') }}"
-    scenario_obstacle: >-
-      {{ (scenario_status.initContainerStatuses | default([]) + scenario_status.containerStatuses | default([]))
-         | selectattr('state.waiting', 'defined')
-         | map(attribute='state.waiting.reason')
-         | select('in', ['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName', 'CreateContainerConfigError'])
-         | join(', ') }}
+    scenario_obstacle: "{{ scenario_status | scenario_start_errors }}"
 
 - name: Read the client's output
   ansible.builtin.command:

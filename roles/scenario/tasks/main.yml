@@ -1,13 +1,21 @@
 ---
-- name: Check that the nodes are available
-  ansible.builtin.include_tasks:
-    file: "check_{{ 'local' if scenario_platform == 'local' else 'kubernetes' }}.yml"
+- name: Check that the local nodes are available
+  ansible.builtin.import_tasks: check_local.yml
+  when: scenario_platform == "local"
+
+- name: Check that the release is available
+  ansible.builtin.import_tasks: check_kubernetes.yml
+  when: scenario_platform != "local"
 
 - name: Run the client and handle errors
   block:
-    - name: Run the client
-      ansible.builtin.include_tasks:
-        file: "{{ 'local' if scenario_platform == 'local' else 'kubernetes' }}.yml"
+    - name: Run the client as a local process
+      ansible.builtin.import_tasks: local.yml
+      when: scenario_platform == "local"
+
+    - name: Run the client in a pod
+      ansible.builtin.import_tasks: kubernetes.yml
+      when: scenario_platform != "local"
   rescue:
     - name: Store the error
       ansible.builtin.set_fact:
@@ -21,10 +29,7 @@
     msg: "{{ scenario_end if scenario_failure else scenario_steps }}"
   vars:
     scenario_end: "{{ scenario_output.splitlines()[-(scenario_lines_shown | int) :] | join('\n') }}"
-    scenario_steps: |-
-      {% for title, duration in scenario_output | regex_findall('(?ms)^Step (\d+: [^\n]+)$.*?^    ok \(([^)]+)\)$') %}
-      {{ '%-52s %8s' | format(title, duration) }}
-      {% endfor %}
+    scenario_steps: "{{ scenario_output | scenario_step_table }}"
 
 - name: Run the fault scenario
   ansible.builtin.import_tasks: faults.yml

@@ -1,0 +1,55 @@
+"""The labs on this machine, from the lines that `docker ps` prints in tasks/main.yml."""
+
+import os
+from typing import NamedTuple
+
+MAX_LABS = 99
+
+
+class Container(NamedTuple):
+    """Only a node of kind has a `cluster`. Only a lab's registry has a `port` and a `checkout`."""
+
+    name: str  # for a registry, the name of its lab
+    cluster: str = ""
+    port: str = ""
+    checkout: str = ""
+
+
+def _parse(line: str) -> Container:
+    name, *labels = line.split("|", 3)
+    return Container(name.removesuffix("-registry"), *labels)
+
+
+def select_lab(lines: list[str], checkout: str, first_name: str, first_port: int | str) -> dict[str, str]:
+    """The name and the registry port of this checkout's lab. A new lab gets the first ones that are unused."""
+    containers = [_parse(line) for line in lines]
+    names = [first_name] + [f"{first_name}-{number}" for number in range(2, MAX_LABS + 1)]
+    ports = [str(int(first_port) + offset) for offset in range(MAX_LABS)]
+
+    for container in containers:
+        if container.checkout == checkout and container.name in names:
+            return {"name": container.name, "port": container.port}
+
+    used_names = {container.name for container in containers} | {container.cluster for container in containers}
+    used_ports = {container.port for container in containers}
+    return {
+        "name": next(name for name in names if name not in used_names),
+        "port": next(port for port in ports if port not in used_ports),
+    }
+
+
+def abandoned_labs(lines: list[str]) -> list[str]:
+    """The labs whose checkout this user cannot see, each as "name (checkout)"."""
+    labs = [container for container in map(_parse, lines) if container.checkout]
+    # Path.is_dir raises an error inside another user's private directory.
+    return [f"{lab.name} ({lab.checkout})" for lab in labs if not os.path.isdir(lab.checkout)]  # noqa: PTH112
+
+
+class FilterModule:
+    """Ansible loads these filters with the role."""
+
+    def filters(self) -> dict[str, object]:
+        return {
+            "lab_platform_select_lab": select_lab,
+            "lab_platform_abandoned_labs": abandoned_labs,
+        }

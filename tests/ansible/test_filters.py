@@ -1,0 +1,79 @@
+"""The roles' filter plugins, as plain functions."""
+
+import click
+import pytest
+
+from client.scenario_log import ScenarioLog
+from roles.images.filter_plugins.images_filters import builds, source_hash
+from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_labs, select_lab
+from roles.operations.filter_plugins.operations_filters import newest_leader, unready_voters
+from roles.scenario.filter_plugins.scenario_filters import start_errors, step_table
+
+
+def test_hash_depends_on_names_contents_and_settings_only():
+    def hashed(folder="/lab", names="ab", checksum="1", base="python"):
+        files = [{"path": f"{folder}/{name}", "checksum": checksum} for name in names]
+        return source_hash(files, folder, [base])
+
+    assert hashed() == hashed(folder="/moved") == hashed(names="ba")
+    assert hashed() not in (hashed(names="ac"), hashed(checksum="2"), hashed(base="pypy"))
+
+
+def test_only_the_server_with_the_second_tag_gets_the_users_raft():
+    planned = builds(["server", "client"], ["hub/server", "hub/client"], ["src", "src-own"], "src")
+
+    assert [(build["name"], build["tag"], build["stage"]) for build in planned] == [
+        ("hub/server", "src", "server"),
+        ("hub/client", "src", "client"),
+        ("hub/server", "src-own", "server-own-raft"),
+        ("hub/client", "src-own", "client"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("containers", "name", "port"),
+    [
+        pytest.param([], "lab", "5001", id="first lab"),
+        pytest.param(["lab-registry||5001|/other"], "lab-2", "5002", id="another checkout"),
+        pytest.param(["lab-control-plane|lab||"], "lab-2", "5001", id="cluster without a registry"),
+        pytest.param(["lab-3-registry||5007|/my|lab"], "lab-3", "5007", id="own lab"),
+        pytest.param(["old-registry||5001|/my|lab"], "lab", "5002", id="own lab with another name"),
+    ],
+)
+def test_checkout_keeps_its_lab_or_gets_an_unused_one(containers, name, port):
+    assert select_lab(containers, "/my|lab", "lab", "5001") == {"name": name, "port": port}
+
+
+def test_lab_without_its_directory_is_abandoned(tmp_path):
+    containers = ["postgres|||", f"lab-registry||5001|{tmp_path}", f"lab-2-registry||5002|{tmp_path}/gone"]
+
+    assert abandoned_labs(containers) == [f"lab-2 ({tmp_path}/gone)"]
+
+
+def test_voters_are_those_of_the_newest_leader():
+    old = {"node_id": "a", "role": "leader", "term": 1, "ready": False, "voters": ["a", "b"]}
+    new = {"node_id": "b", "role": "leader", "term": 2, "ready": True, "voters": ["a", "b", "silent"]}
+
+    assert newest_leader([old, new]) == newest_leader([new, old]) == new
+    assert unready_voters([old, new]) == ["a", "silent"]
+    assert newest_leader([{**new, "role": "candidate"}]) == {}
+
+
+def test_step_of_the_client_becomes_one_line(capsys):
+    with ScenarioLog("client", "", "").step("kill the leader", ""):
+        pass
+
+    (line,) = step_table(click.unstyle(capsys.readouterr().out)).splitlines()
+
+    assert line.startswith("1: kill the leader ")
+    assert line.endswith("s")
+
+
+def test_only_a_lasting_error_ends_the_wait_for_the_client():
+    status = {
+        "initContainerStatuses": [{"state": {"waiting": {"reason": "ErrImagePull"}}}],
+        "containerStatuses": [{"state": {"waiting": {"reason": "PodInitializing"}}}, {"state": {"running": {}}}],
+    }
+
+    assert start_errors(status) == "ErrImagePull"
+    assert start_errors({}) == ""
