@@ -6,7 +6,6 @@ from itertools import groupby, zip_longest
 from msgspec.structs import replace
 
 from raft_zmq.events import Event, FaultCleared, FaultInjected, NodeStarted, NodeStopped, PeerEvent, PeerLost
-from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
 from raftlab.checker.node_events import Line, has
@@ -45,6 +44,9 @@ def _only_ends_a_fault(request: FaultInjected) -> bool:
 
 def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Event]]) -> Fault:
     """A node keeps working for a moment after it has logged a request to stop."""
+    # Imported late, because it loads the whole wire protocol, which a plain history does not need.
+    from raft_zmq.wire.client_messages import PROCESS_FAULT_DELAY_S
+
     event = request.event
     action = action_named(event.kind)
     begin_s = unix_s(request) + (PROCESS_FAULT_DELAY_S if action.stops else 0.0)
