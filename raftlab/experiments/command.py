@@ -98,7 +98,7 @@ def show(name: str) -> None:
 @click.option(
     "--time-limit",
     callback=to_seconds,
-    help="Time after which `all` stops starting experiments (default: 5m with --server, 15m for a running database, "
+    help="Time after which `all` stops starting experiments (default: 7m with --server, 15m for a running database, "
     "otherwise no limit).",
 )
 @click.option(

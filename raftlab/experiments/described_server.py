@@ -60,7 +60,7 @@ def not_tested(behavior: Behavior) -> list[str]:
 class DescribedServer(Deployment):
     """Platform-independent logic for a server.yaml. `impossible` maps each unsupported action to the reason."""
 
-    pace = Pace(time_factor=5.0, all_s=300.0, write_interval_s=1.0)
+    pace = Pace(time_factor=5.0, all_s=420.0, write_interval_s=1.0)
     starts_nodes = True
     is_raft = True
 

@@ -107,10 +107,14 @@ def without_effect(faults: Sequence[Fault]) -> list[str]:
     """Describe the steps that never took effect. If several steps are identical, only one needs to."""
     acted = {(fault.step.action, fault.step.target) for fault in faults if fault.effect.state == "installed"}
     missed = [fault for fault in faults if (fault.step.action, fault.step.target) not in acted]
-    if any(fault.step.target in RANDOM_GROUPS for fault in faults):
+    if _are_random(faults):
         missed = [fault for fault in missed if not _is_masked(fault, faults)]
 
     return [*dict.fromkeys(f"{fault.step.action}: {fault.effect.what}" for fault in missed)]
+
+
+def _are_random(faults: Sequence[Fault]) -> bool:
+    return any(fault.step.target in RANDOM_GROUPS for fault in faults)
 
 
 def _is_masked(fault: Fault, faults: Sequence[Fault]) -> bool:
@@ -143,6 +147,8 @@ def _fix(name: str, experiment: Experiment, seen: Seen, faults: Sequence[Fault])
     if without_effect(faults):
         is_skipped = any(fault.effect.state == "skipped" for fault in faults)
         return "A fault had no effect." if is_skipped else "A fault may have missed its target."
+    if name in HOLDS and _are_random(faults):
+        return "Try another --seed, or a longer --duration."
     if name in HOLDS and all(step.until != name for step in experiment.steps):
         return f"Add `until: {name}` to the step."
     if seen.elections is None:

@@ -10,11 +10,11 @@ import pytest
 
 from tests.servers.foreign import MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
 
-LIMIT_S = 600  # for a test that runs all experiments, which take about six minutes
+LIMIT_S = 600  # for a test that runs all experiments, which take about seven minutes
 
 
 def assert_passes_all(folder):
-    """With the default time limit of five minutes, the last experiments would not run."""
+    """With the default time limit of seven minutes, the last experiments might not run."""
     code, output = raftlab(folder, "experiment", "run", "all", "--server=server.yaml", f"--time-limit={LIMIT_S}s")
     assert code == 0, output
     assert " 0 not run" in output, output
