@@ -40,6 +40,9 @@ def cover(run: Run) -> Coverage:
 
 def unread_leaders(run: Run) -> list[str]:
     """Describe any elections after the last read, since they could have lost a write unnoticed."""
+    if not elections(run):
+        return []
+
     reads = [
         operation.call for operation in run.histories.operations if operation.op == "get" and operation.result == "ok"
     ]
