@@ -26,6 +26,7 @@ FOR_CONTRIBUTORS = (  # everything else is part of the lab
     "CONTRIBUTING.md",
     "SECURITY.md",
     "requirements-dev.txt",
+    "biome.jsonc",
     "tests",
     "tools",
 )

@@ -21,10 +21,10 @@
       ansible.builtin.debug:
         msg: >-
           {{ 'Would delete' if ansible_check_mode else 'Deleting' }}
-          {{ raft_release_only_release if raft_release_given else raft_release_whole_namespace }}
-          {{- raft_release_hint | default('') }}
+          {{ raft_release_scope }}{{ raft_release_hint | default('') }}
       changed_when: ansible_check_mode
       vars:
+        raft_release_scope: "{{ raft_release_only_release if raft_release_given else raft_release_whole_namespace }}"
         raft_release_only_release: >-
           the release {{ raft_release_name }} in namespace {{ raft_release_namespace }} with its volumes and keys.
         raft_release_whole_namespace: >-
