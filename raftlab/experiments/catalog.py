@@ -3,10 +3,12 @@
 from collections.abc import Sequence
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raft_zmq.errors import SettingsError
 from raftlab.described_file import Structs, read_file
 from raftlab.experiments.describe import RANDOM_FAULTS, Expectations, Experiment, Step, Workload
-from raftlab.experiments.streams import draw_one_at_a_time, draw_overlapping
+from raftlab.experiments.streams import draw_one_at_a_time, draw_overlapping, drawn
 
 _INSTALLED = Path(__file__).with_name("files")
 FOLDER = _INSTALLED if _INSTALLED.exists() else Path(__file__).parents[2] / "experiments"  # in a checkout
@@ -44,6 +46,10 @@ def random_experiment(
 
     Raises SettingsError if no step can be repeated.
     """
+    if overlap and len(experiments) == 1 and experiments[0].duration:  # it is already meant for random steps
+        longer = replace(experiments[0], duration=f"{duration_s:.1f}s", nodes=nodes or experiments[0].nodes)
+        return drawn(longer, seed)
+
     pool: list[Step] = []
     for experiment in experiments:
         if "backlog" not in experiment.situations:

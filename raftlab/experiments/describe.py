@@ -138,6 +138,10 @@ class Experiment(_Fields, frozen=True, kw_only=True):
             if self.duration and not step.is_repeatable:
                 raise ValueError(f"duration: {step.action} cannot be repeated. Remove the step or the duration.")
 
+        has_several_streams = len({step.kind.stream for step in self.steps}) > 1
+        if self.duration and has_several_streams and self.expect.new_leader_within:
+            raise ValueError("expect: overlapping random steps do not target the leader. Remove new_leader_within.")
+
 
 class Moment(NamedTuple):
     """When a step starts or ends, in seconds since the first step."""

@@ -123,7 +123,8 @@ def _is_masked(fault: Fault, faults: Sequence[Fault]) -> bool:
     Some other fault of its stream must have taken effect. Nothing can mask a fault that stops a node.
     """
     effective = [other for other in faults if other.effect.state == "installed"]
-    overlaps = any(other.at_s < fault.end_s and fault.at_s < other.end_s for other in effective)
+    silencing = [other for other in effective if other.step.kind.isolates or other.step.kind.may_crash]
+    overlaps = any(other.at_s < fault.end_s and fault.at_s < other.end_s for other in silencing)
     has_substitute = any(other.step.kind.stream == fault.step.kind.stream for other in effective)
     return overlaps and has_substitute and not fault.step.kind.stops
 

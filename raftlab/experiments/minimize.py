@@ -78,7 +78,11 @@ def _first_failed(experiment: Experiment, platform: Platform, steps: Sequence[St
     reduced = msgspec.structs.replace(experiment, steps=tuple(steps), reach=())
     results = run(reduced, platform, platform.seed, platform.folder, lambda _: None)
     failed = next((result for result in results if result.status == "failed"), None)
-    return f"{failed.kind} {failed.violation.rule if failed.violation else ''}" if failed else ""
+    if not failed:
+        return ""
+
+    rule = failed.violation.rule if failed.violation else ""
+    return f"{failed.kind} {rule}"
 
 
 def kind(violation: Violation) -> str:

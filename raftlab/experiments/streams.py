@@ -30,36 +30,44 @@ def drawn(experiment: Experiment, seed: int) -> Experiment:
     if experiment.duration is UNSET:
         return experiment
 
-    steps = draw_overlapping(experiment.steps, seconds(experiment.duration), seed)
+    steps = draw_overlapping(experiment.steps, seconds(experiment.duration), seed, every_step=True)
     return replace(experiment, steps=steps, duration=UNSET)
 
 
-def draw_overlapping(pool: Sequence[Step], duration_s: float, seed: int) -> tuple[Step, ...]:
-    """Fill the duration with one stream for each kind of fault in the pool."""
+def draw_overlapping(pool: Sequence[Step], duration_s: float, seed: int, every_step: bool = False) -> tuple[Step, ...]:
+    """Fill the duration with one stream for each kind of fault in the pool.
+
+    With `every_step`, a stream continues past the duration until it has used each of its steps.
+    """
     streams = sorted({step.kind.stream for step in pool})
     if len(streams) == 1:
-        return draw_one_at_a_time(pool, duration_s, seed)
+        return draw_one_at_a_time(pool, duration_s, seed, every_step)
 
     steps: list[Step] = []
     for stream in streams:
         choices = [_without_waiting(step) for step in pool if step.kind.stream == stream]
         rng = random.Random(f"{seed}/{stream}")
-        steps += _draw(choices, duration_s, rng, OVERLAPPING_REST_S)
+        steps += _draw(choices, duration_s, rng, OVERLAPPING_REST_S, every_step)
 
     return tuple(sorted(steps, key=lambda step: seconds(str(step.at))))
 
 
-def draw_one_at_a_time(pool: Sequence[Step], duration_s: float, seed: int) -> tuple[Step, ...]:
+def draw_one_at_a_time(
+    pool: Sequence[Step], duration_s: float, seed: int, every_step: bool = False
+) -> tuple[Step, ...]:
     """Fill the duration with a single stream."""
-    return _draw(pool, duration_s, random.Random(seed), REST_S)
+    return _draw(pool, duration_s, random.Random(seed), REST_S, every_step)
 
 
-def _draw(pool: Sequence[Step], duration_s: float, rng: random.Random, rest_s: tuple[float, float]) -> tuple[Step, ...]:
-    steps = []
+def _draw(
+    pool: Sequence[Step], duration_s: float, rng: random.Random, rest_s: tuple[float, float], every_step: bool
+) -> tuple[Step, ...]:
+    steps_min = len(pool) if every_step else 1
+    steps: list[Step] = []
     at_s = 0.0
 
     for step in _shuffled_forever(pool, rng):
-        if at_s >= duration_s:
+        if at_s >= duration_s and len(steps) >= steps_min:
             break
         steps.append(replace(step, at=f"{at_s:.1f}s"))
         at_s += seconds(step.duration) + rng.uniform(*rest_s)

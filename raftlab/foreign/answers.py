@@ -105,8 +105,11 @@ class Program:
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
         """Write one line, and read one."""
         request: dict[str, object] = {"node": node, "op": op, "key": key}
-        request |= {"expected": expected} if op == "cas" else {}
-        request |= {} if op == "get" else {"value": int(value) if op == "incr" else value}
+        if op == "cas":
+            request["expected"] = expected
+        if op != "get":
+            request["value"] = int(value) if op == "incr" else value
+
         self._reclaim_timed_out()
         is_new = not self._idle
         running = ClientProcess(self._command, self._folder) if is_new else self._idle.pop()

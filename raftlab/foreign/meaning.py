@@ -38,7 +38,9 @@ class Answer(msgspec.Struct, frozen=True):
     def said(self) -> str:
         """The response on a single line."""
         text = " ".join(self.text.split())
-        return f"status {self.status}{': ' if text else ''}{text}" if self.status else text
+        if not self.status:
+            return text
+        return f"status {self.status}: {text}" if text else f"status {self.status}"
 
 
 class Response(NamedTuple):

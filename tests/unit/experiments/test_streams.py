@@ -76,6 +76,23 @@ def test_step_starts_on_time_while_all_nodes_are_down(tmp_path):
     assert all(fault.nodes and fault.late_s < 0.001 for fault in platform.faults)
 
 
+def test_short_duration_in_a_file_omits_no_step():
+    steps = drawn(replace(OVERLAPPING, duration="0s"), 1).steps
+    assert len(steps) == len(OVERLAPPING.steps)
+
+
+def test_longer_search_keeps_the_conditions_for_a_pass():
+    longer = catalog.random_experiment([OVERLAPPING], 600, 1, 0)
+
+    assert seconds(longer.steps[-1].at) > 500
+    assert (longer.reach, longer.workload) == (OVERLAPPING.reach, OVERLAPPING.workload)
+
+
+def test_overlapping_steps_cannot_expect_a_failover_time():
+    with pytest.raises(ValueError, match="Remove new_leader_within"):
+        replace(OVERLAPPING, expect=ALL["leader-killed"].expect)
+
+
 def test_permanent_step_cannot_be_drawn():
     with pytest.raises(ValueError, match="lose_disk cannot be repeated"):
         replace(ALL["lost-disk"], duration="10s")
@@ -108,6 +125,7 @@ def fault(action, at_s, state="installed"):
         ([fault("drop", 0, "skipped"), fault("kill", 0), fault("delay", 5)], []),
         ([fault("drop", 0, "skipped"), fault("kill", 0)], ["drop: nothing"]),
         ([fault("drop", 0, "skipped"), fault("delay", 5)], ["drop: nothing"]),
+        ([fault("drop", 0, "skipped"), fault("delay", 0)], ["drop: nothing"]),
         ([fault("power_failure", 0, "skipped"), fault("delay", 0), fault("kill", 5)], ["power_failure: nothing"]),
     ],
 )
