@@ -87,8 +87,10 @@ test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
 	echo "$(BESIDE_KIND):"; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
 	$(NAME_LAB); [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 
+# Node.js makes the shared input and output non-blocking, which Ansible rejects, so the two must not run together.
 check: $(DEV) ## lint Python, JavaScript and Ansible; check types and imports
-	@$(MAKE) --no-print-directory --jobs 3 check-python check-yaml check-javascript
+	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
+	@$(MAKE) --no-print-directory check-javascript </dev/null
 
 # Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker. The
 # plugin checks that each test belongs to a target.
