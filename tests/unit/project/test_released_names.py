@@ -128,7 +128,8 @@ def test_removals_are_noticed(monkeypatch, tmp_path):
     monkeypatch.setattr(RaftClient, "get", lambda self, key: None)
     monkeypatch.delitem(old_names.MOVED, "raft_zmq.local.cont")
     monkeypatch.setattr(values.scan, "params", [option for option in values.scan.params if option.name != "limit"])
-    monkeypatch.delitem(raftctl._modules, "top")
+    monkeypatch.setattr(raftctl, "_modules", dict(raftctl._modules))  # restoring one item would reorder the commands
+    del raftctl._modules["top"]
     monkeypatch.setattr(old_names, "RETIRED_SETTINGS", old_names.RETIRED_SETTINGS - {"pre_vote"})
     fields = tuple(field for field in Settings.__struct_fields__ if field != "lease_reads")
     monkeypatch.setattr("raft_zmq.settings.Settings", type("Settings", (), {"__struct_fields__": fields}))
