@@ -13,6 +13,7 @@ from raftlab.checker.words import clock, listed, utc
 from raftlab.history import Operation
 
 FAULTS_MAX = 3  # the most recent faults shown for a violation
+RECENT_S = 30.0  # an older crash may belong to an earlier run on the same cluster
 
 SHAPES = {  # partition topologies
     "ring": "Each node could reach only its two neighbors",
@@ -44,12 +45,13 @@ def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) 
 def faults_before(run: Run, ts: str) -> list[str]:
     """Describe the faults active at this time, or else the most recent earlier ones, in chronological order.
 
-    The last crash is always included, because the data that it lost may be missed only during a later fault.
+    The last crash is included if it was recent, because the data that it lost may be missed only during a later fault.
     """
     # A run can stop before the planned end of a fault.
     begun = [replace(fault, end_ts="") if fault.end_ts > ts else fault for fault in faults_of(run) if fault.ts <= ts]
     acting = [fault for fault in begun if not fault.end_ts]
-    crashes = [fault for fault in begun if action_named(fault.action).ends_process]
+    recent = [fault for fault in begun if to_unix_s(ts) - to_unix_s(fault.ts) < RECENT_S]
+    crashes = [fault for fault in recent if action_named(fault.action).ends_process]
 
     shown = [*(acting or begun)[-FAULTS_MAX:], *crashes[-1:]]
     return [describe(fault) for fault in begun if fault in shown]

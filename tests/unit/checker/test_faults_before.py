@@ -13,3 +13,12 @@ def test_active_fault_does_not_hide_the_last_crash():
 
     assert "without power" in crash
     assert "disk latency" in active
+
+
+def test_crash_of_an_earlier_run_is_no_evidence():
+    crash = Fault(ts=utc(1), end_ts=utc(2), action="kill", nodes=("n1",))
+    pause = Fault(ts=utc(300), action="pause", nodes=("n1",))
+
+    (shown,) = faults_before(Run(faults=[crash, pause]), utc(301))
+
+    assert "paused" in shown
