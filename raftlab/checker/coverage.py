@@ -58,8 +58,9 @@ def unread_leaders(run: Run) -> list[str]:
 
 
 def _end(run: Run) -> str:
-    """The time at which the clients finished, if a single command drove the whole run and no fault started later.
+    """The time from which an election needs no later read, because the run is over.
 
+    That is when the clients finished, if a single command drove the whole run and no fault started later.
     Otherwise, the time at which the cluster started shutting down; "" if a node was still running or was killed.
     """
     clients_end = cover(run).clients_end

@@ -6,7 +6,7 @@ ansible_pipelining: true
 ansible_python_interpreter: "{{ ansible_playbook_python }}"
 
 lab_root: "{{ inventory_dir | dirname }}"
-# The path by which playbooks name a role. playbooks/tasks/settings.yml loads this file if the variable is undefined.
+# The path to the roles, for your own playbooks. playbooks/tasks/settings.yml loads this file if it is undefined.
 lab_roles: ../../roles
 lab_build_dir: "{{ lab_root }}/build"
 lab_local_dir: "{{ lab_build_dir }}/local"
