@@ -128,7 +128,7 @@ def _grade(course: Course, secret: str, job: Job) -> tuple[Row | None, Runs, flo
     marks = marks_of(graded.results, course.lessons)
     mark, maximum = course.mark(marks)
     problem = graded.problem or _first_problem(graded.results, marks, secret)
-    if warning := next((each.warning for each in marks if each.warning), ""):
+    if warning := " ".join(each.warning for each in marks if each.warning):
         problem = f"{REVIEW} {warning} {problem}".rstrip()
     row = {
         NAME: text_cell(printable(submission.name)),

@@ -86,6 +86,7 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
     lab = Lab(as_program(new_raft), lesson, scenario)
     result = Result(lesson=lesson, scenario=scenario.name)
     error = _run(scenario, lab)
+    first_skipped = lab.skipped
     if scenario.secret and not error and any(isinstance(made, Solo) for made in lab.made):
         lab = Lab(lab.program, lesson, msgspec.structs.replace(scenario, secret=""))  # a disguised log is never empty
         error = _run(scenario, lab)
@@ -102,6 +103,8 @@ def attempt(new_raft: NewRaft, lesson: int, scenario: Scenario, runs: Path | Non
                 error = traced_error
         result.failure = _explain(error, scenario, lab, runs)
         result.failure.alone = alone
+    elif skipped := first_skipped or lab.skipped:
+        result.incomplete = said(skipped[0])
 
     if not scenario.secret:  # printed output could leak the hidden details
         result.printed = lab.program.record.printed()
