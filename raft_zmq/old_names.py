@@ -91,6 +91,10 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
     "raft_zmq.client.engine.State": "raft_zmq.client.calls.CallState",
     "raftlab.checker.jepsen.Entry": "raftlab.checker.jepsen_file.HistoryEntry",
     "raftlab.checker.jepsen_file.Entry": "raftlab.checker.jepsen_file.HistoryEntry",
+    **{
+        f"raftlab.checker.linearizability.decide.{name}": f"raft_zmq.old_names.{name}"
+        for name in ("TIE_STEPS_PER_OPERATION", "TIE_STEPS_MIN")
+    },
     "raftlab.checker.linearizability.Outcome": "raftlab.checker.linearizability.SearchOutcome",
     "raftlab.checker.linearizability.search.Outcome": "raftlab.checker.linearizability.SearchOutcome",
     "raftlab.drills.situation.State": "raftlab.drills.situation.DrillState",
@@ -212,6 +216,10 @@ ENDS_PROCESS = ("kill", "restart", "lose_disk", "power_failure")
 STOPS = (*ENDS_PROCESS, "pause")
 UNSEATING = (*STOPS, "partition", "transfer_leadership", "remove_member")
 PERMANENT = ("lose_disk", "add_member", "remove_member")
+
+# The former limits of the search for the order of one client's operations
+TIE_STEPS_PER_OPERATION = 100
+TIE_STEPS_MIN = 100_000
 
 RETIRED_SETTINGS = frozenset(  # node settings that no longer have any effect
     (

@@ -57,13 +57,35 @@ def _fitting_start(operations: Sequence[Operation]) -> Sequence[Operation]:
     changed = min((operation.end for operation in required if not operation.changed_nothing), default=math.inf)
     values = dict.fromkeys(operation.found for operation in required if operation.call <= changed)
     starts = [[_write_before(operations, value)] for value in values if isinstance(value, str)]
-    if not starts:
+    unread = [[_write_before(operations, value)] for value in _unread_starts(required, optional, changed)]
+    if not starts and not unread:
         return []
 
-    for start in [[], *starts]:
+    for start in [[], *starts, *unread]:
         if decide([*start, *required], optional, STEPS_MAX).outcome is not SearchOutcome.NOT_LINEARIZABLE:
             return start
-    return [] if None in values else starts[0]  # the explanation should not blame the initial value
+    return [] if None in values or not starts else starts[0]  # the explanation should not blame the initial value
+
+
+def _unread_starts(required: Sequence[Operation], optional: Sequence[Operation], changed: float) -> list[str]:
+    """The initial values that the first changes suggest, if they replaced the value before anybody read it."""
+    values = []
+    for first in (operation for operation in required if operation.call <= changed):
+        if first.op == "delete" and first.output is True:
+            values.append("")
+        elif first.op == "incr" and isinstance(first.output, int):
+            values.append(str(first.output - int(first.value or 0)))
+
+    reads = [read for read in required if read.op == "get" and isinstance(read.output, str)]
+    if reads:
+        first_read = str(min(reads, key=lambda read: read.end).output)
+        appends = (write for write in (*required, *optional) if write.op == "append" and write.call <= changed)
+        for append in appends:
+            position = first_read.rfind(str(append.value))
+            if position > 0:
+                values.append(first_read[:position])
+
+    return list(dict.fromkeys(values))
 
 
 def _write_before(operations: Sequence[Operation], value: str) -> Operation:

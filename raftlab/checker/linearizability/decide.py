@@ -11,9 +11,6 @@ from raftlab.checker.linearizability.periods import ContradictionError, Periods
 from raftlab.checker.linearizability.search import Search, SearchOutcome, tied_predecessors
 from raftlab.history import Operation
 
-TIE_STEPS_PER_OPERATION = 100  # a typical search takes a few
-TIE_STEPS_MIN = 100_000
-
 
 class Decision(msgspec.Struct, frozen=True):
     """The outcome after `steps` search steps. If an order exists, `order` is the algorithm that found it.
@@ -39,10 +36,12 @@ def decide(required: Sequence[Operation], optional: Sequence[Operation], steps_m
         return Decision(SearchOutcome.NOT_LINEARIZABLE, until=error.until)
 
     if periods.is_complete:
-        # Periods use only timestamps. If per-client order takes too long to check, the timestamps decide.
-        if tied_predecessors(required) and _refutes_quickly(required, optional):
-            return Decision(SearchOutcome.NOT_LINEARIZABLE)
-        return Decision(SearchOutcome.LINEARIZABLE, order=periods)
+        if not tied_predecessors(required):
+            return Decision(SearchOutcome.LINEARIZABLE, order=periods)
+
+        # Periods use only timestamps, so the search must confirm the order of each client's operations.
+        outcome = Search(required, optional, steps_max).run()
+        return Decision(outcome, order=periods if outcome is SearchOutcome.LINEARIZABLE else None)
 
     search = Search(required, optional, steps_max)
     outcome = search.run()
@@ -59,8 +58,3 @@ def split(operations: Sequence[Operation]) -> tuple[list[Operation], list[Operat
     required = [operation for operation in operations if operation.result == "ok"]
     optional = [operation for operation in operations if operation.result == "unknown" and operation.is_write]
     return required, optional
-
-
-def _refutes_quickly(required: Sequence[Operation], optional: Sequence[Operation]) -> bool:
-    steps_max = max(TIE_STEPS_MIN, TIE_STEPS_PER_OPERATION * len(required))
-    return Search(required, optional, steps_max).run() is SearchOutcome.NOT_LINEARIZABLE

@@ -26,12 +26,18 @@ def backdated(operations: Sequence[Operation], current: Operation | None = None)
     if not any(map(is_initial_write, writes)):
         reads.pop(None, None)  # they fit before the first write
 
+    instant = {(write.client, write.call) for write in writes if write.call == write.end}
     moved = []
     for value, written_ns in _first_written_ns([*reads], writes).items():
         for read in reads[value]:
             # One nanosecond earlier, because equal times order the operations of one client.
             call_ns = int(min(read.call, written_ns)) - 1
-            moved.append(replace(read, call=call_ns))
+            # Without numbers, the earlier call would put the read before a write that its client made at that instant.
+            is_unordered = (
+                not isinstance(read.id, int) and read.call == read.end and (read.client, read.call) in instant
+            )
+            client = f"{read.client} (reading)" if is_unordered else read.client
+            moved.append(replace(read, call=call_ns, client=client))
 
     if current:
         moved.append(current)

@@ -7,6 +7,8 @@ import pytest
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import ANY_VALUE, Histories, Run
+from raftlab.checker.linearizability.decide import outcome_of
+from raftlab.checker.linearizability.search import SearchOutcome
 from tests.unit import differential
 from tests.unit.histories import operation
 
@@ -102,3 +104,36 @@ def test_memory_grows_linearly_with_appends():
             tracemalloc.stop()
 
     assert peak_bytes(4000) < 6 * peak_bytes(1000), "linear growth is a factor of 4, and quadratic growth 16"
+
+
+def test_unchecked_order_of_one_client_is_no_pass():
+    history = [operation(client=f"c{n}", number=1, call=1, back=9, **write("put", str(n))) for n in range(14)]
+    history += [
+        operation(client="c", number=1, call=10, back=20, **write("put", "a")),
+        operation(client="c", number=2, call=30, back=40, **write("put", "b")),
+        operation(client="c", number=3, call=40, back=50, **read("a")),
+    ]
+    assert outcome_of(history, 1000) is SearchOutcome.UNDECIDED
+
+
+@pytest.mark.parametrize(
+    "steps",
+    [
+        [write("append", "a"), write("append", "b"), read("oldab")],
+        [write("incr", 1, output=6), read("6")],
+        [{"op": "delete", "output": True}, read(None)],
+    ],
+)
+def test_any_initial_value_includes_one_that_nobody_read(steps):
+    assert ids(check(steps))
+    assert not ids(check(steps, initial_value=ANY_VALUE))
+
+
+def test_stale_reads_impose_no_order_on_simultaneous_operations():
+    steps = [
+        write("put", "v", number="a", call=5, back=5),
+        read("v", number="b", call=5, back=5),
+        read(None),
+        read("v"),
+    ]
+    assert check(steps, allows_stale_reads=True).result == "passed"
