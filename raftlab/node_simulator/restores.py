@@ -23,7 +23,7 @@ _RECOVERY_SHARE = 0.3  # of the rebuilds; the others restore a backup
 
 
 class Restores(Workload):
-    """An administrator who takes backups, and later rebuilds the cluster."""
+    """An administrator who creates backups, and later rebuilds the cluster."""
 
     clients = 1
     pause_s = 1.0
