@@ -189,18 +189,27 @@ class Expectation(msgspec.Struct, frozen=True):
 
 
 class Reached(msgspec.Struct, frozen=True):
-    """A situation that occurred, with its proof and the IDs of the rules that could have failed in it."""
+    """A situation that occurred, with its proof and the IDs of the rules that could have failed in it.
+
+    It lasted from its first fault at `begin` to the next situation, or to the recovery of the cluster, at `end`.
+    `action` says what the lab did, and `duty` what Raft had to do. Runs of 0.4.0 lack these four fields.
+    """
 
     title: str
     proof: str
     tests: tuple[str, ...]
+    begin: str = ""
+    end: str = ""
+    action: str = ""
+    duty: str = ""
 
 
 class FaultScenario(msgspec.Struct):
     """The contents of situations.json: what the lab's fault scenario did from `begin` to `end`.
 
     `missed` explains the situations that should have occurred but did not, and `not_tested` those that cannot occur
-    with these nodes. `violations` are those that only the scenario can observe.
+    with these nodes. `violations` are those that only the scenario can observe. `stopped_in` is the situation, without
+    a proof, that the lab was causing when the cluster broke.
     """
 
     begin: str = ""
@@ -209,6 +218,7 @@ class FaultScenario(msgspec.Struct):
     missed: list[str] = []
     not_tested: list[str] = []
     violations: list[Violation] = []
+    stopped_in: Reached | None = None
 
 
 class Primary(msgspec.Struct, frozen=True):
