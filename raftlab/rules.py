@@ -357,6 +357,13 @@ SIMULATOR = Rule(
     "The simulator checks the rules after every step of every node and stops at the first violation.",
     failure="the simulator stopped on an error",
 )
+_SAFETY_TESTS = Rule(
+    "safety_tests",
+    "Safety tests",
+    "inputs",
+    "The deployed code runs through every simulated scenario without an error.",
+    failure="the code raised an error in the simulator",
+)
 EXPECTATION = Rule(
     "expectation",
     "Expectation",

@@ -6,6 +6,7 @@ from functools import partial
 import msgspec
 
 from raftlab import rules
+from raftlab.checker import _safety_tests
 from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
@@ -54,24 +55,35 @@ def check_run(run: Run) -> Verdict:
     results = {rule.title: (rule, checked) for rule, checked in done.items() if checked}
     if run.simulated and (broken := run.simulated.violation):
         _add_simulated_violation(results, broken)
+    if run.safety_tests:
+        _safety_tests.add_rows(results, run.safety_tests)
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
         not_checked = ()  # Raft's rules do not apply
 
     checks = tuple(to_check(rule, checked, fault_scenario.tested_by(run, rule)) for rule, checked in results.values())
     violations = [violation for found in results.values() for violation in _violations(run, *found)]
+    violations.sort(key=partial(_order, has_primary=run.primary is not None))
+    simulated = run.safety_tests.violations if run.safety_tests else []
     result = _result({check.status for check in checks})
     return Verdict(
         ok=result == "passed",
         result=result,
-        violations=tuple(sorted(violations, key=partial(_order, has_primary=run.primary is not None))),
+        violations=(*simulated, *violations),
         coverage=cover(run),
         checks=checks,
         remedies=remedies(run) if result == "inconclusive" else (),
         not_checked=tuple(rule.title for rule in not_checked),
         smallest_faults=run.simulated.smallest_faults if run.simulated else None,
-        not_tested=tuple(run.fault_scenario.not_tested) if run.fault_scenario else untested,
+        not_tested=(*(run.fault_scenario.not_tested if run.fault_scenario else untested), *_not_simulated(run)),
     )
+
+
+def _not_simulated(run: Run) -> list[str]:
+    """Only a run of the lab is expected to have safety tests."""
+    if run.safety_tests:
+        return run.safety_tests.not_tested
+    return [_safety_tests.SKIPPED] if run.fault_scenario else []
 
 
 def _add_simulated_violation(results: dict[str, tuple[Rule, Checked]], broken: Violation) -> None:
@@ -102,6 +114,7 @@ def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
 
     The faults come last, because they are rarely the cause: Raft tolerates them.
     """
-    for violation in sorted(checked.violations, key=lambda violation: violation.ts)[:VIOLATIONS_MAX]:
+    observed = (violation for violation in checked.violations if not violation.simulated)
+    for violation in sorted(observed, key=lambda violation: violation.ts)[:VIOLATIONS_MAX]:
         why = (*violation.why, *faults_before(run, violation.ts))
         yield msgspec.structs.replace(violation if violation.rule else of(rule, violation), why=why, repeat=run.repeat)

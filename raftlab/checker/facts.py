@@ -10,6 +10,7 @@ from typing import Literal, TypeVar
 import msgspec
 
 from raft_zmq.events import Event
+from raftlab.checker._safety_tests import SafetyTests
 from raftlab.checker.findings import Finding
 from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, initial_writes
 from raftlab.checker.linearizability.final_state import (
@@ -255,6 +256,7 @@ class Run(msgspec.Struct):
     histories: Histories = msgspec.field(default_factory=Histories)
     fault_scenario: FaultScenario | None = None
     manifest: Manifest | None = None
+    safety_tests: SafetyTests | None = None
 
     @property
     def period(self) -> Period | None:

@@ -9,6 +9,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raft_zmq.events import Message, NodeStarted, StorageRepaired, name_of
 from raft_zmq.text_file import read_text
+from raftlab.checker._safety_tests import SAFETY_TESTS_FILE, SafetyTests
 from raftlab.checker.facts import Expectation, Fault, FaultScenario, NodeLog, Primary, Promises, Run, Simulated
 from raftlab.checker.fault_words import between_responses
 from raftlab.checker.history_files import HISTORY as HISTORY  # the names of all files are here
@@ -66,6 +67,7 @@ def _read_folder(folder: Path, run: Run) -> None:
     run.allows_stale_reads |= any(found.stale_reads for found in _decode_lines(folder / PROMISES_FILE, Promises))
     run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario)), None)
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
+    run.safety_tests = next(iter(_decode_lines(folder / SAFETY_TESTS_FILE, SafetyTests)), None)
 
     if (folder / EXPERIMENT_FILE).exists():
         experiment = json_object(read_text(folder / EXPERIMENT_FILE)) or {}

@@ -13,7 +13,8 @@
      "smallest_faults": ["kill of the leader"]}
 
 A violation that clients observed also has a `finding`, such as {"id": "lost-write", "read": {…}, "writes": [{…}]}
-(findings.py). Violations are in chronological order. Unknown strings are "", and unknown numbers are 0.
+(findings.py). Violations are in chronological order, after those that are `simulated`, which start with the root cause.
+Unknown strings are "", and unknown numbers are 0.
 """
 
 from typing import Literal
@@ -55,6 +56,8 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     finding: Finding | None = None
     usual_causes: tuple[str, ...] = ()
     expectation: str = ""  # the kind of expectation that was not met
+    function: str = ""  # the likely place of the bug, such as "on_request_vote() in my_raft.py:88"
+    simulated: bool = False  # found by the safety tests, so it has no time and no lines in this run's logs
 
 
 def of(rule: Rule, violation: Violation) -> Violation:

@@ -186,7 +186,7 @@ def test_verdict_says_what_tested_a_check_and_what_was_not_tested():
     check = check_of(run, rules.STATE_SURVIVES_RESTARTS)
     assert (check.status, check.tested_by) == ("pass", ("power failure",))
     assert check_of(run, rules.FAULT_SCENARIO).status == "pass"
-    assert check_run(run).not_tested == ("Pods.",)
+    assert "Pods." in check_run(run).not_tested
 
 
 @pytest.mark.parametrize("loss", [{"incarnation": "new"}, {"last_log_index": 8}, {"voted_for": ""}])
