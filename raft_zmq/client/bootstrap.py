@@ -5,6 +5,7 @@ from collections.abc import Callable
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.survey import Surveyed
 from raft_zmq.errors import RESTORE_DATA, NotDoneError, OutcomeUnknownError, RejectedError
+from raft_zmq.wire.client_messages import NodeStatus
 
 POLL_INTERVAL_S = 0.1
 REQUEST_TIMEOUT_S = 5.0
@@ -29,7 +30,7 @@ def bootstrap(
         nodes = [node for node in known if node.status is not None]
         silent = [node.name for node in known if node.status is None]
         for node in nodes:
-            if node.status is not None and node.status.role == "leader" and node.status.commit_index:
+            if node.status is not None and _leads_a_cluster(node.status):
                 return node.node_id
         left_s = deadline_s - client.host.now_s()
         if left_s <= 0:
@@ -39,6 +40,11 @@ def bootstrap(
         if enough and not with_data:
             _request(client, nodes, min(left_s, REQUEST_TIMEOUT_S))
         client.host.sleep(POLL_INTERVAL_S)
+
+
+def _leads_a_cluster(status: NodeStatus) -> bool:
+    """A Raft without a no-op entry is ready before its first commit, which it leaves to the clients."""
+    return status.role == "leader" and (status.commit_index > 0 or status.ready)
 
 
 def _request(client: RaftClient, nodes: list[Surveyed], timeout_s: float) -> None:

@@ -43,13 +43,15 @@ def _committed(core: Status) -> int:
     return max(core.commit_index, core.leader_commit_index)
 
 
-def is_ready(core: Status) -> bool:
+def is_ready(core: Status, *, appends_no_op: bool = True) -> bool:
     """Whether the node knows a leader and has applied the committed entries.
 
-    A busy node is always slightly behind, so the last BEHIND_MAX entries do not count.
+    A busy node is always slightly behind, so the last BEHIND_MAX entries do not count. Unless each leader
+    `appends_no_op`, nothing is committed before a client's first request, which needs a ready node.
     """
     behind = _committed(core) - core.last_applied
-    return core.leader_id != "" and core.last_applied > 0 and behind <= BEHIND_MAX
+    has_applied = core.last_applied > 0 or not appends_no_op
+    return core.leader_id != "" and has_applied and behind <= BEHIND_MAX
 
 
 def node_status(
@@ -75,6 +77,7 @@ def node_status(
     core, log = raft.status(), raft.log
     membership = core.membership
     addresses = {node_id: address_of(node_id) for node_id in membership.node_ids()}
+    is_built_in = isinstance(raft, Raft)
     return NodeStatus(
         node_id=storage.identity.node_id,
         cluster_id=storage.identity.cluster_id,
@@ -91,7 +94,7 @@ def node_status(
         last_applied=core.last_applied,
         snapshot_index=log.snapshot_index,
         digest=replica.digest,
-        ready=is_ready(core) and not stuck and not lag.lasting and disk.state != "deleted",
+        ready=is_ready(core, appends_no_op=is_built_in) and not stuck and not lag.lasting and disk.state != "deleted",
         behind=_committed(core) - core.last_applied,
         voters=_names(membership.voters),
         outgoing=_names(membership.outgoing),
@@ -113,7 +116,7 @@ def node_status(
         lagging=lagging,
         slow_leader=slow_leader,
         damaged_files=storage.damage.files,
-        data_format=membership.protocol_version if membership.voters and isinstance(raft, Raft) else 0,
+        data_format=membership.protocol_version if membership.voters and is_built_in else 0,
         data_format_max=NODE_PROTOCOL_VERSION,
     )
 
