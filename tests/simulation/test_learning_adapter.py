@@ -6,7 +6,7 @@ from examples.my_raft import MyRaft
 from raft_zmq.core.membership import Member
 from raft_zmq.core.raft import Raft
 from raft_zmq.events import BecameLeader, SteppedDown, VoteGranted
-from raftlab.learning import AppendEntries, RequestVote
+from raftlab.learning import AppendEntries, Entry, RequestVote, VoteReply
 from raftlab.learning.lessons.explain import scenario_of
 from raftlab.learning.lessons.lab import Lab
 from raftlab.learning.lessons.scenarios.election import newer_term
@@ -52,6 +52,28 @@ def test_reason_of_a_leader_that_steps_down(term, cause, reason):
     observer = Observer("n1", raft)
     raft.current_term, raft.role = term, "follower"
     assert next(event.reason for event in observer.changes(cause) if isinstance(event, SteppedDown)) == reason
+
+
+def test_leader_is_reported_with_the_log_that_won_the_election():
+    server = Lab(as_program(MyRaft), 1, SCENARIO).server(term=1)
+    observer = Observer("n1", server.raft)
+    server.raft.on_timer()
+    list(observer.changes())
+
+    server.receive("n2", VoteReply(2, True))
+    (elected,) = (event for event in observer.changes() if isinstance(event, BecameLeader))
+    assert server.raft.log[-1].term == 2  # its no-op
+    assert (elected.last_log_index, elected.last_log_term) == (0, 0)
+
+
+def test_leader_that_is_overwritten_steps_down_with_its_own_log():
+    raft = Lab(as_program(MyRaft), 1, SCENARIO).server(term=2).raft
+    raft.role = "leader"
+    raft.log += [Entry(1, 1), Entry(2, 1)]
+    observer = Observer("n1", raft)
+
+    raft.on_message("n2", AppendEntries(3, 0, 0, (Entry(1, 3),), 0))
+    assert next(event.last_log_index for event in observer.changes() if isinstance(event, SteppedDown)) == 2
 
 
 @pytest.mark.parametrize("names", [("n1", "n2", "n3"), ("n1",), ("n1", "n2")])

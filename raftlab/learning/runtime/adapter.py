@@ -93,6 +93,8 @@ class Adapter:
         outbox = self._ready.messages_after_sync if waits else self._ready.messages
         if isinstance(message, learning.AppendEntries):
             message = translate.shortened(message, self._config.append_bytes_max)
+        if isinstance(message, learning.RequestVote) and self.calling:
+            self._observer.vote_requested()
         request = self._handling or self._requests.get(to)
         translated = translate.outgoing(translate.checked(message), request, self._transfer)
         if isinstance(translated, core.AppendEntries):

@@ -19,6 +19,13 @@ class Observer:
         self._vote = (raft.current_term, raft.voted_for or "")
         self.leader_id = ""  # the leader of this term, "" while unknown
         self._votes: set[str] = set()  # the servers that voted for this one in its current term
+        self._requests_votes = False  # during the current call
+        self._last_entry = raft.log[-1]  # before the current call, like the commit index
+        self._commit_index = raft.commit_index
+
+    def vote_requested(self) -> None:
+        """Record that the class has sent a RequestVote."""
+        self._requests_votes = True
 
     def vote_received(self, sender: str, term: int) -> None:
         """Record a vote from another server."""
@@ -45,16 +52,23 @@ class Observer:
             if before[0] is Role.LEADER:
                 same_term = "another_leader" if isinstance(cause, AppendEntries) else "no_quorum"
                 reason = "higher_term" if now[1] > before[1] else same_term
-                yield events.SteppedDown(term=before[1], reason=reason, last_log_index=raft.log[-1].index)
+                yield events.SteppedDown(term=before[1], reason=reason, last_log_index=self._last_entry.index)
             yield self._became()
             if self.role is Role.LEADER:
                 self.leader_id = self._me
                 yield events.LeaderElected(term=self.term, leader_id=self._me)
+        if self._requests_votes and self.role in (Role.FOLLOWER, Role.PRE_CANDIDATE) and now[1] == before[1]:
+            yield self._became_pre_candidate()
+
         vote = (raft.current_term, raft.voted_for or "")
         if vote != self._vote and vote[1] not in ("", self._me):
             yield events.VoteGranted(term=self.term, candidate_id=vote[1])
         if vote[1] or vote[0] != self._vote[0]:
             self._vote = vote
+
+        self._requests_votes = False
+        self._last_entry = raft.log[-1]
+        self._commit_index = raft.commit_index
 
     @property
     def voted_for(self) -> str:
@@ -62,19 +76,27 @@ class Observer:
         return self._vote[1]
 
     def _became(self) -> events.CoreEvent:
-        raft, term = self._raft, self.term
-        index, last_term = raft.log[-1].index, raft.log[-1].term
+        """A leader is described by the log with which it was elected, because the same call may append a no-op."""
+        term = self.term
+        index = self._last_entry.index
+        last_term = self._last_entry.term
         if self.role is Role.LEADER:
             return events.BecameLeader(
                 term=term,
                 last_log_index=index,
                 last_log_term=last_term,
-                commit_index=raft.commit_index,
+                commit_index=self._commit_index,
                 votes=tuple(sorted(self._votes)),
             )
         if self.role is Role.CANDIDATE:
             return events.BecameCandidate(term=term, last_log_index=index, last_log_term=last_term, transfer=False)
         return events.BecameFollower(term=term, leader_id=self.leader_id)
+
+    def _became_pre_candidate(self) -> events.BecamePreCandidate:
+        """A class has no message for a pre-vote, so it requests votes without starting a term (thesis 9.6)."""
+        self.leader_id = ""
+        last = self._last_entry
+        return events.BecamePreCandidate(term=self.term, last_log_index=last.index, last_log_term=last.term)
 
 
 def role_of(raft: LearnerRaft) -> Role:
