@@ -5,6 +5,10 @@
   strategy: linear
   environment: "{{ lab_environment | default({}) }}"
   tags: scenario
+  vars:
+    lab_after_interruption: >-
+      The nodes are still running, and the lab is clearing its faults. `ansible-playbook playbooks/destroy.yml` stops
+      them and deletes their data.
   tasks:
     - name: Load the settings
       ansible.builtin.import_tasks: tasks/settings.yml

@@ -68,6 +68,7 @@ class CallbackModule(AnsibleOutput):
         if self._screen:
             self._screen.end_step()
             self._screen.start_step(play.get_name())
+            self._screen.after_interruption = play.vars.get("lab_after_interruption", "")
 
     def v2_playbook_on_task_start(self, task: Task, is_conditional: bool) -> None:
         """Show the step's current task."""
@@ -153,6 +154,7 @@ class Screen:
         self._name = ""
         self._started_s = 0.0
         self.has_work = False
+        self.after_interruption = ""  # what the step leaves behind
         self.messages: list[str] = []
 
     def start_step(self, name: str) -> None:
@@ -200,7 +202,7 @@ class Screen:
     def interrupt(self) -> None:
         """Report a step that did not finish."""
         if self._progress:
-            self.end_step(INTERRUPTED)
+            self.end_step(f"{INTERRUPTED} {self.after_interruption}".strip())
 
     def print(self, text: str, style: str = "", indent: str = "  ") -> None:
         """Print text within the width of the terminal."""

@@ -595,8 +595,9 @@ class Node:
         elif isinstance(event, events.CommittedEntryConflict):
             raise StorageError(
                 f"data_dir {self.settings.data_dir} holds committed entry {event.index} from term {event.own_term}, "
-                f"but the leader has an entry from term {event.leader_term} at that index. Another node was probably "
-                "started from a stale copy of its data. Stop writing, and keep a copy of all data directories."
+                f"but the leader has an entry from term {event.leader_term} at that index. Unless this Raft has a "
+                "bug, another node was started from a stale copy of its data. Stop writing, and keep a copy of all "
+                "data directories."
             )
 
     # -- a full disk ---------------------------------------------------------------------------------------------------

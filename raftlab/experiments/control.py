@@ -8,11 +8,11 @@ followed by calls (remote/calls.py). It exits when its input closes, so no clien
 
 import asyncio
 import contextlib
-import os
 import sys
 import threading
 import time
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -23,10 +23,12 @@ from raft_zmq.client.config import ClientConfig, load
 from raft_zmq.client.engine import Engine
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import RaftLabError
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus, Read
 from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
 from raftlab.checker.gather import HISTORY
+from raftlab.experiments._background import Background
 from raftlab.experiments.situations import PROBE
 from raftlab.remote.calls import open_input, serve
 from raftlab.remote.tail import lines_since
@@ -44,28 +46,36 @@ OPS_PER_S = 400.0  # across all clients: enough to notice a fault, yet the histo
 class Control:
     """The connections to one cluster. Requests to nodes return an error message, or "" on success."""
 
-    def __init__(self, config: ClientConfig, history: Path) -> None:
+    def __init__(
+        self,
+        config: ClientConfig,
+        history: Path,
+        host: Host = REAL_HOST,
+        now_ns: Callable[[], int] = steady_clock.now_ns,
+    ) -> None:
         self._config = config
         self._history = history
-        self._writer = HistoryWriter(history)
-        self._client = RaftClient(config, timeout_s=REQUEST_S)
+        self._host = host
+        self._now_ns = now_ns
+        self._writer = HistoryWriter(history, now_ns)
+        self._client = RaftClient(config, timeout_s=REQUEST_S, host=host)
         self._addresses: dict[str, str] = {}  # by node ID, including nodes that are currently unresponsive
         self._stop = threading.Event()
-        self._clients: threading.Thread | None = None
+        self._clients = Background(host)
         self._probes: dict[str, Engine] = {}  # by node ID
-        self._probing: dict[str, threading.Thread] = {}
+        self._probing: dict[str, Background] = {}
 
     def close(self) -> None:
         self._client.close()
         for node_id, engine in self._probes.items():
-            self._probing[node_id].join()
+            self._probing[node_id].finish()
             engine.close()
-        if not (self._clients and self._clients.is_alive()):  # otherwise they write until the process exits
+        if not self._clients.is_running:  # otherwise they write until the process exits
             self._writer.close()
 
     def now_s(self) -> float:
         """Unix time, as in the history."""
-        return steady_clock.now_s()
+        return self._now_ns() / 1e9
 
     def statuses(self) -> dict[str, NodeStatus]:
         """The status of each node that responds."""
@@ -76,7 +86,7 @@ class Control:
     def start_clients(self, clients: int, keys: int, seed: int) -> None:
         """Start random clients in the background."""
         plan = Workload(
-            tag=os.urandom(3).hex(),
+            tag=self._host.random_bytes(3).hex(),
             clients=clients,
             keys=keys,
             seconds=float("inf"),
@@ -87,19 +97,17 @@ class Control:
         )
         self._key = Keys(keys, plan.tag).all()[0]
         self._stop.clear()
-        self._clients = threading.Thread(target=self._run_clients, args=(plan,), name="clients", daemon=True)
-        self._clients.start()
+        self._clients.start(partial(self._run_clients, plan))
 
     def stop_clients(self) -> None:
         """Stop the clients, and read every key one last time."""
-        for thread in self._probing.values():
-            thread.join()
+        for probing in self._probing.values():
+            probing.finish()
         self._stop.set()
-        if self._clients is not None:
-            self._clients.join()
+        self._clients.finish()
 
     def _run_clients(self, plan: Workload) -> None:
-        engine = Engine(self._config)
+        engine = Engine(self._config, self._host)
         try:
             run(engine, plan, self._writer, self._stop)
         finally:
@@ -111,15 +119,14 @@ class Control:
     def connect_probes(self) -> None:
         """Open a connection to each node now, because a paused node cannot complete a handshake."""
         for node_id in self.statuses():
-            self._probes[node_id] = Engine(self._config)
+            self._probes[node_id] = Engine(self._config, self._host)
+            self._probing.setdefault(node_id, Background(self._host))
             self.probe(node_id)
 
     def probe(self, node_id: str) -> None:
         """Read a key from this specific node, in the background."""
-        is_busy = node_id in self._probing and self._probing[node_id].is_alive()
-        if node_id in self._probes and not is_busy:
-            self._probing[node_id] = threading.Thread(target=self._read_from, args=(node_id,), daemon=True)
-            self._probing[node_id].start()
+        if node_id in self._probes and not self._probing[node_id].is_running:
+            self._probing[node_id].start(partial(self._read_from, node_id))
 
     def _read_from(self, node_id: str) -> None:
         engine = self._probes[node_id]
@@ -157,8 +164,8 @@ async def main(folder: Path, kind: type[Control] = Control) -> None:
     (folder / "client.yaml").write_text(config, encoding="utf-8")
     control = kind(load(folder / "client.yaml"), folder / HISTORY)
     (folder / "client.yaml").unlink()  # it contains a key
-    await serve(calls, control)
-    control.close()
+    with contextlib.closing(control), contextlib.suppress(BrokenPipeError):  # the caller may be killed during a call
+        await serve(calls, control)
 
 
 def _trouble(request: Callable[[], object]) -> str:

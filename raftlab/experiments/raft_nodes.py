@@ -6,7 +6,6 @@ this process is killed.
 
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar, Literal, assert_never, cast
 
@@ -62,7 +61,7 @@ class NodeFaults:
         self._active: list[Fault] = []
 
     def begin(self, fault: Fault) -> str:
-        """Send the request to all nodes, concurrently where possible."""
+        """Send the request to all nodes."""
         self._active.append(fault)
         step = fault.step
         held_s = LIMITS.timeout_s(step.until) + 2 * LINGER_S if step.until and step.action in RENEWABLE else 0.0
@@ -110,8 +109,7 @@ class NodeFaults:
 
         step = fault.step
         options: Any = {"share": step.share, "seconds": seconds(step.latency), "duration_s": duration_s}
-        with ThreadPoolExecutor(len(running)) as pool:
-            return list(pool.map(lambda node_id: self._control.fault(node_id, step.action, **options), running))
+        return [self._control.fault(node_id, step.action, **options) for node_id in running]
 
     def end(self, fault: Fault) -> Effect:
         """The nodes have confirmed the fault and clear it themselves. Only a holdable fault must be cleared early."""

@@ -1,15 +1,16 @@
-"""The program that the Ansible role `faults` runs."""
+"""The program that the Ansible role `scenario` runs."""
 
 from pathlib import Path
 
 import click
 
 from raft_zmq.client import command_line
+from raft_zmq.errors import OutcomeUnknownError
 from raftlab.checker.facts import Reached
 from raftlab.checker.table import new_console, print_wrapped
 from raftlab.checker.words import capitalized
 from raftlab.fault_scenario.clusters import LabProcesses, LabRelease
-from raftlab.fault_scenario.run import run
+from raftlab.fault_scenario.run import has_stopped_early, run
 from raftlab.remote.release import release_options
 
 TITLE_COLUMNS = 34
@@ -23,7 +24,8 @@ TITLE_COLUMNS = 34
 def inject_faults(directory: Path | None, context: str, namespace: str, release: str, new_cluster: bool) -> None:
     """Run the lab's fault scenario on local nodes or on a Helm release.
 
-    Exit codes: 0 every possible situation was reached, 1 otherwise. `raftlab verify` decides the verdict.
+    Exit codes: 0 every possible situation was reached, 1 the cluster broke, 3 a situation did not occur in time.
+    `raftlab verify` decides the verdict.
     """
     console = new_console()
 
@@ -35,7 +37,8 @@ def inject_faults(directory: Path | None, context: str, namespace: str, release:
         scenario = run(cluster, new_cluster, say)
 
     if scenario.missed:
-        raise SystemExit(" ".join(scenario.missed))
+        click.echo(" ".join(scenario.missed), err=True)
+        raise SystemExit(1 if has_stopped_early(scenario) else OutcomeUnknownError.exit_code)
 
 
 if __name__ == "__main__":

@@ -6,9 +6,8 @@ Every operation is recorded in the history. Methods return an error message, or 
 """
 
 import asyncio
-import os
 import sys
-import threading
+from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -19,26 +18,39 @@ from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
 from raft_zmq.client.session import SharedSession, opening
 from raft_zmq.errors import RaftLabError
+from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus, Read, Status, Write
 from raft_zmq.wire.invocations import Invocation, to_wire
+from raftlab import steady_clock
+from raftlab.experiments._background import Background
 from raftlab.experiments.control import OPERATION_S, Control, main
 from raftlab.experiments.situations import PROBE
 from raftlab.workload.history import to_history
-from raftlab.workload.loop import Loop, Steps, output_of_call
+from raftlab.workload.loop import Loop, Requests, Steps, output_of_call
 
 
 class ScriptedControl(Control):
     """Each write has its own key, so that no later write hides its loss."""
 
-    def __init__(self, config: ClientConfig, history: Path) -> None:
-        super().__init__(config, history)
-        self._name = f"faults-{os.urandom(3).hex()}"
+    def __init__(
+        self,
+        config: ClientConfig,
+        history: Path,
+        host: Host = REAL_HOST,
+        now_ns: Callable[[], int] = steady_clock.now_ns,
+    ) -> None:
+        super().__init__(config, history, host, now_ns)
+        self._name = f"faults-{host.random_bytes(3).hex()}"
         self._keys: list[str] = []
-        self._direct = Engine(config)  # for requests that must not follow the leader
-        self._sending: threading.Thread | None = None
+        self._direct = Engine(config, host)  # for requests that must not follow the leader, and for concurrent ones
+        self._sending = Background(host)
 
     def close(self) -> None:
-        self._finish_sending()
+        """Clear the faults that an interrupted scenario has left."""
+        for node_id in self.statuses():
+            self.fault(node_id, "clear")
+
+        self._sending.finish()
         self._direct.close()
         super().close()
 
@@ -53,19 +65,23 @@ class ScriptedControl(Control):
         return ""
 
     def read_back(self) -> str:
-        """Read every key through the current leader."""
-        self._finish_sending()
+        """Read every key through the current leader. The reads are concurrent, as each may take a heartbeat."""
+        self._sending.finish()
+        errors: list[str] = []
+        Loop(self._direct, [self._read_once(key, errors) for key in self._keys]).run()
+        return errors[0] if errors else ""
+
+    def _read_once(self, key: str, errors: list[str]) -> Steps[None]:
+        get = Invocation("get", key)
         try:
-            for key in self._keys:
-                with self._writer.record(self._name, Invocation("get", key)) as record:
-                    record.output = to_history(self._client.get(key.encode()))
+            with self._writer.record(f"{self._name}-reader", get) as record:
+                record.output = to_history((yield from Requests(self._direct, OPERATION_S).execute(to_wire(get))))
         except RaftLabError as error:
-            return str(error)
-        return ""
+            errors.append(str(error))
 
     def connect_to_leader(self) -> str:
         """Prepare `write_to` and `read_from` while the leader can still accept a connection and open a session."""
-        self._finish_sending()
+        self._sending.finish()
         self._session = SharedSession(b"")
         call = self._direct.write(opening(), OPERATION_S)
         self._direct.wait(call)
@@ -78,8 +94,7 @@ class ScriptedControl(Control):
     def write_to(self, node_id: str, count: int) -> None:
         """Send this node several writes at once, in the background. They are never sent to another node."""
         writers = [self._write_once(node_id, self._new_put()) for _ in range(count)]
-        self._sending = threading.Thread(target=Loop(self._direct, writers).run, daemon=True)
-        self._sending.start()
+        self._sending.start(Loop(self._direct, writers).run)
 
     def _write_once(self, node_id: str, put: Invocation) -> Steps[None]:
         command = self._session.command(self._session.begin(), msgspec.msgpack.encode(to_wire(put)))
@@ -89,29 +104,29 @@ class ScriptedControl(Control):
             output_of_call(call)
 
     def read_from(self, node_id: str, timeout_s: float) -> str:
-        """Read the newest key from this node. Returns the node's role when it received the read; "" if unknown."""
+        """Send this node a read of the newest key, and leave it pending in the background.
+
+        Returns the node's role when it received the read; "" if unknown.
+        """
+        # Both requests travel in one message, so the node handles them before its next timer.
+        reading = Loop(self._direct, [self._read_directly(node_id, timeout_s)])
+        status = self._direct.ask(Status, timeout_s, address=self._addresses[node_id], retry=False)
+        self._direct.wait(status)
+
+        self._sending.start(reading.run)
+        return "" if status.error else msgspec.msgpack.decode(status.body, type=NodeStatus).role
+
+    def _read_directly(self, node_id: str, timeout_s: float) -> Steps[None]:
         get = Invocation("get", self._keys[-1])
         request = partial(Read, query=msgspec.msgpack.encode(to_wire(get)))
-        ask = partial(self._direct.ask, timeout_s=timeout_s, address=self._addresses[node_id], retry=False)
-
-        # Both requests travel in one message, so the node handles them before its next timer.
-        read = ask(request)
-        status = ask(Status)
         with suppress(RaftLabError), self._writer.record(f"{PROBE}{node_id}", get) as record:
-            self._direct.wait(read)
-            record.output = to_history(output_of_call(read))
-
-        self._direct.wait(status)
-        return "" if status.error else msgspec.msgpack.decode(status.body, type=NodeStatus).role
+            call = yield partial(self._direct.ask, request, timeout_s, address=self._addresses[node_id], retry=False)
+            record.output = to_history(output_of_call(call))
 
     def _new_put(self) -> Invocation:
         number = len(self._keys) + 1
         self._keys.append(f"{self._name}/k{number}")
         return Invocation("put", self._keys[-1], f"{self._name}-value-{number}")
-
-    def _finish_sending(self) -> None:
-        if self._sending:
-            self._sending.join()
 
 
 if __name__ == "__main__":

@@ -2,7 +2,10 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from statistics import median
 from typing import Any, TypeVar
+
+from msgspec.structs import replace
 
 from raft_zmq.node.process_faults import RESPONSE_S
 from raft_zmq.wire.client_messages import NodeStatus
@@ -25,7 +28,9 @@ T = TypeVar("T")
 
 POLL_S = 0.2
 LOGS_S = 3.0  # pause between reading the logs during a recovery, from which kubectl would take CPU time
-SITUATION_S = 5.0  # timeout for a situation in the first attempt
+SITUATION_S = 5.0  # minimum timeout for a situation
+SITUATION_ELECTIONS = 10  # the same in election timeouts
+ELECTION_TIMEOUT_S_MAX = 5.0  # assumed until the logs show the nodes' own
 RECOVERY_S = 60.0  # timeout for what a correct cluster always does; DNS may keep a deleted pod's address for 30 s
 RESTART_S = 300.0  # a new pod may have to wait for its volume and its image
 
@@ -37,7 +42,8 @@ class MissedError(Exception):
 class Driver:
     """Acts on the cluster, and records the outcome in `scenario`.
 
-    `slowdown` grows with each attempt of a phase, for slow machines and long election timeouts.
+    `slowdown` grows with each attempt of a phase, for slow machines. `election_timeout_s` is the median of those that
+    the logs have shown so far.
     """
 
     def __init__(self, cluster: LabCluster, scenario: FaultScenario, say: Callable[[Reached], None]) -> None:
@@ -46,21 +52,34 @@ class Driver:
         self.nodes = cluster.node_ids()
         self.scenario = scenario
         self.slowdown = 1
+        self.election_timeout_s = ELECTION_TIMEOUT_S_MAX
         self._say = say
+        self._situation: Reached | None = None  # the one that the lab is causing or has just reached
 
     def others(self, *nodes: str) -> list[str]:
         return [node for node in self.nodes if node not in nodes]
 
     def minority_with(self, leader: str) -> list[str]:
-        """The largest group that cannot commit anything."""
+        """The largest group without which the others still have a majority."""
         return [leader, *self.others(leader)][: (len(self.nodes) - 1) // 2]
+
+    def no_majority_with(self, leader: str) -> list[str]:
+        """The largest group that cannot commit anything. With an even number of nodes, it has half of them."""
+        return [leader, *self.others(leader)][: len(self.nodes) // 2]
+
+    @property
+    def _situation_s(self) -> float:
+        return max(SITUATION_S, SITUATION_ELECTIONS * self.election_timeout_s) * self.slowdown
 
     # -- faults --------------------------------------------------------------------------------------------------------
 
-    def inject(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
-        """Start a step on these nodes, and wait until it acts. `options` are the other fields of the step."""
+    def inject(self, action: ActionName, nodes: Sequence[str], peers: Sequence[str] = (), **options: Any) -> Fault:
+        """Start a step on these nodes, and wait until it acts. `options` are the other fields of the step.
+
+        A partition separates the nodes from their `peers`, by default from all other nodes.
+        """
         step = Step(action=action, target=self._target(nodes), **options)
-        fault = Fault(step, tuple(nodes), links(step, nodes, self.nodes), at_s=self.cluster.now_s())
+        fault = Fault(step, tuple(nodes), links(step, nodes, peers or self.nodes), at_s=self.cluster.now_s())
         self.cluster.begin(fault)
         if fault.effect.state == "skipped":
             raise MissedError(f"{action} had no effect: {fault.effect.what}")
@@ -73,8 +92,9 @@ class Driver:
         return "all" if len(nodes) == len(self.nodes) else ",".join(nodes)
 
     def hold(self, action: ActionName, nodes: Sequence[str], **options: Any) -> Fault:
-        """Start a fault that lasts until `end`. If the lab is interrupted, the nodes clear it after its duration."""
-        return self.inject(action, nodes, duration=f"{RECOVERY_S:g}s", until="the scenario ends it", **options)
+        """Start a fault that lasts until `end`. If the lab is killed, the nodes clear it after its duration."""
+        duration_s = RECOVERY_S + self._situation_s
+        return self.inject(action, nodes, duration=f"{duration_s:g}s", until="the scenario ends it", **options)
 
     def end(self, *faults: Fault) -> None:
         for fault in faults:
@@ -143,11 +163,22 @@ class Driver:
     def leader(self) -> NodeStatus:
         return self.wait_for("there was no leader", lambda: leader_of(self.control.statuses()))
 
+    def wait_for_successor(self, leader: NodeStatus) -> None:
+        """Wait until a majority has elected a leader in a later term, as every correct cluster does."""
+
+        def problem() -> str:
+            current = leader_of(self.control.statuses())
+            return "" if current and current.term > leader.term else f"{leader.node_id} has no successor."
+
+        self._insist("The majority elected no leader", problem)
+
     def status(self, node: str) -> NodeStatus:
         return self.wait_for(f"{node} did not respond", lambda: self.control.statuses().get(node))
 
     def logs(self) -> proofs.Logs:
-        return checked_logs(self.cluster, self.scenario)
+        logs = checked_logs(self.cluster, self.scenario)
+        self.election_timeout_s = median(proofs.election_timeouts_s(logs) or [ELECTION_TIMEOUT_S_MAX])
+        return logs
 
     def in_history(self, situation: str, fault: Fault) -> str:
         """The proof of one of the experiments' situations; "" if it has not occurred."""
@@ -156,27 +187,54 @@ class Driver:
     def _seen(self) -> Seen:
         return Seen(self.cluster.recent_operations(), None)
 
-    def has_reached(self, situation: Situation) -> bool:
-        return any(reached.title == situation.title for reached in self.scenario.reached)
+    # -- situations ----------------------------------------------------------------------------------------------------
 
-    def reached(self, situation: Situation, evidence: str) -> None:
-        if not self.has_reached(situation):
-            reached = Reached(situation.title, evidence, tuple(rule.id for rule in situation.tests))
-            self.scenario.reached.append(reached)
-            self._say(reached)
+    def begin(self, situation: Situation) -> None:
+        """Start causing a situation, which ends the previous one."""
+        self.end_situation()
+        self._situation = Reached(
+            situation.title,
+            proof="",
+            tests=tuple(rule.id for rule in situation.tests),
+            begin=utc(self.cluster.now_s()),
+            action=situation.action,
+            duty=situation.duty,
+        )
 
-    def violated(self, rule: Rule, node: str, what: str) -> None:
+    def reached(self, evidence: str) -> None:
+        """Record the proof that the current situation has occurred."""
+        assert self._situation is not None
+        self._situation = replace(self._situation, proof=evidence)
+        if not self.has_reached(self._situation.title):
+            self._say(self._situation)
+
+    def end_situation(self, *, is_broken: bool = False) -> None:
+        """Add the current situation to the scenario, unless it was missed or an earlier attempt has reached it."""
+        if self._situation is None:
+            return
+
+        ended = replace(self._situation, end=utc(self.cluster.now_s()))
+        self._situation = None
+        if ended.proof and not self.has_reached(ended.title):
+            self.scenario.reached.append(ended)
+        elif is_broken:
+            self.scenario.stopped_in = ended
+
+    def has_reached(self, title: str) -> bool:
+        return any(reached.title == title for reached in self.scenario.reached)
+
+    def violated(self, rule: Rule, node: str, what: str, at_s: float) -> None:
         """Record a violation that the logs do not show. The phase continues, so that its consequences appear too."""
-        violation = Violation(ts=utc(self.cluster.now_s()), node=node, what=what)
+        violation = Violation(ts=utc(at_s), node=node, what=what)
         self.scenario.violations.append(of(rule, violation))
 
     # -- waiting -------------------------------------------------------------------------------------------------------
 
     def wait_for(self, otherwise: str, condition: Callable[[], T | None]) -> T:
         """Return the first true value of the condition. Raises MissedError with `otherwise` as the reason."""
-        until_s = self.cluster.now_s() + SITUATION_S * self.slowdown
+        began_s = self.cluster.now_s()
         while not (found := condition()):
-            if self.cluster.now_s() > until_s:
+            if self.cluster.now_s() > began_s + self._situation_s:
                 raise MissedError(otherwise)
             self.cluster.wait_until(self.cluster.now_s() + POLL_S)
         return found

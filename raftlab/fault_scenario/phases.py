@@ -5,7 +5,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from raft_zmq.node.process_faults import RESPONSE_S
 from raftlab import rules
+from raftlab.checker.words import listed
 from raftlab.experiments.majority import check_majority
 from raftlab.experiments.situations import PROBE
 from raftlab.experiments.targets import Fault
@@ -13,39 +15,22 @@ from raftlab.fault_scenario import proofs, situations
 from raftlab.fault_scenario.driver import SITUATION_S, Driver, MissedError
 from raftlab.fault_scenario.situations import Situation
 
-PAUSE_S = 1.2  # longer than a failover
-LATENCY_S = 0.3  # longer than the spread of the election timeouts
-SYNC_S = 0.3  # much longer than a write
+PAUSE_S = 1.2  # at least, so that a client also finds the new leader
+PAUSE_ELECTIONS = 2.5  # in election timeouts; longer than a failover
+LATENCY_ELECTIONS = 0.8  # in election timeouts; longer than their spread
+READ_S = 0.1  # for a deposed leader to serve a read, before it can learn of its successor
+SYNC_S = 0.08  # much longer than a write, but too short to depose a leader with an election timeout of 0.15 s
+TIMED_WRITES = 4  # on a busy machine, a single write may be slow by itself
 DOWN_S = 0.5  # all nodes of a fault have stopped before the first one restarts
 UNCOMMITTED_WRITES = 12  # more than the majority commits meanwhile, so that the stale log is the longer one
+MISSED_WRITES = 3  # few, because a leader may go back only one entry with each heartbeat (§5.3)
 
 
 def delete_all_pods(lab: Driver) -> None:
     """Each pod must return with its own volume."""
+    lab.begin(situations.PODS_DELETED)
     deletion = lab.inject("delete_pod", lab.nodes, duration="0s")
-    lab.reached(situations.PODS_DELETED, lab.wait_for_restart(deletion))
-
-
-def read_from_deposed_leader(lab: Driver) -> None:
-    """A leader must confirm its role before it serves a read (§8), and its old term must be rejected (§5.1).
-
-    An isolated leader would step down at about the time of the failover. A paused one cannot, so it resumes as the
-    leader, finds the read, and sends heartbeats, to which it gets no reply.
-    """
-    lab.connect_to_leader()
-    leader = lab.leader().node_id
-    pause_s = PAUSE_S * lab.slowdown
-
-    lab.hold("partition", [leader], direction="to")
-    pause = lab.inject("pause", [leader], duration=f"{pause_s:g}s")
-    lab.write()
-    role = lab.control.read_from(leader, pause_s + SITUATION_S)
-    lab.end(pause)
-
-    successor = lab.leader().node_id
-    if role != "leader" or successor == leader:
-        raise MissedError(f"{leader} received no read as the leader after a failover")
-    lab.reached(situations.DEPOSED_LEADER_READ, f"{leader} was asked for a key that its successor had written")
+    lab.reached(lab.wait_for_restart(deletion))
 
 
 def diverge_and_repair(lab: Driver) -> None:
@@ -54,23 +39,26 @@ def diverge_and_repair(lab: Driver) -> None:
     before = lab.leader()
     old_leader = before.node_id
 
+    lab.begin(situations.ISOLATED_LEADER_WRITES)
     isolation = lab.hold("partition", lab.minority_with(old_leader))
     lab.control.write_to(old_leader, UNCOMMITTED_WRITES)
-    lab.wait_for("no other node was elected", lambda: lab.leader().term > before.term)
-    lab.write()
-    _check_acknowledgments(lab, isolation)
+    try:
+        lab.wait_for_successor(before)
+        lab.write()
+    finally:  # an acknowledgment may be the cause of whatever has stopped the scenario
+        _check_acknowledgments(lab, isolation)
 
     last_index = lab.status(old_leader).last_log_index
     if last_index < before.last_log_index + UNCOMMITTED_WRITES:
         raise MissedError(f"{old_leader} did not append the writes")
-    appended = f"{old_leader} appended entries {before.last_log_index + 1} to {last_index} without a majority"
-    lab.reached(situations.ISOLATED_LEADER_WRITES, appended)
+    lab.reached(f"{old_leader} appended entries {before.last_log_index + 1} to {last_index} without a majority")
 
-    lab.reached(situations.CONFLICTING_CANDIDATE, _stand_for_election(lab, old_leader, isolation))
+    lab.begin(situations.CONFLICTING_CANDIDATE)
+    lab.reached(_stand_for_election(lab, old_leader, isolation))
 
+    lab.begin(situations.LOG_REPAIR)
     lab.write()
-    repair = lab.wait_for("no entry was deleted", lambda: proofs.truncation(lab.logs()[old_leader], isolation.at_s))
-    lab.reached(situations.LOG_REPAIR, repair)
+    lab.reached(lab.wait_for("no entry was deleted", lambda: proofs.truncation(lab.logs()[old_leader], isolation.at_s)))
 
 
 def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
@@ -81,38 +69,76 @@ def _check_acknowledgments(lab: Driver, isolation: Fault) -> None:
     ]
     result = check_majority(direct, [isolation], lab.nodes)
     if result and result.status == "failed":
-        lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, isolation.nodes[0], result.detail)
+        acknowledged_s = result.findings[0].first.end / 1e9
+        lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, isolation.nodes[0], result.detail, acknowledged_s)
+
+
+def read_from_deposed_leader(lab: Driver) -> None:
+    """A leader must confirm its role before it serves a read (§8), and its old term must be rejected (§5.1).
+
+    An isolated leader may step down at about the time of the failover. A paused one cannot, so it resumes as the
+    leader, finds the read, and sends heartbeats, to which it gets no reply.
+    """
+    lab.connect_to_leader()
+    leader = lab.leader().node_id
+    pause_s = max(PAUSE_S, PAUSE_ELECTIONS * lab.election_timeout_s) * lab.slowdown
+
+    lab.begin(situations.DEPOSED_LEADER_READ)
+    lab.hold("partition", [leader], direction="to")
+    pause = lab.inject("pause", [leader], duration=f"{pause_s:g}s")
+    lab.write()
+    role = lab.control.read_from(leader, pause_s + SITUATION_S)
+    lab.end(pause)
+    pause.end_s = min(pause.end_s, pause.acted_s[0] + RESPONSE_S + pause_s)  # the write may have taken longer
+
+    lab.cluster.wait_until(lab.cluster.now_s() + READ_S)
+    successor = lab.leader().node_id
+    if role != "leader" or successor == leader:
+        raise MissedError(f"{leader} received no read as the leader after a failover")
+    lab.reached(f"{leader} was asked for a key that its successor had written")
 
 
 def fall_behind(lab: Driver) -> None:
     """A node that has missed committed entries must not be elected (§5.4.1), and must catch up."""
     follower = lab.others(lab.leader().node_id)[0]
 
-    with lab.load():
-        isolation = lab.hold("partition", [follower])  # keeps it from catching up when it restarts
-        kill = lab.inject("kill", [follower], duration=f"{DOWN_S * lab.slowdown:g}s")
-        lab.wait_for_restart(kill)
+    lab.begin(situations.FOLLOWER_DOWN)
+    isolation = lab.hold("partition", [follower])  # keeps it from catching up when it restarts
+    kill = lab.inject("kill", [follower], duration=f"{DOWN_S * lab.slowdown:g}s")
+    for _ in range(MISSED_WRITES):
+        lab.write()
+    lab.wait_for_restart(kill)
 
     written = lab.in_history("write_during_fault", kill)
     if not written:
         raise MissedError(f"no write was acknowledged while {follower} was down")
-    lab.reached(situations.FOLLOWER_DOWN, f"{written} without {follower}")
+    lab.reached(f"{written} without {follower}")
 
-    lab.reached(situations.SHORTER_CANDIDATE, _stand_for_election(lab, follower, isolation))
+    lab.begin(situations.SHORTER_CANDIDATE)
+    lab.reached(_stand_for_election(lab, follower, isolation))
     lab.write()
 
 
 def _stand_for_election(lab: Driver, stale: str, isolation: Fault) -> str:
-    """Isolate the leader instead of the stale node, and let only that node request votes. Returns the proof."""
-    leader = lab.leader().node_id
-    voters = lab.others(leader, *isolation.nodes)
+    """Isolate the leader instead of the stale node, and let only that node request votes. Returns the proof.
 
-    no_rivals = lab.hold("drop_vote_requests", lab.others(leader, stale))
-    lab.hold("partition", [leader])
+    Without pre-votes, the voters start terms too, and vote for themselves. The stale node therefore gets a head start.
+    """
+    leader = lab.leader()
+    voters = lab.others(leader.node_id, *isolation.nodes)
+
+    no_rivals = lab.hold("drop_vote_requests", lab.others(leader.node_id, stale))
+    no_requests = lab.hold("drop_vote_requests", [stale])
+    lab.hold("partition", isolation.nodes, peers=[leader.node_id])
     lab.end(isolation)
+    lab.wait_for(f"{stale} did not time out", lambda: proofs.is_ahead(lab.logs()[stale], leader.term, isolation.at_s))
+
+    lab.hold("partition", [leader.node_id])
+    lab.wait_for(f"{listed(voters)} did not time out", lambda: not any(lab.status(node).leader_id for node in voters))
+    lab.end(no_requests)
 
     candidacy = lab.wait_for(
-        f"{stale} did not request votes", lambda: proofs.stale_candidacy(lab.logs(), stale, voters, isolation.end_s)
+        f"{stale} did not request votes", lambda: proofs.stale_candidacy(lab.logs(), stale, voters, no_requests.end_s)
     )
     lab.end(no_rivals)
     return candidacy
@@ -125,8 +151,9 @@ def compete_for_votes(lab: Driver) -> None:
     of the others. The old leader receives all their requests.
     """
     leader = lab.leader().node_id
-    latency_s = LATENCY_S * lab.slowdown
+    latency_s = round(LATENCY_ELECTIONS * lab.election_timeout_s * lab.slowdown, 3)
 
+    lab.begin(situations.RIVAL_CANDIDATES)
     lab.hold("delay", lab.others(leader), latency=f"{latency_s:g}s")
     silence = lab.hold("partition", [leader], direction="from")
 
@@ -134,32 +161,39 @@ def compete_for_votes(lab: Driver) -> None:
         now_s = lab.cluster.now_s()
         return proofs.rival_candidates(lab.logs(), leader, silence.at_s, now_s, latency_s)
 
-    lab.reached(situations.RIVAL_CANDIDATES, lab.wait_for("no term had two candidates", rivals))
+    lab.reached(lab.wait_for("no term had two candidates", rivals))
 
 
 def delay_syncs(lab: Driver) -> None:
     """A node replies only after its sync (Figure 2), so no write can be faster than the syncs of a majority."""
     leader = lab.leader().node_id
-    lab.hold("slow_disk", lab.others(*lab.minority_with(leader)), latency=f"{SYNC_S:g}s")
+    slow_nodes = lab.others(*lab.no_majority_with(leader))
 
+    lab.begin(situations.SLOW_SYNCS)
+    lab.hold("slow_disk", slow_nodes, latency=f"{SYNC_S:g}s")
+    write_s = min(_time_write(lab) for _ in range(TIMED_WRITES))
+
+    times = f"acknowledged after {write_s:.3f} s, while each sync on {listed(slow_nodes)} took {SYNC_S:g} s"
+    lab.reached(f"the fastest write was {times}")
+    if write_s < SYNC_S:
+        lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, leader, f"A write was {times}.", lab.cluster.now_s())
+
+
+def _time_write(lab: Driver) -> float:
     began_s = lab.cluster.now_s()
     lab.write()
-    write_s = lab.cluster.now_s() - began_s
-
-    times = f"acknowledged after {write_s:.3f} s, while each sync on a majority took {SYNC_S:g} s"
-    lab.reached(situations.SLOW_SYNCS, f"a write was {times}")
-    if write_s < SYNC_S:
-        lab.violated(rules.ACKNOWLEDGED_BY_A_MAJORITY, leader, f"A write was {times}.")
+    return lab.cluster.now_s() - began_s
 
 
 def cut_power(lab: Driver) -> None:
     """Terms, votes and entries must be on disk (Figure 2). The nodes restart from a snapshot and the log after it."""
+    lab.begin(situations.POWER_FAILURE)
     lab.end(lab.inject("snapshot", lab.nodes))
 
     with lab.load():
         lab.write()
         outage = lab.inject("power_failure", lab.nodes, duration=f"{DOWN_S * lab.slowdown:g}s")
-        lab.reached(situations.POWER_FAILURE, lab.wait_for_restart(outage))
+        lab.reached(lab.wait_for_restart(outage))
         lab.write()
 
 
@@ -173,15 +207,16 @@ class Phase(NamedTuple):
     may_lose_data: bool = False
 
 
-# The pods are deleted first, so that `kubectl logs` shows all other phases after the run.
+# The pods are deleted first, so that `kubectl logs` shows all other phases after the run. The next phase
+# needs no timing, and shows the election timeout from which the later ones derive theirs.
 PHASES = (
     Phase(delete_all_pods, [situations.PODS_DELETED], needs_pods=True, may_lose_data=True),
-    Phase(read_from_deposed_leader, [situations.DEPOSED_LEADER_READ], needs_failover=True),
     Phase(
         diverge_and_repair,
         [situations.ISOLATED_LEADER_WRITES, situations.CONFLICTING_CANDIDATE, situations.LOG_REPAIR],
         needs_failover=True,
     ),
+    Phase(read_from_deposed_leader, [situations.DEPOSED_LEADER_READ], needs_failover=True),
     Phase(fall_behind, [situations.FOLLOWER_DOWN, situations.SHORTER_CANDIDATE], needs_failover=True),
     Phase(compete_for_votes, [situations.RIVAL_CANDIDATES], needs_failover=True),
     Phase(delay_syncs, [situations.SLOW_SYNCS]),

@@ -4,12 +4,14 @@ Like those in experiments/situations.py, each proof is a sentence, or "" if the 
 """
 
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 
 from raft_zmq.events import (
     BecameCandidate,
     BecameLeader,
     BecamePreCandidate,
     Event,
+    LeaderElected,
     LogTruncated,
     NodeStarted,
     PeerConnected,
@@ -25,6 +27,13 @@ Logs = Mapping[str, Lines]  # by node
 Candidacy = Line[BecamePreCandidate] | Line[BecameCandidate]
 
 DELIVERY_S = 0.1  # for a message on a working link
+HEAD_START = 2  # in terms
+_TIMER_EVENTS = (NodeStarted, BecamePreCandidate, BecameCandidate, VoteGranted, LeaderElected)  # they restart the timer
+
+
+def is_ahead(lines: Lines, term: int, since_s: float) -> bool:
+    """Whether the node's next request will be for a term in which nodes that are now in `term` have not voted."""
+    return any(has(line, BecamePreCandidate) or line.term >= term + HEAD_START for line in _candidacies(lines, since_s))
 
 
 def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], since_s: float) -> str:
@@ -56,13 +65,21 @@ def _must_compare_logs(request: Candidacy, of_candidate: Lines, of_voter: Lines)
 
     timeout = timeouts[-1]
     has_leader = any(line.raw.get("leader_id") for line in before if line.ts > timeout.ts)
-    requested_term = request.term + 1 if isinstance(request.event, BecamePreCandidate) else request.term
     return (
         not has_leader
-        and requested_term > before[-1].term
+        and _may_vote_in_its_term(request, of_candidate, before[-1].term, since_ts=timeout.ts)
         and _is_connected(of_candidate, timeout.node, request.ts)
         and _is_connected(of_voter, request.node, request.ts)
     )
+
+
+def _may_vote_in_its_term(request: Candidacy, of_candidate: Lines, voter_term: int, since_ts: str) -> bool:
+    """A voter that objects to the term of a pre-vote replies with its own, so it cannot object to the next one."""
+    if isinstance(request.event, BecameCandidate):
+        return request.term > voter_term
+
+    is_repeated = any(since_ts < earlier.ts < request.ts for earlier in _candidacies(of_candidate))
+    return request.term + 1 > voter_term or is_repeated
 
 
 def _is_connected(lines: Lines, peer: str, ts: str) -> bool:
@@ -99,6 +116,17 @@ def rival_candidates(logs: Logs, voter: str, since_s: float, now_s: float, laten
             rivals = listed(sorted([vote.event.candidate_id, request.node]))
             return f"{rivals} both asked {voter} for its vote in term {request.term}"
     return ""
+
+
+def election_timeouts_s(logs: Logs) -> list[float]:
+    """The time between each two timeouts of a node that has neither voted nor known a leader in between."""
+    timeouts_s = []
+    for lines in logs.values():
+        steps = [line for line in lines if isinstance(line.event, _TIMER_EVENTS)]
+        for first, second in pairwise(steps):
+            if _candidacies([first]) and type(second.event) is type(first.event):
+                timeouts_s.append(unix_s(second) - unix_s(first))
+    return timeouts_s
 
 
 def truncation(lines: Lines, since_s: float) -> str:

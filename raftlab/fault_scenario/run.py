@@ -20,9 +20,7 @@ from raftlab.fault_scenario.watch import BrokenError
 HISTORY_FILE = "history-faults.jsonl"
 SLOWDOWNS = (1, 1, 2, 2, 4, 8)  # one for each attempt of a phase
 FAILOVER_NODES_MIN = 3
-LEFT_TO_EXPERIMENTS = (
-    "Figure 8, membership changes and sending snapshots. `raftlab simulate` and `raftlab experiment run all` test them."
-)
+STOPPED_EARLY = "The scenario stopped early:"
 
 
 def run(cluster: LabCluster, is_new: bool, say: Callable[[Reached], None]) -> FaultScenario:
@@ -63,7 +61,7 @@ def plan(nodes: int, has_pods: bool, is_new: bool) -> tuple[list[Phase], list[st
             possible.append(phase)
 
     not_tested = [f"{capitalized(_titles(skipped))}, because {why}." for why, skipped in impossible.items()]
-    return possible, [*not_tested, LEFT_TO_EXPERIMENTS]
+    return possible, not_tested
 
 
 def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
@@ -73,8 +71,13 @@ def run_phases(lab: Driver, phases: Sequence[Phase]) -> None:
         for phase in phases:
             _attempt(lab, phase)
     except (BrokenError, RaftLabError) as error:
-        lab.scenario.missed.append(f"The scenario stopped early: {error}")
+        lab.scenario.missed.append(f"{STOPPED_EARLY} {error}")
         lab.control.read_back()  # shows the damage, if the cluster still responds
+        lab.end_situation(is_broken=True)
+
+
+def has_stopped_early(scenario: FaultScenario) -> bool:
+    return any(reason.startswith(STOPPED_EARLY) for reason in scenario.missed)
 
 
 def _attempt(lab: Driver, phase: Phase) -> None:
@@ -84,7 +87,7 @@ def _attempt(lab: Driver, phase: Phase) -> None:
         if not problem:
             return
 
-    missed = [situation for situation in phase.situations if not lab.has_reached(situation)]
+    missed = [situation for situation in phase.situations if not lab.has_reached(situation.title)]
     attempts = f"Not reached in {len(SLOWDOWNS)} attempts: {_titles(missed)}"
     lab.scenario.missed.append(f"{attempts}; {problem}.")
 
@@ -100,8 +103,11 @@ def _run_once(lab: Driver, phase: Phase) -> str:
         lab.end(*lab.cluster.active)
 
     lab.settle()
+    lab.logs()
     if lab.scenario.violations:
         raise BrokenError(lab.scenario.violations[0].what)
+
+    lab.end_situation()
     return problem
 
 

@@ -7,7 +7,7 @@ import fcntl
 import io
 import shutil
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import BinaryIO
@@ -40,7 +40,8 @@ class HistoryWriter:
     A file lock indicates that the writer is still running. Without a path, records are discarded.
     """
 
-    def __init__(self, path: Path | None) -> None:
+    def __init__(self, path: Path | None, clock_ns: Callable[[], int] = now_ns) -> None:
+        self._now_ns = clock_ns
         self._file: io.FileIO | None = None
         self._numbers: Counter[str] = Counter()  # of the last operation, by client
         if path is None:
@@ -65,7 +66,7 @@ class HistoryWriter:
     def record(self, client: str, invocation: Invocation) -> Iterator[Record]:
         """Record the operation that the body executes. The body sets its output."""
         self._numbers[client] += 1
-        begun = begin(client, self._numbers[client], invocation, now_ns())
+        begun = begin(client, self._numbers[client], invocation, self._now_ns())
         record = Record()
         try:
             yield record
@@ -75,7 +76,7 @@ class HistoryWriter:
             raise
         finally:
             if self._file is not None:
-                ended_ns = None if record.result == "unknown" else now_ns()
+                ended_ns = None if record.result == "unknown" else self._now_ns()
                 ended = msgspec.structs.replace(begun, return_=ended_ns, result=record.result, output=record.output)
                 self._file.write(to_line(ended))
 

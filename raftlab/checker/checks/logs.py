@@ -6,7 +6,16 @@ from typing import TypeVar
 
 import msgspec
 
-from raft_zmq.events import BecameLeader, Checkpoint, Event, LogTruncated, SnapshotTaken, SteppedDown, VoteGranted
+from raft_zmq.events import (
+    BecameLeader,
+    Checkpoint,
+    CommittedEntryConflict,
+    Event,
+    LogTruncated,
+    SnapshotTaken,
+    SteppedDown,
+    VoteGranted,
+)
 from raftlab.checker.facts import Run
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.verdict import Checked, Violation, of
@@ -78,11 +87,24 @@ def state_machine_safety(run: Run) -> Checked:
     for first, line in differing:
         what = f"{first.node} and {line.node} applied different entries up to entry {line.event.index}."
         violations.append(_differing(run, first, line, what))
+    violations += map(_conflicting, run.of(CommittedEntryConflict))
 
     detail = f"{counted(len(compared), 'index', 'indexes')} compared across nodes or restarts"
     if compared:
         detail += f", up to {max(compared)}"
     return Checked(len(compared), detail, violations)
+
+
+def _conflicting(line: Line[CommittedEntryConflict]) -> Violation:
+    """The node stops at this point, so it may never log the digest that would show the difference."""
+    conflict = line.event
+    return violation(
+        line,
+        f"{line.node} had committed {entry(conflict.index, conflict.own_term)}, but the leader of term {line.term} has "
+        f"{entry(conflict.index, conflict.leader_term)}.",
+        f"Either {line.node} committed an entry that it had not verified, or the leader lacks a committed entry.",
+        index=conflict.index,
+    )
 
 
 def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list[tuple[Applying, Applying]]]:
@@ -91,7 +113,7 @@ def _compare(run: Run, place_of: Callable[[Applying], T]) -> tuple[list[T], list
     Returns the positions that appear in several process runs, and the pairs that differ.
     """
     found: dict[T, list[Applying]] = {}
-    for line in run.of(Checkpoint):
+    for line in sorted(run.of(Checkpoint), key=lambda line: line.ts):  # the later line is the violation
         found.setdefault(place_of(line), []).append(line)
 
     compared = [place for place, lines in found.items() if len({(line.node, line.process) for line in lines}) > 1]

@@ -27,5 +27,6 @@
 
 - name: Store the error
   ansible.builtin.set_fact:
-    scenario_failure: "The nodes did not pass the fault scenario. {{ scenario_faults.stderr | split | join(' ') }}"
-  when: scenario_faults.rc != 0
+    scenario_failure: "{{ '' if scenario_faults.rc == 0 else scenario_reason }}"
+  vars:
+    scenario_reason: "The nodes did not pass the fault scenario. {{ scenario_faults.stderr | split | join(' ') }}"

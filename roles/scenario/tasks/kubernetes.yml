@@ -1,10 +1,4 @@
 ---
-- name: Remove the previous run's client  # the chart creates a new pod if neither exists
-  ansible.builtin.command:
-    argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
-  register: scenario_removed
-  changed_when: scenario_removed.stdout != ""
-
 - name: Enable the client  # with the current values of the release
   ansible.builtin.command:
     argv: "{{ scenario_helm + ['upgrade', scenario_release, scenario_chart] + scenario_options }}"
@@ -49,7 +43,7 @@
 - name: Store the result
   ansible.builtin.set_fact:
     scenario_output: "{{ scenario_log.stdout }}\n{{ scenario_log.stderr }}"
-    scenario_failure: >-
+    scenario_client_failure: >-
       {{ '' if scenario_phase == 'Succeeded' else
          'The client pod did not succeed: ' ~ (scenario_obstacle or scenario_phase or 'no pod') ~
          '. For details, run `kubectl logs client` and `kubectl describe pod client`.' }}

@@ -22,7 +22,7 @@
 - name: Store the result
   ansible.builtin.set_fact:
     scenario_output: "{{ lookup('ansible.builtin.file', scenario_local_dir ~ '/client.log') }}"
-    scenario_failure: >-
+    scenario_client_failure: >-
       {{ '' if scenario_run.rc == 0 else
          'The client failed with exit code ' ~ scenario_run.rc ~
          '. Its full output is in ' ~ scenario_local_dir ~ '/client.log.' }}

@@ -7,33 +7,27 @@
   ansible.builtin.import_tasks: check_kubernetes.yml
   when: scenario_platform != "local"
 
-- name: Run the client and handle errors
-  block:
-    - name: Run the client as a local process
-      ansible.builtin.import_tasks: local.yml
-      when: scenario_platform == "local"
+- name: Remove the previous run's client  # the chart creates a new pod if neither exists
+  ansible.builtin.command:
+    argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
+  register: scenario_removed
+  changed_when: scenario_removed.stdout != ""
+  when: scenario_platform != "local" and not scenario_new_cluster
 
-    - name: Run the client in a pod
-      ansible.builtin.import_tasks: kubernetes.yml
-      when: scenario_platform != "local"
-  rescue:
-    - name: Store the error
-      ansible.builtin.set_fact:
-        scenario_output: ""
-        scenario_failure: >-
-          The client did not run:
-          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | default('no response') | trim }}
+- name: Remove the previous run's client output
+  ansible.builtin.file:
+    path: "{{ scenario_local_dir }}/{{ item }}"
+    state: absent
+  loop: [client.log, history.jsonl]
+  when: scenario_platform == "local" and not scenario_new_cluster
 
-- name: Show the client's steps  # or the end of its log after a failure
-  ansible.builtin.debug:
-    msg: "{{ scenario_end if scenario_failure else scenario_steps }}"
-  vars:
-    scenario_end: "{{ scenario_output.splitlines()[-(scenario_lines_shown | int) :] | join('\n') }}"
-    scenario_steps: "{{ scenario_output | scenario_step_table }}"
-
+# The faults come first, because deleting the pods also deletes the log lines of the client's writes.
 - name: Run the fault scenario
   ansible.builtin.import_tasks: faults.yml
-  when: scenario_failure == ""
+
+- name: Run the client  # on a broken cluster, it would only wait for its timeouts
+  ansible.builtin.import_tasks: client.yml
+  when: scenario_faults.rc != scenario_broken_rc
 
 - name: Report the error
   ansible.builtin.fail:

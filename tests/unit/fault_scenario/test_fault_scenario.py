@@ -76,22 +76,26 @@ def test_manual_lists_each_situation_with_its_checks():
 
 class HealthyDriver(Driver):
     def __init__(self):
-        super().__init__(SimpleNamespace(control=None, node_ids=list, active=[]), FaultScenario(), print)
+        super().__init__(SimpleNamespace(control=None, node_ids=list, now_s=float, active=[]), FaultScenario(), print)
 
     def settle(self):
         pass
+
+    def logs(self):
+        return {}
 
 
 @pytest.mark.parametrize(("needed_slowdown", "is_reached"), [(1, True), (4, True), (max(SLOWDOWNS) + 1, False)])
 def test_phase_is_repeated_more_slowly_until_it_reaches_its_situation(needed_slowdown, is_reached):
     def phase(lab):
+        lab.begin(situations.LOG_REPAIR)
         if lab.slowdown < needed_slowdown:
             raise MissedError("too fast")
-        lab.reached(situations.LOG_REPAIR, "proof")
+        lab.reached("proof")
 
     lab = HealthyDriver()
     run_phases(lab, [phases.Phase(phase, [situations.LOG_REPAIR])])
-    assert lab.has_reached(situations.LOG_REPAIR) == is_reached
+    assert lab.has_reached(situations.LOG_REPAIR.title) == is_reached
     assert ("repair of a diverged log; too fast" in str(lab.scenario.missed)) != is_reached
 
 
@@ -137,6 +141,17 @@ def test_stale_candidacy_names_both_logs():
 @pytest.mark.parametrize("case", UNTESTED_CANDIDACIES)
 def test_candidacy_counts_only_if_the_log_decided_it(case):
     assert candidacy(*UNTESTED_CANDIDACIES[case]) == ""
+
+
+def test_repeated_pre_vote_counts_even_if_the_candidate_never_learns_the_term():
+    voter = [pre_candidate(11, index=9, term=3)]
+    assert candidacy([*STALE, pre_candidate(14, index=5)], voter) != ""
+
+
+def test_election_timeout_is_measured_only_between_uninterrupted_timeouts():
+    follows = event(6, "leader_elected", 4, leader_id="n2")
+    lines = log("n1", candidate(1, 2), candidate(4, 3), follows, pre_candidate(20, 9, 4), candidate(20.5, 5)).events
+    assert proofs.election_timeouts_s({"n1": lines}) == [3]
 
 
 def rivals(second_term=3, now_s=20, later=()):
@@ -192,6 +207,18 @@ def test_verdict_says_what_tested_a_check_and_what_was_not_tested():
 @pytest.mark.parametrize("loss", [{"incarnation": "new"}, {"last_log_index": 8}, {"voted_for": ""}])
 def test_restart_without_persistent_state_fails(loss):
     assert check_of(run_with(started(12, **loss)), rules.STATE_SURVIVES_RESTARTS).status == "fail"
+
+
+def test_conflict_with_a_committed_entry_fails_a_safety_rule():
+    conflict = event(12, "committed_entry_conflict", 3, index=9, own_term=2, leader_term=3)
+    assert check_of(run_with(conflict), rules.STATE_MACHINE_SAFETY).status == "fail"
+
+
+def test_difference_is_dated_by_the_node_that_applied_later():
+    logs = [
+        log(node, event(at_s, "applied", index=9, entry_term=2, digest=node)) for node, at_s in [("a", 5), ("b", 3)]
+    ]
+    assert {found.ts for found in check_run(Run(logs=logs)).violations} == {utc(5)}
 
 
 def test_disk_that_is_replaced_after_the_scenario_is_no_violation():

@@ -1,0 +1,28 @@
+---
+- name: Run the client and handle errors
+  block:
+    - name: Run the client as a local process
+      ansible.builtin.import_tasks: local.yml
+      when: scenario_platform == "local"
+
+    - name: Run the client in a pod
+      ansible.builtin.import_tasks: kubernetes.yml
+      when: scenario_platform != "local"
+  rescue:
+    - name: Store the error
+      ansible.builtin.set_fact:
+        scenario_output: ""
+        scenario_client_failure: >-
+          The client did not run:
+          {{ ansible_failed_result.stderr | default(ansible_failed_result.msg, true) | default('no response') | trim }}
+
+- name: Show the client's steps  # or the end of its log after a failure
+  ansible.builtin.debug:
+    msg: "{{ scenario_end if scenario_client_failure else scenario_steps }}"
+  vars:
+    scenario_end: "{{ scenario_output.splitlines()[-(scenario_lines_shown | int) :] | join('\n') }}"
+    scenario_steps: "Steps of the client:\n{{ scenario_output | scenario_step_table }}"
+
+- name: Add the client's error
+  ansible.builtin.set_fact:
+    scenario_failure: "{{ [scenario_failure, scenario_client_failure] | select | join(' ') }}"
