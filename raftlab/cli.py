@@ -12,6 +12,7 @@ COMMANDS = {  # title: {name: module}
         "experiment": "raftlab.experiments.command",
         "server": "raftlab.experiments.server_command",
         "simulate": "raftlab.node_simulator.command",
+        "safety": "raftlab._safety.command",
         "kill": "raftlab.remote.release",
     },
     "Deploy": {"init": "raftlab.lab_folder", "chart": "raftlab.remote.chart"},

@@ -97,6 +97,29 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "current_term",
     failure="a server's persisted term decreased",
 )
+_OLDER_TERM_IS_REJECTED = Rule(
+    "older_term_is_rejected",
+    "Stale requests are rejected",
+    "Figure 2, step 1 of both RPCs, §5.1",
+    "A server rejects a request from a term that is older than its own.",
+    decided="sent",
+    failure="a server accepted a request from an older term",
+)
+_NEWER_TERM_IS_ADOPTED = Rule(
+    "newer_term_is_adopted",
+    "A newer term makes a follower",
+    "Figure 2, All Servers, §5.1",
+    "A server that sees a newer term adopts it and becomes a follower.",
+    failure="a server did not become a follower in a newer term",
+)
+_ELECTION_RESTRICTION = Rule(
+    "election_restriction",
+    "Leader Completeness",
+    "Figure 2, RequestVote step 2, §5.4.1",
+    "A server votes only for a candidate whose log is at least as up-to-date as its own.",
+    decided="sent",
+    failure="a candidate with an outdated log can win a vote",
+)
 PRE_VOTE_CHANGES_NOTHING = Rule(
     "pre_vote_changes_nothing",
     "A pre-vote changes neither term nor vote",
@@ -325,6 +348,16 @@ LATEST_MEMBERSHIP_COUNTS = Rule(
     "§6",
     "A server uses the latest configuration in its log, even if it is not committed.",
     failure="a server did not use the latest configuration in its log",
+)
+
+# -- progress ----------------------------------------------------------------------------------------------------------
+
+_MAJORITY_COMMITS = Rule(
+    "majority_commits",
+    "A healthy majority commits",
+    "§2, §5.6",
+    "The cluster commits commands as long as a majority of the servers is running and connected.",
+    failure="a healthy majority committed nothing",
 )
 
 # -- the run itself ----------------------------------------------------------------------------------------------------

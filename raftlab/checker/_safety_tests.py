@@ -29,7 +29,7 @@ class SafetyTests(msgspec.Struct, kw_only=True):
 
 def add_rows(rows: Rows, tests: SafetyTests) -> None:
     """Fail the row of each violated rule. Without a violation, the tests get one row of their own."""
-    if tests.missing or not tests.violations:
+    if tests.missing or (tests.passed and not tests.violations):
         detail = f"{tests.code} passed {counted(len(tests.passed), 'simulated scenario')}"
         rows[rules._SAFETY_TESTS.title] = rules._SAFETY_TESTS, Checked(len(tests.passed), detail, missing=tests.missing)
 

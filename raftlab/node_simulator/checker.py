@@ -24,11 +24,13 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.log_cursor import LogCursor
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.wire.client_messages import Write
+from raftlab import rules
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.disk import offline
 from raftlab.node_simulator.durable import Durable
 from raftlab.node_simulator.model import Model
 from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import CheckedServer, InvariantChecker
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.invariants import won_by_a_majority
@@ -94,14 +96,19 @@ class Checker:
         membership = self.model.states[meta.index].membership
         expected = SnapshotMeta(meta.index, term or meta.term, membership)
         if meta != expected:
-            raise InvariantError(f"{name} has a snapshot with {meta}, but the log says {expected}")
+            raise violated(
+                rules.STATE_SURVIVES_RESTARTS, f"{name} has a snapshot with {meta}, but the log says {expected}"
+            )
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
         if isinstance(event, events.NodeStarted | events.SnapshotInstalled):
             self.model.compare(node.name, node.replica, with_values=True)
         if isinstance(event, events.SnapshotTaken | events.SnapshotInstalled):
             if cast(CheckedRaft, node.core).disk.snapshot.index < event.index:
-                raise InvariantError(f"{node.name} relies on snapshot {event.index} before its directory was synced")
+                raise violated(
+                    rules.STATE_SURVIVES_RESTARTS,
+                    f"{node.name} relies on snapshot {event.index} before its directory was synced",
+                )
         elif isinstance(event, events.FileDamaged) and not node.disk.damage:
             raise InvariantError(f"{node.name} reports damage to the intact file {event.file}: {event.reason}")
         elif isinstance(event, events.BecameLeader):
@@ -136,7 +143,7 @@ class CheckedRaft(Raft):
         found = (stored.hard_state, (self.log.last_index, self.log.last_term))
         synced = (self.disk.hard_state, self.disk.last)
         if found != synced:
-            raise InvariantError(f"{node.name} started with {found}, but has synced {synced}")
+            raise violated(rules.STATE_SURVIVES_RESTARTS, f"{node.name} started with {found}, but has synced {synced}")
         self._rules.started(self._server, stored)
 
     def step(self, now_s: float, item: inputs.CoreInput) -> None:
@@ -206,7 +213,10 @@ class CheckedRaft(Raft):
         while self._replaced:
             index = self._replaced.pop()
             if self._awaited_command(index) is None:
-                raise InvariantError(f"{self.node_id} responded to a write with the result of another, entry {index}")
+                raise violated(
+                    rules.ACKNOWLEDGED_WRITES,
+                    f"{self.node_id} responded to a write with the result of another, entry {index}",
+                )
         super().advance(sync_s)
 
     def status(self) -> Status:
@@ -214,7 +224,7 @@ class CheckedRaft(Raft):
 
     def check_lease_has_ended(self, successor: str) -> None:
         if self._true_s(self.state.lease_until_s) > self._checker.cluster.now_s:
-            raise InvariantError(f"{successor} can become leader while {self.node_id} has a lease")
+            raise violated(rules.READ_IS_FRESH, f"{successor} can become leader while {self.node_id} has a lease")
 
     def _awaited_command(self, index: int) -> bytes | None:
         pending = self._node.node._requests._in_log.get(index) if self._node.node else None
@@ -234,7 +244,9 @@ class CheckedRaft(Raft):
         while not found:
             found = cursor.read(segments, wanted, wanted.bytes_max)
         if found != (entry,):
-            raise InvariantError(f"{self.node_id} would send the replaced entry {entry.index} from its disk")
+            raise violated(
+                rules.LOG_MATCHING, f"{self.node_id} would send the replaced entry {entry.index} from its disk"
+            )
 
     def _check_log_is_kept(self, first_index: int) -> None:
         """With enough disk space, no limit in docs/storage.md drops a backlog that fits into one window."""
@@ -316,7 +328,9 @@ class CheckedRaft(Raft):
         recent = [membership for _, membership in state.memberships[-3:]]  # a change may have overtaken the replies
         lacks_majority = [any(won_by_a_majority(self.node_id, 0, membership, heard)) for membership in recent]
         if all(lacks_majority):  # the invariant yields its violations
-            raise InvariantError(f"{self.node_id} {problem}: only {', '.join(heard)} heard from it recently enough")
+            raise violated(
+                rules.READ_IS_FRESH, f"{self.node_id} {problem}: only {', '.join(heard)} heard from it recently enough"
+            )
 
     def _true_s(self, own_s: float) -> float:
         """Convert a time on this node's clock."""

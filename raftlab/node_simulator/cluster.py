@@ -24,16 +24,17 @@ from raft_zmq.client.client import DEFAULT_TIMEOUT_S, RaftClient
 from raft_zmq.client.config import ClientConfig, Endpoint
 from raft_zmq.core.interface import Role
 from raft_zmq.core.membership import Membership
-from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.wire.client_messages import NodeStatus
+from raftlab import rules
 from raftlab.node_simulator.host import SimulatedHost
 from raftlab.node_simulator.invariants import Invariants
 from raftlab.node_simulator.network import Machine, Network
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.processes import Scheduler, Wakeup
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
+from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import TooSlowError
 
 WAIT_S = 10.0  # default timeout for all waits: 20 maximum election timeouts
@@ -331,7 +332,9 @@ class SimulatedCluster:
         for node in nodes:
             self._invariants.applied(node, node.status.last_applied, node.status.digest)
         if len({b"".join(node.replica.snapshot()) for node in nodes}) > 1:
-            raise InvariantError("the nodes have applied the same entries, but their data, sessions or locks differ")
+            raise violated(
+                rules.EQUAL_STATES, "the nodes have applied the same entries, but their data, sessions or locks differ"
+            )
 
         with self.client() as client:
             for workload in self.workloads:

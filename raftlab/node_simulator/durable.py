@@ -4,13 +4,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 from raft_zmq.core.messages import Entry, HardState
-from raft_zmq.errors import InvariantError
 from raft_zmq.storage import record as records
 from raft_zmq.storage.replay import segment_path
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader, meta_in
 from raft_zmq.storage.snapshots import SNAPSHOT_NAME
+from raftlab import rules
 from raftlab.node_simulator.disk import File, offline
 from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulator._violated import violated
 from raftlab.simulator.disk import Log
 
 META_BYTES_MAX = 4096
@@ -67,12 +68,17 @@ class Durable:
             first = min((self._starts[other] for other in left if other in self._starts), default=0)
             covered = _newest_snapshot(left).index
             if first > covered:
-                raise InvariantError(f"{self._name} deletes {path.name}, and so entries {covered + 1} to {first}")
+                raise violated(
+                    rules.STATE_SURVIVES_RESTARTS,
+                    f"{self._name} deletes {path.name}, and so entries {covered + 1} to {first}",
+                )
 
     def renamed(self, path: Path) -> None:
         file = self._disk.files[path]
         if file.dirty:
-            raise InvariantError(f"{self._name} renamed a file to {path.name} before it was synced")
+            raise violated(
+                rules.STATE_SURVIVES_RESTARTS, f"{self._name} renamed a file to {path.name} before it was synced"
+            )
         if path.suffix == ".snap":
             with SnapshotReader(path, offline({path: file})) as snapshot:
                 self._on_snapshot(snapshot)
@@ -84,7 +90,10 @@ class Durable:
             found = (record.hard_state, record.start)
             state = (self.hard_state, self.last)
             if found != state:
-                raise InvariantError(f"{self._name} began {self._path.name} with {found}, but its state is {state}")
+                raise violated(
+                    rules.STATE_SURVIVES_RESTARTS,
+                    f"{self._name} began {self._path.name} with {found}, but its state is {state}",
+                )
             return
 
         self.hard_state = record.hard_state or self.hard_state

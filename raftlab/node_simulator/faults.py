@@ -15,14 +15,16 @@ from raft_zmq import events
 from raft_zmq.client.client import RaftClient
 from raft_zmq.core import inputs
 from raft_zmq.core.messages import VoteReply
-from raft_zmq.errors import InvariantError, NotLeaderError
+from raft_zmq.errors import NotLeaderError
 from raft_zmq.settings import parse_members
 from raft_zmq.storage.errors import DiskFullError
+from raftlab import rules
 from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
 from raftlab.node_simulator.damage import damage_until_repaired
 from raftlab.node_simulator.disk import os_error
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
+from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import Steps
 
 DURATION_S = (0.05, 2.0)  # from a fraction of an election timeout to several timeouts
@@ -98,7 +100,7 @@ class Faults:
 
     def _observe(self, node: SimulatedNode, event: events.Event) -> None:
         if isinstance(event, events.SyncedEntriesLost | events.CommittedEntryConflict):
-            raise InvariantError(f"{node.name} is missing acknowledged entries: {event}")
+            raise violated(rules.STATE_SURVIVES_RESTARTS, f"{node.name} is missing acknowledged entries: {event}")
 
         if self._waiting and isinstance(event, TRIGGERS):
             delay_s = self.rng.choice(_TRIGGER_DELAYS_S)
@@ -133,7 +135,7 @@ class Faults:
         if error is not None and not isinstance(error, DiskFullError):
             is_io_error = getattr(error.__cause__, "errno", 0) == errno.EIO
             if not is_io_error or node.name not in self._failed_syncs:
-                raise InvariantError(f"{node.name} has exited: {error}")
+                raise violated(rules._SAFETY_TESTS, f"{node.name} has exited: {error}")
         node.start()
 
     def _missed(self, kind: str, node: SimulatedNode) -> None:

@@ -1,8 +1,9 @@
 """The safety rules that a simulated cluster checks whenever a node logs an event."""
 
 from raft_zmq import events
-from raft_zmq.errors import InvariantError
+from raftlab import rules
 from raftlab.node_simulator.node import SimulatedNode
+from raftlab.simulator._violated import violated
 
 
 class Invariants:
@@ -22,8 +23,9 @@ class Invariants:
             case events.BecameLeader():
                 other = self._leaders.setdefault((_cluster_of(node), event.term), node.name)
                 if other != node.name:
-                    raise InvariantError(
-                        f"Election Safety: {other} and {node.name} are both leaders in term {event.term}"
+                    raise violated(
+                        rules.ELECTION_SAFETY,
+                        f"Election Safety: {other} and {node.name} are both leaders in term {event.term}",
                     )
             case events.BecameCandidate():
                 self._voted(node, event.term, node.name)
@@ -37,15 +39,16 @@ class Invariants:
     def applied(self, node: SimulatedNode, index: int, digest: str) -> None:
         first, other = self._digests.setdefault((_cluster_of(node), index), (digest, node.name))
         if first != digest:
-            raise InvariantError(
-                f"State Machine Safety: {other} and {node.name} applied different entries up to index {index}"
+            raise violated(
+                rules.STATE_MACHINE_SAFETY,
+                f"State Machine Safety: {other} and {node.name} applied different entries up to index {index}",
             )
 
     def _voted(self, node: SimulatedNode, term: int, candidate: str) -> None:
         incarnation = self._incarnations[node.name]
         last_term, last = self._last_votes.get(incarnation, (0, ""))
         if term == last_term and candidate != last:
-            raise InvariantError(f"{node.name} voted for {last} and for {candidate} in term {term}")
+            raise violated(rules.ONE_VOTE_PER_TERM, f"{node.name} voted for {last} and for {candidate} in term {term}")
         self._last_votes[incarnation] = term, candidate
 
     def _check_stored_vote(self, node: SimulatedNode, incarnation: str) -> None:
@@ -55,7 +58,9 @@ class Invariants:
         status = node.core.status()
         term, candidate = self._last_votes.get(incarnation, (0, ""))
         if status.term < term or (status.term == term and status.voted_for != candidate):
-            raise InvariantError(f"{node.name} has forgotten its vote for {candidate} in term {term}")
+            raise violated(
+                rules.STATE_SURVIVES_RESTARTS, f"{node.name} has forgotten its vote for {candidate} in term {term}"
+            )
 
 
 def _cluster_of(node: SimulatedNode) -> str:

@@ -13,6 +13,8 @@ from raft_zmq.state_machine.replica import Replica
 from raft_zmq.state_machine.sessions import id_of
 from raft_zmq.wire import commands
 from raft_zmq.wire.commands import Change
+from raftlab import rules
+from raftlab.simulator._violated import violated
 
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 
@@ -95,7 +97,10 @@ class Model:
 
         for part, right, own in zip(ModelState._fields, expected, found, strict=True):
             if own != right:
-                raise InvariantError(f"after entry {replica.last_applied}, {name} has {part} {own} instead of {right}")
+                raise violated(
+                    rules.EQUAL_STATES,
+                    f"after entry {replica.last_applied}, {name} has {part} {own} instead of {right}",
+                )
 
     def _command(self, command: commands.Command, index: int, proposed_s: float) -> None:
         sessions = self._sessions

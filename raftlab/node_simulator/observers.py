@@ -7,9 +7,11 @@ from raft_zmq.client.steps import run
 from raft_zmq.client.store import Store, Values
 from raft_zmq.client.watch import CompactedError, WatchCursor
 from raft_zmq.errors import InvariantError
+from raftlab import rules
 from raftlab.node_simulator import situations
 from raftlab.node_simulator.model import Model
 from raftlab.node_simulator.workloads import Workload
+from raftlab.simulator._violated import violated
 
 SMALL = b"random/"  # the keys of RandomOperations
 FAR_BYTES = 1 << 20
@@ -62,7 +64,9 @@ class Observer(Workload):
             expected = sorted((key, value) for key, value in values.items() if key > after)
             if pairs == expected[:limit]:
                 return
-        raise InvariantError(f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong")
+        raise violated(
+            rules.READ_IS_FRESH, f"a scan of {limit} keys after {after!r} returned {pairs}, which is stale or wrong"
+        )
 
     def _follow(self, client: RaftClient) -> None:
         after = self._cursor.revision or 0
@@ -87,4 +91,6 @@ class Observer(Workload):
 
     def _check_values(self, values: Values, prefix: bytes, first: int) -> None:
         if values.revision < first or values != self._model.values_at(values.revision, prefix):
-            raise InvariantError(f"a read after revision {first} has stale or wrong values at {values.revision}")
+            raise violated(
+                rules.READ_IS_FRESH, f"a read after revision {first} has stale or wrong values at {values.revision}"
+            )

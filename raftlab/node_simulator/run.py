@@ -10,6 +10,8 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import InvariantError
+from raftlab import rules
+from raftlab.checker.verdict import Violation
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.corruption import check_damage_is_detected
@@ -21,6 +23,7 @@ from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
+from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
@@ -86,6 +89,7 @@ class Result(msgspec.Struct):
     failure: str = ""
     counts: Counter[str] = msgspec.field(default_factory=Counter)  # of faults and situations
     simulated_s: float = 0.0
+    violation: Violation | None = None  # if the failure broke a rule of raftlab/rules.py
 
 
 def draw(seed: int, load: str = "") -> Plan:
@@ -137,11 +141,13 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
             _run(plan, cluster)
         except ViolationError as error:
             result.failure = f"InvariantError: {error}"
+            result.violation = error.violation
         except (InvariantError, TooSlowError) as error:
             result.failure = f"{type(error).__name__}: {error}"
         except Exception as error:  # noqa: BLE001  # any exception in a node or client fails the run
             frame = traceback.extract_tb(error.__traceback__)[-1]
             result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
+            result.violation = violated(rules._SAFETY_TESTS, f"The engine raised {result.failure}").violation
 
         faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
         result.counts = situations.counts() + Counter(faults)

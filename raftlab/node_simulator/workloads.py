@@ -19,8 +19,10 @@ from raft_zmq.client.store import Store
 from raft_zmq.errors import InvariantError, NotDoneError, OperationError, OutcomeUnknownError, RejectedError
 from raft_zmq.wire.commands import Append, Get
 from raft_zmq.wire.invocations import Invocation, to_wire
+from raftlab import rules
 from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.history import Operation, begin
+from raftlab.simulator._violated import violated
 from raftlab.workload.clients import Keys
 from raftlab.workload.history import result_of, to_history
 
@@ -72,7 +74,8 @@ class RandomOperations(Workload):
             self._execute(client, "reader", next(self._numbers), Invocation("get", key))
         for verdict in check_history(self.history):
             if verdict.outcome is not SearchOutcome.LINEARIZABLE:
-                raise InvariantError(f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}")
+                problem = f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}"
+                raise violated(rules.LINEARIZABILITY, problem) if verdict.explanation else InvariantError(problem)
 
     def _execute(self, client: RaftClient, name: str, number: int, invocation: Invocation) -> None:
         position = len(self.history)
@@ -123,7 +126,9 @@ class Writes(Workload):
     def check(self, client: RaftClient) -> None:
         for key, number in self._acknowledged.items():
             if client.get(key) not in [self._value(possible) for possible in (number, *self._unknown[key])]:
-                raise InvariantError(f"an acknowledged write is lost: number {number} of {key.decode()}")
+                raise violated(
+                    rules.ACKNOWLEDGED_WRITES, f"an acknowledged write is lost: number {number} of {key.decode()}"
+                )
 
     def _value(self, number: int) -> bytes:
         return (b"%d," % number).ljust(self.value_bytes, b".")
@@ -159,7 +164,9 @@ class ConcurrentWrites(Workload):
         ends = dict(zip(parts, itertools.accumulate(map(len, parts)), strict=True))
         known_ends = {part: end for part, end in ends.items() if part not in self._unknown}
         if len(ends) < len(parts) or known_ends != self._ends:
-            raise InvariantError("a concurrent write was lost, repeated, applied after an error, or misreported")
+            raise violated(
+                rules.LINEARIZABILITY, "a concurrent write was lost, repeated, applied after an error, or misreported"
+            )
 
     def _append(self, store: Store, part: bytes) -> Steps[None]:
         self._unknown.add(part)

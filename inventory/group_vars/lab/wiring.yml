@@ -41,7 +41,7 @@ lab_no_proxy: >-
   {{ [lookup('ansible.builtin.env', 'no_proxy') or lookup('ansible.builtin.env', 'NO_PROXY'),
       'localhost,127.0.0.1,::1', registry_name | default('')] | select | join(',') }}
 
-lab_steps: [preflight, cluster, build, deploy, scenario, collect_logs, validate, experiment]
+lab_steps: [preflight, simulate, cluster, build, deploy, scenario, collect_logs, validate, experiment]
 lab_selected_steps: >-
   {{ (lab_steps if ansible_run_tags | intersect(['all', 'tagged']) else ansible_run_tags)
      | reject('in', ansible_skip_tags) }}
@@ -49,7 +49,8 @@ lab_is_up_to_date: "{{ raft_release_is_current | default(local_cluster_is_curren
 lab_deployed: "{{ raft_release_digest | default(local_cluster_digest) | default('') }}"
 lab_pass_file: "{{ lab_artifacts_dir }}/.passed"  # has lab_deployed of the nodes that have passed
 lab_has_passed: >-
-  {{ lab_is_up_to_date and lab_pass_file is exists and lookup('ansible.builtin.file', lab_pass_file) == lab_deployed }}
+  {{ lab_is_up_to_date and lab_pass_file is exists and lookup('ansible.builtin.file', lab_pass_file) == lab_deployed
+     and not simulate_has_failed | default(false) }}
 lab_tests_nodes: "{{ lab_server == '' and not lab_has_passed }}"
 
 # For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
@@ -108,6 +109,10 @@ kind_cluster_namespace: "{{ lab_namespace }}"
 kind_cluster_build_dir: "{{ lab_build_dir }}"
 kind_cluster_registry: "{{ registry_name }}"
 kind_cluster_converge: "{{ lab_converge | bool }}"
+
+simulate_source_dir: "{{ lab_root }}"
+simulate_output_file: "{{ lab_build_dir }}/simulate.out"
+simulate_raft: "{{ lab_raft }}"
 
 raft_release_name: "{{ lab_release }}"
 raft_release_namespace: "{{ lab_namespace }}"
@@ -170,6 +175,7 @@ logs_local_dir: "{{ lab_local_dir }}"
 logs_artifacts_dir: "{{ lab_artifacts_dir }}"
 logs_removed_dir: "{{ lab_root }}/artifacts/experiments/removed-pods"
 logs_run_id: "{{ lab_run_id }}"
+logs_safety_tests: "{{ simulate_result | default({}) }}"  # a fact, so it cannot be from an earlier run
 logs_repeat: "{{ lab_repeat_words | select | join(' ') if scenario_failure is defined else '' }}"
 
 validate_source_dir: "{{ lab_root }}"

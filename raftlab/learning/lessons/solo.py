@@ -288,6 +288,10 @@ class Solo:
 
     # -- time ----------------------------------------------------------------------------------------------------------
 
+    @property
+    def now_s(self) -> float:
+        return self._now_s
+
     def wait(self, seconds: float, until: Callable[[], object] = lambda: False) -> bool:
         """Advance time until the condition holds, and return whether it does. Followers reply immediately."""
         end_s = self._now_s + seconds

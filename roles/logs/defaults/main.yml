@@ -9,4 +9,5 @@ logs_artifacts_dir: artifacts
 logs_run_id: "{{ now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}"
 logs_removed_dir: artifacts/experiments/removed-pods
 logs_repeat: ""
+logs_safety_tests: {}
 logs_run_client: false

@@ -33,6 +33,9 @@ argument_specs:
       logs_repeat:
         type: str
         description: Command that reproduces the whole run. Empty if only the logs are collected.
+      logs_safety_tests:
+        type: dict
+        description: Result of this run's safety tests. Empty if they did not run.
       logs_run_client:
         type: bool
         description: Whether to run a client without faults first, and limit the verdict to its period.

@@ -21,6 +21,13 @@
     mode: "0644"
   when: logs_repeat != ""
 
+- name: Record the result of the safety tests
+  ansible.builtin.copy:
+    content: "{{ logs_safety_tests | to_json }}\n"
+    dest: "{{ logs_dir }}/safety-tests.json"
+    mode: "0644"
+  when: logs_safety_tests | length > 0
+
 - name: Link the newest run
   ansible.builtin.file:
     src: "{{ logs_dir | basename }}"

@@ -1,0 +1,130 @@
+"""The scenarios for the built-in engine: scripts and seeds for its core, and seeds for its node and storage."""
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from random import Random
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from raft_zmq.core.raft import Raft
+from raft_zmq.errors import InvariantError
+from raftlab._safety import figure_2, progress
+from raftlab._safety.scenario import NOT_SAFETY, NotReachedError, Scenario, crashed, name_of, with_details
+from raftlab.node_simulator import run as nodes
+from raftlab.rules import RULES
+from raftlab.simulator import _scenarios
+from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.failure import explain
+from raftlab.simulator.faults import Faults
+from raftlab.simulator.options import Options
+from raftlab.simulator.plan import Plan, draw
+from raftlab.simulator.run import CLIENTS_S, check_linearizable
+from raftlab.simulator.simulation import TooSlowError
+from raftlab.simulator.world import World
+
+NOT_TESTED = "Most combinations of faults, because only a few seeds ran. `raftlab simulate` runs hundreds."
+
+# The scenarios are written for these timeouts, whatever the engine's defaults are.
+TIMEOUTS: dict[str, Any] = {
+    "election_timeout_s_min": 0.25,
+    "election_timeout_s_max": 0.5,
+    "heartbeat_interval_s": 0.075,
+}
+# Pre-votes and check-quorum hide many bugs in the rules of Figure 2, but have their own.
+VARIANTS = (Options(pre_vote=False, check_quorum=False, **TIMEOUTS), Options(**TIMEOUTS))
+
+BUSY: dict[str, Any] = {"clients": 6, "think_s": 0.01}
+NO_CHECK_QUORUM: dict[str, Any] = {"check_quorum": False, "lease_reads": False}  # an isolated leader keeps appending
+
+
+class CoreSeed(msgspec.Struct, frozen=True):
+    """A seed of `raftlab simulate --core`. Its options and kinds of faults focus it on what no script covers."""
+
+    name: str
+    seed: int
+    options: dict[str, Any] = {}
+    faults: tuple[str, ...] = ()
+
+    def plan(self) -> Plan:
+        plan = draw(self.seed)
+        rng = Random(self.seed)
+        faults = (replace(fault, kind=rng.choice(self.faults or [fault.kind])) for fault in plan.faults)
+        return replace(plan, options=replace(plan.options, **self.options, **TIMEOUTS), faults=tuple(faults))
+
+
+CORE_SEEDS = (
+    CoreSeed("MixedFaults1", 1),
+    CoreSeed("MixedFaults2", 2),
+    CoreSeed(
+        "SingleServer", 1, {"servers": 1, "grow_to": 0, "overlap": True, "sync_s": (0.001, 0.02), **BUSY}, ("crash",)
+    ),
+    CoreSeed("OverwrittenMembership", 9, NO_CHECK_QUORUM, ("add_learner", "demote", "lonely_leader", "split")),
+    CoreSeed("LostDisks", 6, {"servers": 1, "grow_to": 3, "established": False}, ("wipe", "crash")),
+)
+NODE_FAULTS = {"NodesWithFailedSyncs": "failed_sync", "NodesWithIsolatedLeaders": "isolate_leaders"}  # by scenario
+NODE_SEED = 1
+
+
+def scenarios() -> Iterator[Scenario]:
+    for scenario in _unguarded():
+        yield Scenario(scenario.name, partial(_guarded, scenario.run))
+
+
+def _unguarded() -> Iterator[Scenario]:
+    for script in (*figure_2.SCRIPTS, figure_2.snapshot_from_the_leader):
+        yield Scenario(name_of(script), partial(_play, script))
+    for function in (_scenarios.read_during_a_transfer, _scenarios.entries_of_the_next_leader):
+        yield Scenario(name_of(function), partial(function, 1))
+    for size in (3, 4):
+        options = Options(servers=size, **TIMEOUTS)
+        yield Scenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
+    for seed in CORE_SEEDS:
+        yield Scenario(seed.name, partial(_run_core, seed.plan()))
+    for name, fault in NODE_FAULTS.items():
+        yield Scenario(name, partial(_run_nodes, fault))
+
+
+def _guarded(run: Callable[[], object]) -> None:
+    try:
+        run()
+    except (ViolationError, NotReachedError):
+        raise
+    except (InvariantError, TooSlowError) as error:  # the simulators also check efficiency
+        raise NotReachedError(str(error)) from None
+    except Exception as error:  # noqa: BLE001 - the user may have edited the engine
+        raise crashed(error) from None
+
+
+def _play(script: Callable[[figure_2.Stage], None]) -> None:
+    for options in VARIANTS:
+        figure_2.Stage(Raft, options, NOT_SAFETY).play(script)
+
+
+def _run_core(plan: Plan) -> None:
+    """The faults of `raftlab simulate --core`, without its checks of efficiency."""
+    world = World(plan.seed, plan.options)
+    world.checker.ignored = NOT_SAFETY
+    faults = Faults(world, plan.faults)
+    try:
+        world.start()
+        world.run_for(plan.chaos_s)
+        faults.end()
+        world.run_for(CLIENTS_S)
+        world.stop_clients()
+        check_linearizable(world)
+    except ViolationError as error:
+        raise with_details(error, why=explain(error.violation, world).why) from None
+
+
+def _run_nodes(fault: str) -> None:
+    """Run whole nodes, because the core's simulator has neither their storage nor their order of syncs and replies."""
+    drawn = nodes.draw(NODE_SEED, "light")
+    plan = replace(drawn, nodes=3, faults=(fault,), settings=drawn.settings | TIMEOUTS)
+    result, _ = nodes.run_plan(plan)
+
+    if result.violation and result.violation.rule_id not in NOT_SAFETY:
+        raise ViolationError(next(rule for rule in RULES if rule.id == result.violation.rule_id), result.violation)
+    if result.failure:
+        raise NotReachedError(result.failure.splitlines()[0])

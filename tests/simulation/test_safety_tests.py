@@ -1,0 +1,211 @@
+"""The safety tests fail each unsafe Raft at its root cause, and pass every legal design."""
+
+import shlex
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from raft_zmq.errors import SettingsError
+from raftlab import rules
+from raftlab._safety import run
+from raftlab._safety.run import outcome_of, run_tests, scenarios_for
+from raftlab._safety.scenario import Scenario
+from raftlab.node_simulator import injected_bugs
+from raftlab.simulator import known_bugs
+from tests.sampling import sample
+from tests.simulation import designs
+
+PLAIN = Path(__file__).with_name("figure_2.py")  # Figure 2 alone, without a no-op
+
+MISTAKES = {  # in the example: the text, its replacement, the rule and the function
+    "vote is not saved": (
+        "self.voted_for = candidate\n            self.node.save()",
+        "self.voted_for = candidate",
+        rules.PROMISE_IS_DURABLE,
+        "on_request_vote",
+    ),
+    "Figure 8": (
+        "if self.term_at(index) != self.current_term:",
+        "if False:",
+        rules.LEADER_COMMITS_ITS_OWN_TERM,
+        "advance_commit_index",
+    ),
+    "always truncates": (
+        "for entry in request.entries:",
+        "self.truncate(request.prev_log_index + 1)\n        for entry in request.entries:",
+        rules.TRUNCATES_ONLY_A_CONFLICT,
+        "on_append_entries",
+    ),
+    "match index from its own log": (
+        "max(match_index, reply.match_index)",
+        "self.log[-1].index",
+        rules.COMMITTED_IS_DURABLE,
+        "on_append_reply",
+    ),
+    "commits unverified entries": (
+        "request.leader_commit, last_new_index",
+        "request.leader_commit, self.log[-1].index",
+        rules.COMMITS_WHAT_WAS_COMMITTED,
+        "on_append_entries",
+    ),
+    "counts old votes": (
+        "reply.term == self.current_term and reply.vote_granted",
+        "reply.vote_granted",
+        rules.WON_BY_A_MAJORITY,
+        "on_vote_reply",
+    ),
+    "half is a majority": ("self.members) > len(", "self.members) >= len(", rules.WON_BY_A_MAJORITY, "on_vote_reply"),
+    "the longer log wins": (
+        "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)",
+        "request.last_log_index >= self.log[-1].index",
+        rules._ELECTION_RESTRICTION,
+        "on_request_vote",
+    ),
+    "never commits": ("self.commit_index = index\n", "pass\n", rules._MAJORITY_COMMITS, ""),
+}
+ENGINE_BUGS = {  # from docs/known-bugs.md
+    "commits_an_earlier_term_by_counting": rules.LEADER_COMMITS_ITS_OWN_TERM,
+    "replies_before_the_sync": rules.PROMISE_IS_DURABLE,
+    "leader_counts_what_it_has_not_synced": rules.COMMITTED_IS_DURABLE,
+    "truncates_without_a_conflict": rules.TRUNCATES_ONLY_A_CONFLICT,
+    "commits_beyond_what_was_verified": rules.COMMITS_WHAT_WAS_COMMITTED,
+    "counts_votes_by_message": rules.WON_BY_A_MAJORITY,
+    "votes_twice": rules.VOTE_NEVER_CHANGES,
+    "forgets_its_vote_when_it_follows": rules.VOTE_NEVER_CHANGES,
+    "pre_vote_changes_the_term": rules.PRE_VOTE_CHANGES_NOTHING,
+    "membership_outlives_its_entry": rules.LATEST_MEMBERSHIP_COUNTS,
+    "membership_counts_once_committed": rules.LATEST_MEMBERSHIP_COUNTS,
+    "reads_before_the_first_commit_of_the_term": rules.READ_IS_FRESH,
+    "late_reply_confirms_a_later_read": rules.READ_IS_FRESH,
+    "lease_outlives_a_transfer": rules.READ_IS_FRESH,
+    "snapshot_drops_a_log_that_matches": rules.SNAPSHOT_KEEPS_WHAT_MATCHES,
+    "snapshot_keeps_a_log_that_differs": rules.LOG_MATCHING,
+    "write_vouches_for_truncated_entries": rules.COUNTS_ONLY_WHAT_IS_SYNCED,
+    "acknowledges_by_index_alone": rules.ACKNOWLEDGED_WRITES,
+    "an_empty_disk_founds_a_cluster": rules.LOG_MATCHING,
+    "heartbeat_leaves_the_leader_in_office": rules._NEWER_TERM_IS_ADOPTED,
+    "vote_in_known_term_is_not_saved": rules.PROMISE_IS_DURABLE,
+    "longer_log_wins_the_vote": rules._ELECTION_RESTRICTION,
+}
+STORAGE_BUGS = {  # from the same page; the core's simulator does not run their code
+    "replaced_entry_is_read_back": rules.LOG_MATCHING,
+    "log_is_not_synced": rules.PROMISE_IS_DURABLE,
+    "directory_is_not_synced": rules.PROMISE_IS_DURABLE,
+    "snapshot_is_not_synced": rules.STATE_SURVIVES_RESTARTS,
+    "log_is_cut_before_the_snapshot": rules.STATE_SURVIVES_RESTARTS,
+    "vote_is_not_stored": rules.PROMISE_IS_DURABLE,
+    "last_record_is_not_rewritten": rules.STATE_SURVIVES_RESTARTS,
+    "reply_before_the_sync": rules.PROMISE_IS_DURABLE,
+    "snapshot_leaves_the_old_data": rules.EQUAL_STATES,
+}
+INJECT = {bug.name: bug.planted for bug in known_bugs.BUGS} | {bug.name: bug.injected for bug in injected_bugs.BUGS}
+
+
+def changed(folder, old, new, original=designs.SOLUTION):
+    text = original.read_text()
+    assert text.count(old) == 1
+    file = folder / "my_raft.py"
+    file.write_text(text.replace(old, new))
+    return file
+
+
+def first_violation(file=None, prefix=""):
+    with scenarios_for(file) as (scenarios, _):
+        outcomes = (outcome_of(scenario) for scenario in scenarios if scenario.name.startswith(prefix))
+        return next((outcome.violation for outcome in outcomes if outcome.violation), None)
+
+
+@pytest.mark.parametrize("name", MISTAKES)
+def test_mistake_fails_at_its_root_cause(name, tmp_path):
+    old, new, rule, function = MISTAKES[name]
+
+    found = first_violation(changed(tmp_path, old, new))
+
+    assert (found.rule_id, found.function.partition("(")[0]) == (rule.id, function)
+    assert found.simulated
+    assert found.usual_causes
+
+
+def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_path):
+    folder = tmp_path / "my files"
+    folder.mkdir()
+    file = changed(folder, " and self.log[index].term == self.current_term", "", PLAIN)
+
+    first = run_tests(file).violations[0]
+    replay = subprocess.run(shlex.split(first.repeat), capture_output=True, text=True)
+
+    assert first.rule_id == rules.LEADER_COMMITS_ITS_OWN_TERM.id
+    assert replay.returncode == 1
+    assert first.what in " ".join(replay.stdout.split())
+
+
+@pytest.mark.parametrize("name", ENGINE_BUGS)
+def test_bug_in_the_core_fails_at_its_root_cause(name):
+    with INJECT[name]():
+        assert first_violation().rule_id == ENGINE_BUGS[name].id
+
+
+@pytest.mark.parametrize("name", STORAGE_BUGS)
+def test_bug_in_the_storage_fails_at_its_root_cause(name):
+    with INJECT[name]():
+        assert first_violation(prefix="Nodes").rule_id == STORAGE_BUGS[name].id
+
+
+@pytest.mark.parametrize("file", [None, designs.SOLUTION], ids=["engine", "example"])
+def test_correct_code_runs_every_scenario_to_its_end(file):
+    tests = run_tests(file)
+
+    assert (tests.violations, tests.missing) == ([], [])
+    assert len(tests.not_tested) == 1  # the command that tests more
+
+
+def test_slow_raft_without_optional_features_passes(tmp_path):
+    file = changed(tmp_path, "random(0.25, 0.5)", "random(2, 5)", PLAIN)
+    changed(tmp_path, "set_timer(0.05)", "set_timer(0.5)", file)
+
+    tests = run_tests(file)
+
+    assert (tests.violations, tests.missing) == ([], [])
+    assert tests.not_tested[0].startswith("Reads that bypass the log, snapshots and membership changes, which")
+    assert f"raftlab grade {file}" in tests.not_tested[1]
+
+
+@pytest.mark.parametrize("design", sample(designs.DESIGNS, first=0))
+def test_legal_design_passes(design, tmp_path):
+    file = tmp_path / "my_raft.py"
+    file.write_text(designs.source(design))
+
+    tests = run_tests(file)
+
+    assert (tests.violations, tests.missing) == ([], [])
+
+
+def test_wasteful_engine_passes():
+    with INJECT["repeats_entries_without_a_reply"]():
+        assert first_violation() is None
+
+
+def test_program_that_cannot_start_is_not_tested(tmp_path):
+    file = tmp_path / "my_raft"
+    file.write_text("#!/bin/sh\nexit 1\n")
+
+    tests = run_tests(file)
+
+    assert (tests.passed, tests.violations) == ([], [])
+    assert tests.not_tested[0].startswith("my_raft in the simulator, because it did not start there")
+
+
+def test_infinite_loop_is_inconclusive(monkeypatch):
+    def loop():
+        while True:
+            pass
+
+    monkeypatch.setattr(run, "SCENARIO_CPU_S_MAX", 0.01)
+
+    assert "did not finish" in outcome_of(Scenario("Loop", loop)).missing
+
+
+def test_unknown_scenario_is_rejected():
+    with pytest.raises(SettingsError, match="no scenario 'Nothing'"):
+        run_tests(None, "Nothing")
