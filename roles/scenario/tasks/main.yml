@@ -12,7 +12,7 @@
     argv: "{{ scenario_kubectl + ['delete', 'pod/client', 'service/client', '--ignore-not-found', '--timeout=120s'] }}"
   register: scenario_removed
   changed_when: scenario_removed.stdout != ""
-  when: scenario_platform != "local" and not scenario_new_cluster
+  when: scenario_platform != "local"
 
 - name: Remove the previous run's client output
   ansible.builtin.file:
