@@ -33,7 +33,7 @@ image:
     repository: raft-zmq-client
     digest: ""
 
-# Node settings, for example `log_level: warning`. `raft-node --help` lists them with their defaults.
+# Node settings, for example `slow_disk_s: 2`. `raft-node --help` lists them with their defaults.
 raft: {}
 
 auth:
