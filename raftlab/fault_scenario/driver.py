@@ -26,7 +26,7 @@ from raftlab.rules import Rule
 
 T = TypeVar("T")
 
-POLL_S = 0.2
+POLL_S = 0.1
 LOGS_S = 3.0  # pause between reading the logs during a recovery, from which kubectl would take CPU time
 SITUATION_S = 5.0  # minimum timeout for a situation
 SITUATION_ELECTIONS = 10  # the same in election timeouts
@@ -249,7 +249,7 @@ class Driver:
                 read_logs_s = self.cluster.now_s() + LOGS_S
             if self.cluster.now_s() > until_s:
                 raise BrokenError(f"{otherwise} within {timeout_s:g} s: {problem}")
-            self.cluster.wait_until(self.cluster.now_s() + POLL_S / 2)
+            self.cluster.wait_until(self.cluster.now_s() + POLL_S)
 
 
 def _state(status: NodeStatus) -> str:

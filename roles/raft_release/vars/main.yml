@@ -27,7 +27,7 @@ raft_release_own:
       - run
       - --config=/etc/raft-client/client.yaml
       - --history=/history/history.jsonl
-      - --kill-leader=sleep 1; raftctl fault $LEADER kill --for 1
+      - --kill-leader=raftctl fault $LEADER kill --for 1  # the clients are running by the time raftctl has started
 
 raft_release_fixed:
   client:

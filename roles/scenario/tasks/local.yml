@@ -15,8 +15,8 @@
   vars:
     scenario_local: "{{ scenario_raftctl | map('quote') | join(' ') }} local"
     scenario_node: --dir {{ scenario_local_dir | quote }} $LEADER
-    scenario_kill_leader: >-
-      sleep 1; {{ scenario_local }} kill {{ scenario_node }} && sleep 1 &&
+    scenario_kill_leader: >-  # the clients are running by the time raftctl has started
+      {{ scenario_local }} kill {{ scenario_node }} && sleep 0.5 &&
       {{ scenario_local }} start {{ scenario_node }}
 
 - name: Store the result
