@@ -50,6 +50,19 @@ def limit_process() -> None:
             resource.setrlimit(getattr(resource, name), (value, value))
 
 
+def _limited_command(*command: str) -> list[str]:
+    """A command with the limits of `limit_process`. As a `preexec_fn`, that function makes Python copy its process."""
+    limits = {
+        "t": PROCESS_S_MAX,
+        "d": MEMORY_BYTES_MAX // 1024,
+        "f": FILE_BYTES_MAX // 512,  # blocks; those of macOS's shell are twice as large
+        "n": FILES_MAX,
+        "c": 0,
+    }
+    settings = "".join(f"ulimit -{option} {value} 2>/dev/null; " for option, value in limits.items())
+    return ["/bin/sh", "-c", f'{settings}exec "$@"', "sh", *command]
+
+
 def environment() -> dict[str, str]:
     """The environment for student processes. A fixed hash seed keeps set order, and thus scores, reproducible."""
     return {name: value for name, value in os.environ.items() if name not in HIDDEN} | {"PYTHONHASHSEED": "0"}

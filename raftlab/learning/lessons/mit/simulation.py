@@ -19,8 +19,8 @@ from raftlab.learning.runtime.limits import (
     PRINTED_LINES_MAX,
     PROCESS_LIMITS,
     PROCESS_S_MAX,
+    _limited_command,
     environment,
-    limit_process,
 )
 from raftlab.remote.process_group import send_signal
 from raftlab.texts import Text
@@ -146,11 +146,10 @@ class Simulation:
         self._ids = itertools.count(1)
 
         self._open = contextlib.ExitStack()
-        self._folder = Path(self._open.enter_context(tempfile.TemporaryDirectory(prefix="raftlab-")))
-        self._start_process()
 
     def _start_process(self) -> None:
         """Requests and responses use dedicated pipes, because a solution may print to stdout."""
+        self._folder = Path(self._open.enter_context(tempfile.TemporaryDirectory(prefix="raftlab-")))
         requests_in, requests_out = os.pipe()
         responses_in, responses_out = os.pipe()
         self._requests = self._open.enter_context(os.fdopen(requests_out, "wb", buffering=0))
@@ -159,14 +158,13 @@ class Simulation:
         with (self._folder / "output").open("wb") as output, (self._folder / "crash").open("wb") as crash:
             passed = (requests_in, responses_out, crash.fileno())
             self._process = subprocess.Popen(
-                [self._program, *map(str, (*passed, self._seed))],
+                _limited_command(*map(str, (self._program, *passed, self._seed))),
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
                 pass_fds=passed,
                 cwd=self._folder,
                 env=environment() | GO_ENVIRONMENT,
-                preexec_fn=limit_process,
                 start_new_session=True,
             )
 
@@ -243,6 +241,9 @@ class Simulation:
         self._exchange(msgspec.json.encode({"op": op, **fields}) + b"\n")
 
     def _exchange(self, request: bytes) -> None:
+        if not self._history:  # most probes never get a request, and a lesson has thousands of them
+            self._start_process()
+
         self._history.append(request)
         with contextlib.suppress(BrokenPipeError):  # detected below as a missing response
             self._requests.write(request)
@@ -288,6 +289,9 @@ class Simulation:
 
     def printed(self) -> list[str]:
         """The last lines of output, excluding any crash report and starting with … if truncated."""
+        if not self._history:
+            return []
+
         text = re.split(r"^(?:panic|fatal error): ", self._end_of_output(), maxsplit=1, flags=re.MULTILINE)[0]
         lines = [line[:PRINTED_CHARACTERS_MAX] for line in text.splitlines()]
         return lines if len(lines) <= PRINTED_LINES_MAX else ["…", *lines[-PRINTED_LINES_MAX:]]
