@@ -29,7 +29,7 @@ FIRST_SEED ?=
 BENCH ?=
 FUZZ_SECONDS ?= 60
 REGISTRY ?=
-# A command that `make test` runs before it needs Docker, for CI that starts Docker in the background
+# A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
@@ -38,9 +38,17 @@ CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|serv
 OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/*/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
 NEEDS_ROOT := (mount or btrfs or cgroup)
-# The tests on kind often wait, so this target runs at the same time.
+# The tests on kind often wait, so these targets run at the same time.
 BESIDE_KIND := test-lab
-TIMED = TIMEFORMAT='make $(1): %0lR'; time $(MAKE) --no-print-directory $(1)
+# What `make test-all` runs besides `make test`. The tests in these folders wait for no real node.
+WITHOUT_NODES := tests/unit tests/simulation tests/chart
+WITH_NODES := $(addprefix --ignore ,$(WITHOUT_NODES) tests/site tests/servers)
+SUBMAKE = $(MAKE) --no-print-directory
+# Runs each target even if an earlier one fails, and adds those that fail to $$failed.
+EACH = for target in $(1); do \
+  TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
+done
+NAME_FAILED := [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
@@ -51,7 +59,10 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 # build/kind.yaml exists as long as the lab has a cluster.
 NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
 
-.PHONY: unusable help lab destroy publish quick test test-slow test-root test-deployment check check-python check-yaml check-javascript test-code test-lab test-kind test-kind-more test-servers test-drills test-site tools simulate golden fuzz bench site clean .venv dev
+.PHONY: unusable each help lab destroy publish tools helm simulate golden fuzz bench site clean .venv dev
+.PHONY: check check-python check-types check-source check-yaml check-javascript
+.PHONY: quick test test-all test-rest test-processes test-simulations test-deployment test-code test-lab test-kind
+.PHONY: test-kind-more test-slow test-root test-servers test-drills test-site
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -71,35 +82,54 @@ quick: $(DEV) ## lint and run the fastest tests, within a minute
 	lint-imports
 	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
-# The cluster on kind is created last, because it uses a quarter of a core even while it is idle.
-test: $(DEV) ## run the checks and tests that this machine can run
-	@$(call TIMED,check)
-	@$(call TIMED,test-code)
-	@$(WAIT_FOR_DOCKER)
-	@$(call TIMED,test-lab)
-	@$(call TIMED,test-deployment) BESIDE_KIND=test-site
+# The third worker uses the time in which a test waits for a real node.
+test: $(VENV) ## run the main checks and tests, within 5 minutes
+	@$(SUBMAKE) --jobs 2 helm check-python
+	pytest -q -n 3 --dist worksteal -m fast
 
-test-deployment: $(DEV) tools ## run test-kind and test-lab at the same time
+test-all: ## run everything that CI runs
+	@failed=; $(call EACH,test test-rest); $(NAME_FAILED)
+
+# Tests on real nodes get the machine first. The cluster on kind comes last, because it uses CPU time even when idle.
+test-rest: $(DEV) helm ## run what test-all adds to test
+	@failed=; $(call EACH,check-yaml check-javascript test-processes) </dev/null; \
+	$(SUBMAKE) test-deployment BESIDE_KIND="test-site test-simulations" || failed="$$failed test-deployment"; \
+	$(NAME_FAILED)
+
+test-processes: $(DEV)
+	pytest -q -n 4 --dist worksteal --durations 20 -m "not fast and not kind" $(WITH_NODES)
+
+test-simulations: $(DEV)
+	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
+
+test-deployment: $(DEV) ## run test-kind and test-lab at the same time
 	@log=$$(mktemp); failed=; \
-	nice $(MAKE) --no-print-directory $(BESIDE_KIND) >"$$log" 2>&1 & beside=$$!; \
+	nice -n 5 $(SUBMAKE) each TARGETS="$(BESIDE_KIND)" >"$$log" 2>&1 & beside=$$!; \
 	trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
-	$(call TIMED,test-kind) || failed=" test-kind"; \
-	echo "$(BESIDE_KIND):"; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
-	$(NAME_LAB); [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
+	$(call EACH,test-kind); \
+	echo "Waiting for $(BESIDE_KIND)."; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
+	$(NAME_LAB); $(NAME_FAILED)
+
+each:
+	@failed=; $(call EACH,$(TARGETS)); $(NAME_FAILED)
 
 # Node.js makes the shared input and output non-blocking, which Ansible rejects, so the two must not run together.
 check: $(DEV) ## lint Python, JavaScript and Ansible; check types and imports
-	@$(MAKE) --no-print-directory --jobs 2 check-python check-yaml
-	@$(MAKE) --no-print-directory check-javascript </dev/null
+	@$(SUBMAKE) --jobs 2 check-python check-yaml
+	@$(SUBMAKE) check-javascript </dev/null
+
+check-python: check-types check-source
+
+check-types: $(DEV)
+	mypy
 
 # Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker. The
 # plugin checks that each test belongs to a target.
-check-python:
+check-source: $(DEV)
 	ruff format --check $(CODE)
 	ruff check $(CODE)
-	mypy
-	lint-imports
-	pytest --collect-only -qq -p tests.targets | sed '/^tests.*: [0-9]*$$/d'
+	lint-imports | sed '/ KEPT$$/d; /^$$/d'
+	pytest --collect-only -qq -p tests.targets tests | sed '/^tests.*: [0-9]*$$/d'
 
 check-yaml:
 	yamllint .
@@ -121,11 +151,11 @@ test-code: $(DEV) ## run the unit, simulation and integration tests
 	coverage report
 	pytest -n 6 --dist worksteal -m "not slow" tests/integration $(OTHER_UNIT_TESTS) tests/simulation
 
-test-lab: $(DEV) tools ## test the chart, the playbooks and other machines
-	helm lint --strict chart
+test-lab: $(DEV) helm ## test the chart, the playbooks and other machines
 	pytest -n 3 --dist worksteal -m "not kind and not slow" tests/machines tests/chart tests/ansible tests/infra
 
 test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
+	@$(WAIT_FOR_DOCKER)
 	@if docker version >/dev/null 2>&1; then \
 	  LAB_PLATFORM=kind ansible-playbook site.yml && \
 	  pytest -m "kind and not slow" -n 3 --dist worksteal tests/infra/test_pods.py tests/infra/test_images.py && \
@@ -135,7 +165,7 @@ test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 	  echo 'test-kind: skipped, because `docker version` failed:'; docker version 2>&1 >/dev/null || true; \
 	fi
 
-test-slow: $(DEV) tools ## run the long variants that `make test` leaves out
+test-slow: $(DEV) helm ## run the tests that are marked slow
 	pytest -n 3 --dist worksteal -m "slow and not kind and not $(NEEDS_ROOT)" --ignore tests/drills --ignore tests/servers
 
 test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (45 minutes)
@@ -151,10 +181,14 @@ test-root: $(DEV) ## run the tests that need root, with sudo
 	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" pytest -p no:cacheprovider -m "$(NEEDS_ROOT) and not kind"
 
 test-site: $(DEV) ## build the web page and test it in a browser
-	pytest -m "not slow" tests/site
+	pytest tests/site
 
 tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
 	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_tools_needed=true
+
+# In .venv, the playbook does not replace the log of a running lab.
+helm: $(VENV) ## find helm, or install it without compiling
+	@cd .venv && ansible-playbook ../tools/helm.yml </dev/null
 
 simulate: $(VENV) ## simulate random faults with SEEDS= seeds from FIRST_SEED=
 	raftlab simulate --seeds $(SEEDS) $(if $(FIRST_SEED),--first-seed $(FIRST_SEED))

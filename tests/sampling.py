@@ -1,13 +1,13 @@
-"""Splits the cases of an expensive test between `make test` and `make test-slow`."""
+"""Splits the cases of an expensive test between `make test` and `make test-all`."""
 
 import pytest
 
 
 def slow(case):
-    """A case that only `make test-slow` runs."""
+    """A case that `make test` leaves out."""
     return pytest.param(case, marks=pytest.mark.slow)
 
 
 def sample(cases, first=1):
-    """All cases, of which `make test` runs only the first ones."""
+    """All cases, of which all but the first ones are slow."""
     return [case if number < first else slow(case) for number, case in enumerate(cases)]

@@ -1,4 +1,4 @@
-"""A pytest plugin for `make check`: every collected test must belong to a target of the Makefile."""
+"""A pytest plugin for `make check`: every test belongs to a target, and `make test-all` runs none of them twice."""
 
 import argparse
 import collections
@@ -9,36 +9,46 @@ from pathlib import Path
 
 import pytest
 
-# `make test` runs the first four, .ci/run also the next three, and the others run before a change is finished.
-TARGETS = "test-code test-lab test-kind test-site test-slow test-drills test-root test-servers test-kind-more"
+TEST_ALL = "test test-processes test-kind test-site test-simulations"
+ON_REQUEST = "test-servers test-kind-more"
 
 
-def selections(root: Path) -> list[argparse.Namespace]:
+def selections(root: Path, targets: str) -> list[argparse.Namespace]:
     """The paths and markers of each pytest command in the targets."""
-    make = ["make", "--dry-run", "--assume-old=.venv/installed-dev", *TARGETS.split()]
+    make = ["make", "--dry-run", "--assume-old=.venv/installed-dev", *targets.split()]
     recipes = subprocess.run(make, cwd=root, capture_output=True, text=True, check=True).stdout
+    commands = [words for words in re.findall(r"\bpytest ([^&\n]+)", recipes) if "--collect-only" not in words]
+
     parser = argparse.ArgumentParser()
     parser.add_argument("paths", nargs="*")
     parser.add_argument("-m", dest="markers", default="True")
     parser.add_argument("--ignore", action="append", default=[])
-    for option in ("-n", "--dist", "-p"):
+    parser.add_argument("-q", action="store_true")
+    for option in ("-n", "--dist", "--durations"):
         parser.add_argument(option)
-    return [parser.parse_intermixed_args(shlex.split(words)) for words in re.findall(r"\bpytest ([^&\n]+)", recipes)]
+    return [parser.parse_intermixed_args(shlex.split(words)) for words in commands]
 
 
-def is_selected(file: Path, markers: set[str], selection: argparse.Namespace) -> bool:
+def is_selected(item: pytest.Item, selection: argparse.Namespace) -> bool:
+    file = item.path.relative_to(item.config.rootpath)
     is_inside = any(map(file.is_relative_to, selection.paths or ["tests"]))
     if not is_inside or any(map(file.is_relative_to, selection.ignore)):
         return False
-    return eval(selection.markers, {}, collections.defaultdict(bool, dict.fromkeys(markers, True)))
+
+    markers = {marker.name: True for marker in item.iter_markers()}
+    return eval(selection.markers, {}, collections.defaultdict(bool, markers))
+
+
+def reject(problem: str, items: list[pytest.Item]) -> None:
+    if items:
+        raise pytest.UsageError("\n".join([problem, *(item.nodeid for item in items)]))
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    found = selections(config.rootpath)
+    in_test_all, on_request = selections(config.rootpath, TEST_ALL), selections(config.rootpath, ON_REQUEST)
+    runs = {item: sum(is_selected(item, selection) for selection in in_test_all) for item in items}
 
-    def has_target(item: pytest.Item) -> bool:
-        file, markers = item.path.relative_to(config.rootpath), {marker.name for marker in item.iter_markers()}
-        return any(is_selected(file, markers, selection) for selection in found)
-
-    if forgotten := [item.nodeid for item in items if not has_target(item)]:
-        raise pytest.UsageError("\n".join(["No target of the Makefile runs these tests:", *forgotten]))
+    left_out = [item for item in items if not runs[item]]
+    forgotten = [item for item in left_out if not any(is_selected(item, selection) for selection in on_request)]
+    reject("No target of the Makefile runs these tests:", forgotten)
+    reject("`make test-all` runs these tests twice:", [item for item in items if runs[item] > 1])

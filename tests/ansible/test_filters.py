@@ -9,6 +9,8 @@ from roles.lab_platform.filter_plugins.lab_platform_filters import abandoned_lab
 from roles.operations.filter_plugins.operations_filters import newest_leader, unready_voters
 from roles.scenario.filter_plugins.scenario_filters import start_errors, step_table
 
+pytestmark = pytest.mark.smoke
+
 
 def test_hash_depends_on_names_contents_and_settings_only():
     def hashed(folder="/lab", names="ab", checksum="1", base="python"):

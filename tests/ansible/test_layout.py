@@ -9,6 +9,8 @@ import yaml
 
 from tests.ansible.conftest import ROOT
 
+pytestmark = pytest.mark.smoke
+
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
 PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
 NO_WORK = ("include_role", "import_role", "import_tasks", "assert", "debug", "meta")

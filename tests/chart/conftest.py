@@ -30,7 +30,7 @@ def helm() -> str:
     found = shutil.which("helm", path=f"{Path(sys.executable).parent}{os.pathsep}{os.environ.get('PATH', '')}")
     if found:
         return found
-    pytest.skip("no helm in .venv/bin or on PATH; `make tools` gets it")
+    pytest.skip("needs Helm: put helm, micromamba or conda on PATH, or compile it with `make tools`")
 
 
 def template(

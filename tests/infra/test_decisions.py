@@ -6,6 +6,8 @@ import pytest
 
 from tests.infra.named_tests import ROOT
 
+pytestmark = pytest.mark.smoke
+
 FOLDER = ROOT / "docs" / "decisions"
 RECORDS = sorted(FOLDER.glob("[0-9]*.md"))
 PARTS = ["Context", "Decision", "Consequences", "Violated when", "Evidence"]

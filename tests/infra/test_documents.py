@@ -19,6 +19,8 @@ from tests.infra.named_tests import ROOT, defines, tracked
 from tests.performance import document, figures
 from tools.reference import pages
 
+pytestmark = pytest.mark.smoke
+
 PROGRAMS: dict[str, click.Command] = {"raftctl": raftctl, "raft-node": raft_node, "raftlab": raftlab}
 COMMAND = re.compile(rf"(?<![\w/.-])(?:{'|'.join(PROGRAMS)}) [^`\n|;&#>)]+")
 LINK = re.compile(r"(?:\]\(|^\[[^\]]+\]: )(?!https?://|mailto:)([^)#\s]*)#?([^)\s]*)\)?", re.MULTILINE)

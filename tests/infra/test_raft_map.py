@@ -7,6 +7,8 @@ import pytest
 
 from tests.infra.named_tests import ROOT, tracked
 
+pytestmark = pytest.mark.smoke
+
 PAGE = ROOT / "docs" / "raft.md"
 HEADER = ["rule", "code", "tests"]
 LINK = re.compile(r"\[`[\w/]+\.py::[\w.]+`\]\[[\w/.]+\]")

@@ -2,9 +2,13 @@
 
 import re
 
+import pytest
+
 from raft_zmq.settings import Settings
 from raft_zmq.transport.rejections import TransportCounters
 from tests.infra.named_tests import ROOT
+
+pytestmark = pytest.mark.smoke
 
 TEXT = (ROOT / "docs" / "security.md").read_text()
 CLAIMS = [part for part in re.split(r"\n(?=- |\| `)", TEXT) if part.startswith("- ")]

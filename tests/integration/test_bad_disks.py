@@ -8,6 +8,8 @@ from raft_zmq.local import cluster as local
 from raft_zmq.storage.record import HEADER, MAGIC
 from tests.integration.conftest import run_node
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.mark.mount
 def test_read_only_directory_is_rejected_at_the_start(tmp_path, small_disk, start_cluster):

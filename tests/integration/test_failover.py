@@ -8,6 +8,8 @@ import subprocess
 import sys
 import time
 
+import pytest
+
 from raft_zmq import AsyncClient, RaftClient
 from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.client.config import ClientConfig, Endpoint
@@ -15,6 +17,8 @@ from raft_zmq.transport.dealer import ClientConnection
 from raft_zmq.wire.client_messages import Status
 from tests.lone_node import lone_node
 from tests.waiting import TIMEOUT_S, wait_until
+
+pytestmark = pytest.mark.smoke
 
 
 def test_client_continues_after_the_leader_gets_sigterm(start_cluster):

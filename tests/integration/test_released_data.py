@@ -31,6 +31,7 @@ def folder(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
 
 
 @pytest.mark.parametrize("folder", CLUSTERS, indirect=True)
+@pytest.mark.smoke
 def test_released_data_opens_whole(folder):
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
         for leader in client.status().voters:
@@ -68,6 +69,7 @@ def check_whole(client: RaftClient, folder: Path) -> None:
         ("a5a3668f-files", "client sessions, up to entry 374"),
     ],
 )
+@pytest.mark.smoke
 def test_released_backup_is_restored(tmp_path, archive, contents):
     files, folder = extract(archive, tmp_path), tmp_path / "cluster"
     backup = str(files / "monday.backup")

@@ -101,7 +101,7 @@ def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, fi
 
 
 def test_lab_that_continues_to_run_is_named(tmp_path: Path) -> None:
-    """`make test` leaves a cluster and a registry in the container engine."""
+    """`make test-kind` leaves a cluster and a registry in the container engine."""
     command = ["make", "--no-print-directory", f"--file={ROOT}/Makefile", "--eval", "try: ; @$(NAME_LAB)", "try"]
 
     def shown() -> str:

@@ -24,6 +24,8 @@ from raftlab.learning.new import TEMPLATE
 from tests.simulation.mistakes import SOLUTION
 from tests.simulation.submissions import ELECTIONS, FIGURE_2, SOURCES
 
+pytestmark = pytest.mark.slow
+
 EMPTY = TEMPLATE.read_text(encoding="utf-8")
 
 

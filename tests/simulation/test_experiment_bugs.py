@@ -11,6 +11,8 @@ from raftlab.experiments.command import experiment
 from raftlab.experiments.run import run
 from raftlab.experiments.simulator import BUG_NAMES, Simulator
 
+pytestmark = pytest.mark.slow
+
 DOCUMENT = Path(__file__).parents[2] / "docs" / "experiments.md"
 ROWS = re.findall(r"^\| `([\w-]+)` \| `([\w-]+)` \| (.+) \|$", DOCUMENT.read_text(), re.MULTILINE)
 

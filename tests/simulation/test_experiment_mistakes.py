@@ -17,6 +17,8 @@ from raftlab.experiments.simulator import BUG_NAMES, Simulator
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
 
+pytestmark = pytest.mark.slow
+
 BUGS = {}  # by name: the function that injects it, and the experiments that catch it
 
 
@@ -193,7 +195,6 @@ def test_experiment_catches_its_bug(experiment, name):
 
 
 @pytest.mark.parametrize("name", [name for name, (_, found) in BUGS.items() if "three-writes" not in found])
-@pytest.mark.slow
 def test_bug_needs_its_experiment(name):
     """The same clients without faults miss it, or a single client if the experiment has no faults."""
     experiment = catalog.read(catalog.find(BUGS[name][1][0]))

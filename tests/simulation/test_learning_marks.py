@@ -22,6 +22,8 @@ from raftlab.playground import own_raft
 from raftlab.site import grading
 from tests.simulation.mistakes import MISTAKES, SOLUTION
 
+pytestmark = pytest.mark.slow
+
 SHORT = (msgspec.structs.replace(LESSONS[0], functions=LESSONS[0].functions[:4]),)
 FULL = SHORT[0].points
 
@@ -60,13 +62,11 @@ def test_secret_hides_no_mistake(tmp_path):
     assert result.failure.unsafe
 
 
-@pytest.mark.slow
 def test_secret_does_not_change_the_points(tmp_path):
     file = write_mistake("remains leader after a vote request with a higher term", tmp_path)
     assert len({points(file, LESSONS[:1], secret)[0] for secret in ("", "a", "b", "c")}) == 1
 
 
-@pytest.mark.slow
 def test_never_committing_is_worse_than_an_unsafe_edge_case(tmp_path):
     file = tmp_path / "never.py"
     file.write_text(SOLUTION.read_text().replace("self.commit_index = index", "pass"))

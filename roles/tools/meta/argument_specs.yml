@@ -4,7 +4,7 @@ argument_specs:
     short_description: Find or install kind, helm and kubectl.
     description:
       - Uses a tool on PATH if its version is suitable. Otherwise the role downloads a pinned release and verifies its
-        checksum. If the download fails, it builds the tool with Go.
+        checksum. If the download fails, it takes Helm from conda-forge, or else builds the tool with Go.
     options:
       tools_dir:
         type: path
@@ -35,6 +35,13 @@ argument_specs:
             type: dict
             required: true
             description: Checksum of the download for each platform, such as linux-amd64.
+      tools_only:
+        type: list
+        elements: str
+        description: Names of the entries of tools_wanted to find or install.
+      tools_compile:
+        type: bool
+        description: Whether to build a tool that cannot be downloaded. If false, the role only reports it.
       tools_version_commands:
         type: dict
         description: Command that prints the version, for each tool.

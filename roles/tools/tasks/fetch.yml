@@ -21,27 +21,35 @@
           {{ ansible_facts.system | lower }}-{{
           {'x86_64': 'amd64', 'aarch64': 'arm64'}[ansible_facts.architecture] | default(ansible_facts.architecture) }}
   rescue:
-    - name: Check whether Go is installed
-      ansible.builtin.command:
-        argv: [go, version]
-      register: tools_go
+    - name: Keep the error of the download
+      ansible.builtin.set_fact:
+        tools_download_error: "{{ ansible_failed_result.msg | default('unknown error') | trim }}"
+        tools_conda_result: {}
+
+    - name: Look for a client of conda-forge
+      ansible.builtin.shell:
+        cmd: command -v micromamba || command -v mamba || command -v conda
+      register: tools_conda_search
       changed_when: false
       failed_when: false
+      when: tools_tool.name == "helm"
 
-    - name: Check that Go is available
-      ansible.builtin.assert:
-        that: tools_go.rc == 0
-        fail_msg: >-
-          {{ tools_tool.name }}: expected a version from {{ tools_tool.at_least }} up to, but not including,
-          {{ tools_tool.below }}, found {{ 'none' if tools_found == '0' else tools_found }}; the download failed
-          ({{ tools_download_error }}), and Go is not available to build it.
-          Put {{ tools_tool.name }} {{ tools_tool.version }} on PATH.
-        quiet: true
+    - name: Try conda-forge
+      ansible.builtin.include_tasks: conda_helm.yml
       vars:
-        tools_download_error: "{{ ansible_failed_result.msg | default('unknown error') | trim }}"
+        tools_conda: "{{ tools_conda_search.stdout }}"
+      when: tools_conda_search.stdout | default("") != ""
 
-    - name: Build the tool
-      ansible.builtin.include_tasks: "build_{{ tools_tool.name }}.yml"
+    - name: Compile the tool
+      ansible.builtin.include_tasks: compile.yml
+      when: tools_compile and tools_conda_result is not changed
+
+    - name: Report the missing tool
+      ansible.builtin.debug:
+        msg: >-
+          Could not install {{ tools_tool.name }}: the download failed ({{ tools_download_error }}).
+          {{ tools_conda_result.stderr | default('') }}
+      when: not tools_compile and tools_conda_result is not changed
 
 - name: Describe the change
   ansible.builtin.debug:

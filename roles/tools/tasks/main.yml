@@ -2,7 +2,7 @@
 - name: Read the versions of the tools
   ansible.builtin.command:
     argv: "{{ tools_version_commands[item.name] }}"
-  loop: "{{ tools_wanted }}"
+  loop: "{{ tools_wanted | selectattr('name', 'in', tools_only) }}"
   loop_control:
     label: "{{ item.name }}"
   register: tools_versions

@@ -1,0 +1,66 @@
+"""One run of `site.yml` with local processes, checked with testinfra. Its folders are not those of the user's lab."""
+
+import json
+import sys
+from pathlib import Path
+
+import pytest
+import testinfra
+
+from tests.ansible.conftest import ROOT
+
+NODES = ("raft-0", "raft-1", "raft-2")
+RAFTCTL = str(Path(sys.executable).with_name("raftctl"))
+LAB_OUTPUT = {"ANSIBLE_STDOUT_CALLBACK": "lab", "ANSIBLE_CONFIG": f"{ROOT}/ansible.cfg"}
+
+
+@pytest.fixture
+def host():
+    return testinfra.get_host("local://")
+
+
+@pytest.fixture
+def run_playbook(play, tmp_path):
+    def run_playbook(name):
+        folders = {"lab_build_dir": f"{tmp_path}/build", "lab_artifacts_dir": f"{tmp_path}/artifacts"}
+        done = play(f"{ROOT}/{name}", checkout=tmp_path, environment=LAB_OUTPUT, lab_platform="local", **folders)
+        assert done.returncode == 0, done.output
+        return done.output
+
+    return run_playbook
+
+
+def check_artifacts(host, folder):
+    assert host.file(folder).is_symlink
+    for name in ("client.log", "history.jsonl", "report.html"):
+        assert host.file(f"{folder}/{name}").size > 0, name
+    for node in NODES:
+        assert host.file(f"{folder}/{node}.log").contains(f'"event":"node_started","node":"{node}"')
+
+    verdict = json.loads(host.file(f"{folder}/verdict.json").content_string)
+    passed = {check["name"] for check in verdict["checks"] if check["status"] == "pass"}
+    assert verdict["ok"]
+    assert passed >= {"Election Safety", "State Machine Safety", "Linearizability", "No acknowledged write lost"}
+
+
+def check_stopped_cluster(host, folder):
+    for node in NODES:
+        assert any(name.startswith("wal-") for name in host.file(f"{folder}/{node}").listdir()), node
+    assert host.file(f"{folder}/keys/cluster.secret").mode == 0o600
+
+    status = host.run("%s --config %s --timeout-s 1 status", RAFTCTL, f"{folder}/client.yaml")
+    assert status.rc == 3, "no node responds"
+
+
+@pytest.mark.smoke
+def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
+    cluster, artifacts = f"{tmp_path}/build/local", f"{tmp_path}/artifacts/latest"
+    try:
+        assert "VERDICT: passed" in run_playbook("site.yml")
+        check_artifacts(host, artifacts)
+        check_stopped_cluster(host, cluster)
+    finally:
+        run_playbook("playbooks/destroy.yml")
+
+    assert not host.file(cluster).exists
+    assert host.file(f"{artifacts}/verdict.json").is_file

@@ -1,0 +1,13 @@
+"""The example passes all lessons. The other tests of the lessons, in test_learning_grade.py, are slow."""
+
+import pytest
+
+from raftlab.learning.lessons.grade import LESSONS
+from tests.simulation.mistakes import SOLUTION, results_of
+
+
+@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
+def test_example_passes(lesson):
+    results = results_of(SOLUTION, lesson)
+    assert results[-1].failure is None
+    assert len(results) == lesson.points

@@ -1,0 +1,78 @@
+"""The pytest plugin that selects the tests of `make test`, and prints its summary.
+
+A test is `fast` if it is in one of FAST_FOLDERS or has the marker `smoke`, unless it has a marker in NOT_FAST. Without
+a path and without `-m`, pytest runs only the fast tests.
+"""
+
+import collections
+import gc
+import textwrap
+from collections.abc import Generator
+
+import pytest
+
+FAST_FOLDERS = ("tests/unit/", "tests/simulation/", "tests/chart/")
+OTHER_PROGRAMS = {"browser", "databases", "firefox", "go", "java", "kind", "node", "prometheus", "rust", "typescript"}
+NOT_FAST = {"slow", *OTHER_PROGRAMS}
+
+ADDED_BY_TEST_ALL = (
+    "more seeds and experiments, more tests on real nodes, the grader in every language, the drills, the playbooks, "
+    "installations, the web page, the lab on kind, and the linters for YAML, Ansible and JavaScript"
+)
+COLUMNS = 80
+ALLOCATIONS_PER_COLLECTION = 20_000  # the simulators allocate many short-lived objects
+
+
+def is_fast(test_id: str, markers: set[str]) -> bool:
+    return (test_id.startswith(FAST_FOLDERS) or "smoke" in markers) and not markers & NOT_FAST
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    if config.args_source == config.ArgsSource.TESTPATHS and not config.option.markexpr:
+        config.option.markexpr = "fast"
+        config.option.reportchars = "fE"  # the summary has the skipped tests
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Hide the collected tests from the garbage collector, which would scan them again and again."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.set_threshold(ALLOCATIONS_PER_COLLECTION)
+        gc.enable()
+
+
+@pytest.hookimpl(tryfirst=True)  # before pytest applies `-m`
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    for item in items:
+        if is_fast(item.nodeid, {marker.name for marker in item.iter_markers()}):
+            item.add_marker("fast")
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)  # so that the summary follows pytest's own
+def pytest_sessionfinish(session: pytest.Session) -> Generator[None, None, None]:
+    yield
+
+    config = session.config
+    is_worker = hasattr(config, "workerinput")
+    if config.option.markexpr == "fast" and not is_worker and not config.option.collectonly:
+        reporter = config.pluginmanager.get_plugin("terminalreporter")
+        reporter.write_line("")
+        for line in summary(reporter.stats, session.exitstatus == pytest.ExitCode.OK):
+            reporter.write_line(textwrap.fill(line, COLUMNS, subsequent_indent="    ", break_on_hyphens=False))
+
+
+def summary(reports: dict[str, list[pytest.TestReport]], has_passed: bool) -> list[str]:
+    passed, skipped = reports.get("passed", []), reports.get("skipped", [])
+    failed = [*reports.get("failed", []), *reports.get("error", [])]
+    reasons = collections.Counter(report.longrepr[2].removeprefix("Skipped: ") for report in skipped)
+
+    outcome = "PASSED" if has_passed else "FAILED"
+    return [
+        f"{outcome}: {len(passed)} passed, {len(failed)} failed, {len(skipped)} skipped.",
+        *(f"  {count} skipped: {reason}" for reason, count in reasons.most_common()),
+        f"`make test-all` adds {ADDED_BY_TEST_ALL}.",
+    ]
