@@ -7,6 +7,7 @@ import msgspec
 
 from raftlab import rules
 from raftlab.checker import _safety_tests
+from raftlab.checker._usual_causes import USUAL_CAUSES
 from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
@@ -63,7 +64,7 @@ def check_run(run: Run) -> Verdict:
 
     checks = tuple(to_check(rule, checked, fault_scenario.tested_by(run, rule)) for rule, checked in results.values())
     violations = [violation for found in results.values() for violation in _violations(run, *found)]
-    violations.sort(key=partial(_order, has_primary=run.primary is not None))
+    violations.sort(key=partial(_order, run))
     simulated = run.safety_tests.violations if run.safety_tests else []
     result = _result({check.status for check in checks})
     return Verdict(
@@ -103,9 +104,13 @@ def _result(statuses: set[str]) -> Result:
     return "inconclusive" if "inconclusive" in statuses else "passed"
 
 
-def _order(one: Violation, has_primary: bool) -> tuple[bool, str]:
-    """Sort by time, because the first violation often causes the rest. For a database, lost writes come first."""
-    is_secondary = has_primary and one.rule_id != rules.ACKNOWLEDGED_WRITES.id
+def _order(run: Run, one: Violation) -> tuple[bool, str]:
+    """Sort by time, because the first violation often causes the rest.
+
+    For a database, lost writes come first. In the lab they come last: their time is that of the write, not of the loss.
+    """
+    is_lost_write = one.rule_id == rules.ACKNOWLEDGED_WRITES.id
+    is_secondary = not is_lost_write if run.primary else is_lost_write and run.fault_scenario is not None
     return is_secondary, one.ts or "later"  # a word sorts after every timestamp
 
 
@@ -117,4 +122,12 @@ def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
     observed = (violation for violation in checked.violations if not violation.simulated)
     for violation in sorted(observed, key=lambda violation: violation.ts)[:VIOLATIONS_MAX]:
         why = (*violation.why, *faults_before(run, violation.ts))
-        yield msgspec.structs.replace(violation if violation.rule else of(rule, violation), why=why, repeat=run.repeat)
+        described = violation if violation.rule else of(rule, violation)
+        causes = described.usual_causes or _usual_causes(run, described)
+        yield msgspec.structs.replace(described, why=why, usual_causes=causes, repeat=run.repeat)
+
+
+def _usual_causes(run: Run, violation: Violation) -> tuple[str, ...]:
+    """Only in the lab is the code the suspect. Elsewhere, somebody may have replaced a disk."""
+    cause = USUAL_CAUSES.get(violation.rule_id)
+    return (cause,) if cause and run.fault_scenario else ()

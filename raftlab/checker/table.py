@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from rich.console import Console
 from rich.text import Text
 
+from raftlab import rules
 from raftlab.checker.gaps import describe_gap
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
@@ -50,6 +51,10 @@ def _print_lines(console: Console, lines: list[str], label: Text | str, style: s
 def show(verdict: Verdict) -> None:
     """Print everything, the result last."""
     console = new_console()
+    if verdict.violations and _is_of_the_lab(verdict):
+        _show_cause_and_consequences(verdict, console)
+        return
+
     _show_checks(verdict.checks, console)
     explain(verdict, console)
 
@@ -67,6 +72,41 @@ def show(verdict: Verdict) -> None:
         print_wrapped(console, f"{remedy.purpose}:")
         _print_lines(console, _wrap_command(remedy.command, console.width - 2), "  ")
     print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+
+
+def _is_of_the_lab(verdict: Verdict) -> bool:
+    has_scenario = any(check.rule_id == rules.FAULT_SCENARIO.id for check in verdict.checks)
+    return has_scenario or any(violation.simulated for violation in verdict.violations)
+
+
+def _show_cause_and_consequences(verdict: Verdict, console: Console) -> None:
+    """The lab stops at the first violation, so one bug usually explains them all."""
+    cause, *others = verdict.violations
+    show_violation(cause, verdict.coverage.begin, console, verdict.coverage.zero)
+
+    simulated = [found for found in others if found.simulated and found.rule != cause.rule]
+    deployed = [found for found in others if not found.simulated and (cause.simulated or found.rule != cause.rule)]
+    _list_violations("Also in the simulator:", simulated, console)
+    _list_violations("On the deployed nodes:" if cause.simulated else "Probable consequences:", deployed, console)
+
+    print_wrapped(console, f"{REPORT_FILE} and verdict.json have all checks and their evidence.")
+    print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+
+
+def _list_violations(heading: str, violations: list[Violation], console: Console) -> None:
+    """Print a line for each rule, in the order of their first violations."""
+    if not violations:
+        return
+
+    first: dict[str, Violation] = {}
+    for violation in violations:
+        first.setdefault(violation.rule, violation)
+
+    print_wrapped(console, heading, style="bold")
+    for violation in first.values():
+        when = f"{clock(violation.ts)}  " if violation.ts else ""
+        print_wrapped(console, capitalized(violation.failure or violation.rule), f"  {when}")
+    console.print()
 
 
 def _show_checks(checks: tuple[Check, ...], console: Console) -> None:
@@ -143,6 +183,10 @@ def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, st
     moment = ", ".join(filter(None, (when, term)))
     if moment:
         yield "When", moment
+    if violation.simulated:
+        yield "Found", "in the simulator, with the deployed code"
+    if violation.function:
+        yield "Look at", violation.function
 
     if violation.claim and not violation.finding:
         yield "Rule", f"{violation.rule}: {violation.claim[:1].lower()}{violation.claim[1:]}"

@@ -16,7 +16,7 @@ ARGUMENTS = [
     "run",
     "--config=/etc/raft-client/client.yaml",
     "--history=/history/history.jsonl",
-    "--kill-leader=sleep 1; raftctl fault $LEADER kill --for 1",
+    "--kill-leader=raftctl fault $LEADER kill --for 1",
 ]
 
 

@@ -13,6 +13,7 @@
       {% if validate_path_command %}
         Get the commands  {{ validate_path_command }}
       {% endif %}
+        Read the logs     raftlab log {{ validate_report_file | dirname | quote }}
       {% if validate_context %}
         Select the lab    kubectl config use-context {{ validate_context }}
         Use the cluster   kubectl exec {{ validate_pod }} -n {{ validate_namespace }} -- raftctl status

@@ -96,7 +96,11 @@ def measure(_: Plan) -> Measured:
             for name, (_, limit_s) in ACTIONS.items()
         ),
         Figure(what="failed writes", value=failed, at_most=0, note=f"of {len(writes):,}"),
-        Figure(what="runs with a linearizable history, out of one", value=int(statuses["Linearizability"] == "pass"), at_least=1),
+        Figure(
+            what="runs with a linearizable history, out of one",
+            value=int(statuses["Linearizability"] == "pass"),
+            at_least=1,
+        ),
     ]
     return Measured(figures=figures, raw={"gaps_s": gaps_s, "checks": statuses})
 

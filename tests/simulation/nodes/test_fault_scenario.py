@@ -5,6 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftlab import rules
+from raftlab.checker import table
 from raftlab.fault_scenario import driver, run, situations
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
@@ -74,11 +75,26 @@ def test_mistake_fails_the_check_in_the_situation_that_claims_to_test_it(
         ("longer log wins", rules.LEADER_COMPLETENESS),
         ("last term alone wins", rules.LEADER_COMPLETENESS),
         ("reads without a quorum", rules.LINEARIZABILITY),
+        ("votes twice", rules.ONE_VOTE_PER_TERM),
     ],
 )
-def test_verdict_names_the_cause_before_its_consequences(tmp_path, mistake, rule):
+def test_verdict_names_the_cause_before_its_consequences(tmp_path, capsys, mistake, rule):
     _, verdict = SimulatedLab(tmp_path, 3, example_with(MISTAKES[mistake])).verdict()
     assert verdict.violations[0].rule_id == rule.id
+
+    table.show(verdict)
+    printed = capsys.readouterr().out
+    assert printed.startswith("FAILED")
+    assert printed.count("FAILED") == printed.count("Usual causes") == 1
+    assert len(printed.splitlines()) <= 45
+
+
+def test_lost_write_follows_the_restart_that_lost_it(monkeypatch, tmp_path):
+    monkeypatch.setattr(run, "PHASES", PHASES[-1:])
+    _, verdict = SimulatedLab(tmp_path, 3, example_with(MISTAKES["never saves"])).verdict()
+
+    broken = [found.rule_id for found in verdict.violations]
+    assert broken.index(rules.STATE_SURVIVES_RESTARTS.id) < broken.index(rules.ACKNOWLEDGED_WRITES.id)
 
 
 def assert_passes_in_one_attempt(lab):
