@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest]
-        target: [lab test-kind-more, test, test-slow test-drills test-root]
+        target: [lab test-kind-more, test, test-rest]
         include:
           - {system: macos-latest, target: lab LAB_PLATFORM=local}
     steps:

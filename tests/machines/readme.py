@@ -97,7 +97,10 @@ TUTORIAL_STEPS = {
     "sed -i.bak 's/index = quorum.reached_by_majority.*/index = state.log.stable_index/' raft_zmq/core/rules.py": Step(
         r"\A\Z"
     ),
-    "make lab LAB_CONVERGE=true": Step(r"fail +Writes need a majority.*VERDICT: failed", exit_code=2),
+    "make lab LAB_CONVERGE=true": Step(
+        r"in the simulator.*On the deployed nodes:.*A write was acknowledged before a majority.*VERDICT: failed",
+        exit_code=2,
+    ),
     "mv raft_zmq/core/rules.py.bak raft_zmq/core/rules.py": Step(r"\A\Z"),
     "make destroy": Step(r"✓ Remove the lab"),
 }
