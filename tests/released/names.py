@@ -28,7 +28,7 @@ import click
 import yaml
 
 HERE = Path(__file__).parent
-RELEASES = ("a38d18e7", "a5a3668f")
+RELEASES = ("a38d18e7", "a5a3668f", "fb44c36f")
 PACKAGES = ("raft_zmq", "raftlab", "client")
 PROGRAMS = {
     "raftctl": "raft_zmq.cli.ctl:raftctl",

@@ -40,4 +40,12 @@ REMOVED = {
         "raftlab.learning.class_table:Task",
         "raftlab.learning.grade:Earlier",
     ),
+    "the fault scenario dates its situations and violations, and derives the latency from the election timeout": (
+        "raftlab.fault_scenario.driver:Driver.has_reached.situation",
+        "raftlab.fault_scenario.driver:Driver.has_reached.title",
+        "raftlab.fault_scenario.driver:Driver.reached.situation",
+        "raftlab.fault_scenario.driver:Driver.violated.at_s",
+        "raftlab.fault_scenario.phases:LATENCY_S",
+    ),
+    "the safety tests say what they leave untested": ("raftlab.fault_scenario.run:LEFT_TO_EXPERIMENTS",),
 }
