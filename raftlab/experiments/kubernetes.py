@@ -7,6 +7,7 @@ this process, so a crash leaves no fault behind.
 import contextlib
 import shutil
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import cached_property
 from pathlib import Path
 from typing import Self
@@ -38,6 +39,7 @@ class Kubernetes(RaftNodes):
     why_no_overlap = "The nodes of a release inject their own faults, so random faults cannot overlap. Use --on local."
     control_module = CONTROL
     control_pod = POD
+    _awaits_cleanup = True
 
     def __init__(self, *, context: str = "", namespace: str = NAMESPACE) -> None:
         self._release = Release(context, namespace)
@@ -66,10 +68,14 @@ class Kubernetes(RaftNodes):
         """Start the client pod, and scale the cluster to the size that the experiment needs."""
         super().prepare(experiment, seed, folder)
         self.running.close()
-        self.running.callback(self._delete_pod)
+        self.running.callback(self._delete_pod, wait=self._awaits_cleanup)
         self._delete_pod()  # left over from an interrupted run
-        self._start_pod()
-        self.connect_control([*self._release.command, "attach", self.control_pod, "--stdin", "--quiet"], self._config)
+        with ThreadPoolExecutor(1) as pool:
+            config = pool.submit(lambda: self._config)
+            self._start_pod()
+
+        attach = [*self._release.command, "attach", self.control_pod, "--stdin", "--quiet"]
+        self.connect_control(attach, config.result())
         self.injectors = (NodeFaults(self.control, self.add_node), PodDeletion(self._release, self._removed))
         self.running.push(self._restore)
         self._end_earlier_faults()
@@ -80,8 +86,9 @@ class Kubernetes(RaftNodes):
         if error is None:
             self._resize(self._replicas_before)
 
-    def _delete_pod(self) -> None:
-        self._release.kubectl("delete", "pod", self.control_pod, "--ignore-not-found", "--grace-period=1")
+    def _delete_pod(self, *, wait: bool = True) -> None:
+        options = ["--ignore-not-found", "--grace-period=1", *([] if wait else ["--wait=false"])]
+        self._release.kubectl("delete", "pod", self.control_pod, *options)
 
     def _admin(self) -> str:
         """The name of a client that is allowed to inject faults."""

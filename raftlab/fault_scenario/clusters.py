@@ -66,6 +66,7 @@ class LabRelease(LabCluster, Kubernetes):
     """The pods of the lab's release."""
 
     control_module = ScriptedControl.__module__
+    _awaits_cleanup = False  # the pod terminates while the client starts
 
     def __init__(self, context: str, namespace: str, name: str) -> None:
         super().__init__(context=context, namespace=namespace)
