@@ -9,10 +9,11 @@ import contextlib
 import faulthandler
 import gc
 import os
+import select
 import signal
 import socket
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from io import TextIOWrapper
 from pathlib import Path
@@ -30,6 +31,8 @@ from raftlab.texts import Text, said, to_json
 
 Serve = Callable[[bool, int, int], None]  # arguments: whether to trace, event pipe, response pipe
 
+_GRADER_CHECK_INTERVAL_S = 0.5
+
 
 def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     """Load the file, and start servers until the lessons close the socket."""
@@ -46,7 +49,8 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
         _dump_stack_on_signal(control.fileno())
         _limit_call(IMPORT_S_MAX)
         try:
-            student_class = import_class(Path(file), method)
+            with _ending_with_the_grader(control):
+                student_class = import_class(Path(file), method)
         except SettingsError as error:
             control.sendall(msgspec.json.encode(Loaded(said(error)), enc_hook=to_json) + b"\n")
             return
@@ -56,6 +60,23 @@ def main(file: str, method: str = "", *, is_free: bool = False) -> None:
     control.sendall(msgspec.json.encode(loaded, enc_hook=to_json) + b"\n")
     gc.freeze()
     _start_servers(control, serve)
+
+
+@contextlib.contextmanager
+def _ending_with_the_grader(control: socket.socket) -> Iterator[None]:
+    """An import that sleeps uses no CPU time, so it would outlive a grader that has been killed."""
+
+    def end_if_closed(*_: object) -> None:
+        if select.select([control], [], [], 0)[0]:  # the grader sends nothing until the import has ended
+            os.killpg(0, signal.SIGKILL)
+
+    before = signal.signal(signal.SIGALRM, end_if_closed)
+    signal.setitimer(signal.ITIMER_REAL, _GRADER_CHECK_INTERVAL_S, _GRADER_CHECK_INTERVAL_S)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, before)
 
 
 def _start_servers(control: socket.socket, serve: Serve) -> None:
