@@ -24,8 +24,8 @@ TITLE_COLUMNS = 34
 def inject_faults(directory: Path | None, context: str, namespace: str, release: str, new_cluster: bool) -> None:
     """Run the lab's fault scenario on local nodes or on a Helm release.
 
-    Exit codes: 0 every possible situation was reached, 1 the cluster broke, 3 a situation did not occur in time.
-    `raftlab verify` decides the verdict.
+    Exit codes: 0 every possible situation was reached, 1 the cluster broke, 2 invalid configuration, 3 a situation did
+    not occur in time. `raftlab verify` decides the verdict.
     """
     console = new_console()
 

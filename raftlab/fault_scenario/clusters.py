@@ -5,6 +5,7 @@ import tempfile
 from abc import abstractmethod
 from pathlib import Path
 
+from raft_zmq.client import config as client_config
 from raft_zmq.local import folder as files
 from raftlab.checker.gather import FAULTS_FOLDER
 from raftlab.experiments.describe import Experiment
@@ -38,6 +39,7 @@ class LabProcesses(LabCluster):
     def __init__(self, directory: Path) -> None:
         self._directory = directory
         self._nodes = files.load(directory).nodes
+        client_config.load(directory / "client.yaml")  # the control process could report an error only as a traceback
 
     @property
     def evidence_folder(self) -> Path:

@@ -34,6 +34,7 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
     done = play(*steps, scenario_fail_now="false", scenario_timeout_s="150", **lab)
     assert done.returncode == 2
     assert "The client failed with exit code 2." in done.error()
+    assert "Traceback" not in done.error()
     assert (tmp_path / "artifacts" / "latest" / "raft-0.log").exists()
     assert processes_in(tmp_path / "build") == []
 
