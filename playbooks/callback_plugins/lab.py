@@ -41,6 +41,7 @@ POLL_S = 0.2
 COLUMNS = 80  # used if there is no terminal and COLUMNS is not set
 NO_TASK = "No task matched, so nothing was done. Check --tags, --skip-tags and --limit."
 # It names no command, because `make lab` without this run's options would delete the data.
+COMMAND_ROW = re.compile(r" {4}\w+( \w+)+ {2,}\S")  # an indented label and a command, as in "Next steps"
 INTERRUPTED = "Interrupted. To try again, run the same command with the same options."
 DEBUG_ACTIONS = ("debug", "ansible.builtin.debug", "ansible.legacy.debug")
 EVIDENCE_LINES = 20  # lines shown from the end of a failed command's output
@@ -222,6 +223,9 @@ def unlocked_stdout() -> TextIO:
 
 def wrap(line: str, width: int) -> str:
     """Break a long line between words. A command in backticks stays whole if it fits, so that it can be copied."""
+    if COMMAND_ROW.match(line):
+        return line
+
     indent = line[: len(line) - len(line.lstrip())]
     room = width - len(indent) - 1  # punctuation may follow
     line = re.sub("`[^`]+`", lambda code: code[0].replace(" ", "\0") if len(code[0]) <= room else code[0], line)

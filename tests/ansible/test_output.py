@@ -51,7 +51,7 @@ def test_list_of_tasks_shows_the_work_of_the_roles() -> None:
 def test_unknown_tag_is_rejected() -> None:
     shown = run("--tags=deploy,clutser", playbook=SITE)
     assert shown.startswith("✗")
-    assert "Unknown tag: clutser. The valid tags are preflight, cluster, build, deploy," in shown
+    assert "Unknown tag: clutser. The valid tags are preflight, simulate, cluster, build," in shown
 
 
 def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None:
@@ -204,6 +204,11 @@ def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     shown = next_steps()
     assert "Next steps" in shown
     assert not re.search("raftctl|helm", shown)
+
+
+def test_long_command_in_the_next_steps_stays_on_one_line() -> None:
+    command = f"source /{'long-folder/' * 8}.venv/bin/activate"
+    assert f"Get the commands  {command}\n" in next_steps(f"validate_path_command='{command}'")
 
 
 @pytest.mark.slow
