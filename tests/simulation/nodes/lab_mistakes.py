@@ -34,6 +34,7 @@ MISTAKES = {
         _REJECTION: f"            self.truncate(request.prev_log_index + 1)\n            self.node.save()\n{_REJECTION}"
     },
     "votes twice": {"self.voted_for in (None, candidate) and ": ""},
+    "needs no votes": {"self.is_majority(self.votes)": "self.votes"},
     "never saves": {"self.node.save()": "pass"},
 }
 

@@ -32,7 +32,7 @@ EARNED_BY = {
     (situations.SHORTER_CANDIDATE, rules.LEADER_COMPLETENESS): "last term alone wins",
     (situations.SHORTER_CANDIDATE, rules.ACKNOWLEDGED_WRITES): "last term alone wins",
     (situations.RIVAL_CANDIDATES, rules.ONE_VOTE_PER_TERM): "votes twice",
-    (situations.RIVAL_CANDIDATES, rules.ELECTION_SAFETY): "votes twice",
+    (situations.RIVAL_CANDIDATES, rules.ELECTION_SAFETY): "needs no votes",
     (situations.SLOW_SYNCS, rules.ACKNOWLEDGED_BY_A_MAJORITY): "commits on half",
     (situations.POWER_FAILURE, rules.STATE_SURVIVES_RESTARTS): "never saves",
     (situations.POWER_FAILURE, rules.ACKNOWLEDGED_WRITES): "never saves",
