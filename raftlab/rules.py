@@ -2,7 +2,8 @@
 
 To check a rule after every step of a simulated server, add a function to raftlab/simulator/invariants.py and call it
 from raftlab/simulator/checker.py. To check it against node logs, add a function to raftlab/checker/checks and register
-it in raftlab/checker/check.py.
+it in raftlab/checker/check.py. To check it in a scripted safety test, raise it in raftlab/_safety, and list its usual
+causes in causes.py there.
 """
 
 import msgspec

@@ -48,7 +48,7 @@
       ansible.builtin.debug:
         msg: >-
           Could not install {{ tools_tool.name }}: the download failed ({{ tools_download_error }}).
-          {{ tools_conda_result.stderr | default('') }}
+          {{ tools_conda_result.stderr | default('', true) }}
       when: not tools_compile and tools_conda_result is not changed
 
 - name: Describe the change

@@ -47,10 +47,12 @@ def test_sound_run_passes(tmp_path: Path, kubectl_stamps: bool) -> None:
     assert all(check["checked"] for check in verdict["checks"])
 
 
-@pytest.mark.parametrize("version", ["ec09934", "ea85944", "23e9ff46", "a5a3668f", "fb44c36f"])
-def test_run_of_a_released_version_passes(tmp_path: Path, version: str) -> None:
+@pytest.mark.parametrize(
+    ("version", "checks"), [("ec09934", 12), ("ea85944", 12), ("23e9ff46", 12), ("a5a3668f", 12), ("fb44c36f", 15)]
+)
+def test_run_of_a_released_version_passes(tmp_path: Path, version: str, checks: int) -> None:
     result = run(extract(f"{version}-run", tmp_path))
-    assert "VERDICT: passed, 12 of 12 checks passed" in result.output
+    assert f"VERDICT: passed, {checks} of {checks} checks passed" in result.output
     assert result.exit_code == 0
 
 
