@@ -7,7 +7,6 @@ import subprocess
 import sys
 from itertools import islice
 from pathlib import Path
-from textwrap import indent
 
 import msgspec
 import pytest
@@ -19,11 +18,14 @@ from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import fails
 from raftlab.learning.lessons.grade import INCLUDED, LESSONS, SEEDS, run_lesson
 from raftlab.learning.lessons.lab import Lab
+from raftlab.learning.runtime.limits import RESPONSE_S_MAX
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import PRINTED_LINES_MAX
 from tests.sampling import sample
+from tests.simulation._endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.designs import DESIGNS, source
 from tests.simulation.mistakes import MISTAKES, SOLUTION, find, results_of
+from tests.verdicts import without_stall
 
 pytestmark = pytest.mark.slow
 
@@ -347,17 +349,29 @@ def test_exception_in_a_cluster_names_the_message(tmp_path, monkeypatch):
     assert " (leader, term 1) receives AppendReply(term=1, " in failure["events"][-1]
 
 
-@pytest.mark.parametrize("loop", ["while True: pass", "sum(iter(int, 1))"])
-def test_endless_call_names_the_line(loop, tmp_path):
-    failure = failure_of(SOLUTION.read_text().replace("self.voted_for = candidate", loop), tmp_path)
-    assert "did not return" in failure["problem"]
-    assert loop in " ".join([failure["code"], *failure["callers"]])
+def test_endless_call_is_ended_on_the_real_clock(tmp_path):
+    def stall_of(failure):
+        """The limit in real time comes first only if the class got less than a fifth of a core."""
+        return failure["problem"] if f"within {RESPONSE_S_MAX:g} s" in failure["problem"] else ""
+
+    endless = SOLUTION.read_text().replace("self.voted_for = candidate", "while True: pass")
+    failure = without_stall(lambda _: failure_of(endless, tmp_path), stall_of)
+    assert failure["problem"].endswith(OUT_OF_CPU_TIME)
+    assert failure["code"] == "while True: pass"
+
+
+def test_endless_built_in_function_names_the_line(tmp_path):
+    loop = "sum(iter(int, 1))"
+    line = "            self.voted_for = candidate\n"
+    failure = failure_of(SOLUTION.read_text().replace(line, without_wait(loop, 12)), tmp_path)
+    assert failure["problem"].endswith(OUT_OF_CPU_TIME)
+    assert failure["code"] == loop
 
 
 def test_endless_import_is_reported(tmp_path):
-    failure = failure_of("while True:\n    pass\n", tmp_path)
-    assert "did not return" in failure["problem"]
-    assert failure["line"] in (1, 2)
+    failure = failure_of(without_wait("while True: pass"), tmp_path)
+    assert failure["problem"].endswith(OUT_OF_CPU_TIME)
+    assert failure["line"] == 2
 
 
 @pytest.mark.parametrize(
@@ -366,8 +380,8 @@ def test_endless_import_is_reported(tmp_path):
 def test_caught_endless_loop_is_reported(loop, tmp_path):
     """A bare `except` catches the exception that ends other loops."""
     line = "            self.voted_for = candidate\n"
-    failure = failure_of(SOLUTION.read_text().replace(line, f"{indent(loop, ' ' * 12)}\n{line}"), tmp_path)
-    assert "did not return" in failure["problem"]
+    failure = failure_of(SOLUTION.read_text().replace(line, without_wait(loop, 12) + line), tmp_path)
+    assert failure["problem"].endswith(OUT_OF_CPU_TIME)
     assert failure["code"] in loop
     assert "n2 sends RequestVote" in failure["events"][1]
 

@@ -11,11 +11,10 @@ from raftlab.cli import raftlab
 from raftlab.learning.lessons.child import in_child
 from raftlab.learning.lessons.explain import HIDDEN
 from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, examine, run_all
-from raftlab.learning.runtime import processes
 from raftlab.learning.runtime.kinds import SERVICE
 from raftlab.learning.runtime.load import import_class
+from tests.simulation._endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import ROOT
-from tests.verdicts import without_stall
 
 SOLUTION = ROOT / "examples" / "my_service.py"
 MISTAKES = {
@@ -89,15 +88,10 @@ def test_a_file_without_a_service_is_explained_once(tmp_path):
 
 
 def test_the_line_of_an_endless_call_is_named(tmp_path):
-    def stall_of(graded):
-        """The limit in real time comes first only if the class got less than a fifth of a core."""
-        problem = graded[0].failure.problem
-        return problem if f"within {processes.RESPONSE_S_MAX:g} s" in problem else ""
-
     file = tmp_path / "my_service.py"
-    file.write_text(SOLUTION.read_text().replace("        self.applied = index\n", "        while True: pass\n"))
-    first, *_, last = without_stall(lambda _: results(file), stall_of)
-    assert first.failure.problem == "Your class did not return within 2 s. Look for an infinite loop."
+    file.write_text(SOLUTION.read_text().replace("        self.applied = index\n", without_wait("while True: pass", 8)))
+    first, *_, last = results(file)
+    assert first.failure.problem == OUT_OF_CPU_TIME
     assert first.failure.code == "while True: pass"
     assert "did not run" in last.failure.problem
 
