@@ -1,8 +1,11 @@
-"""Preflight takes the tools on PATH when they fit, builds them with Go when they cannot be downloaded, or says so."""
+"""The lab takes the tools on PATH when they fit. If a download fails, it tries conda-forge and Go, or says so."""
 
 import hashlib
+import os
 import platform
 import re
+import subprocess
+import sys
 import tarfile
 import threading
 from collections.abc import Callable, Iterator
@@ -32,10 +35,24 @@ case $1 in
 esac
 """
 
+# Installs its own arguments as the program helm.
+FAKE_CONDA = """\
+for argument; do case $argument in --prefix=*) prefix=${argument#*=} ;; esac; done
+mkdir -p "$prefix/bin" && echo "$@" > "$prefix/bin/helm"
+"""
 
 # The tar of macOS has the options that everybody uses, and is not GNU tar.
 BSD_TAR = """\
 case "$*" in *--version*) echo "bsdtar 3.5.3 - libarchive 3.7.4" ;; *) exec /bin/tar "$@" ;; esac
+"""
+
+# The fixture also looks for Helm beside Python.
+CHART_TESTS = """\
+import sys
+from tests.chart.conftest import helm
+sys.executable = __file__
+def test_with_helm(helm): pass
+def test_without_helm(): pass
 """
 
 
@@ -58,16 +75,15 @@ class Machine:
         program.chmod(0o755)
 
     def preflight(self, **extra: object) -> Play:
+        return self._run("playbooks/preflight.yml", lab_platform="local", lab_tools_needed="true", **extra)
+
+    def make_helm(self) -> Play:
+        return self._run("tools/helm.yml")
+
+    def _run(self, playbook: str, **extra: object) -> Play:
         proxies = {"http_proxy": self.web_server, "https_proxy": self.web_server, "no_proxy": ""}
         environment = {**proxies, "PATH": f"{self.path}:/usr/bin:/bin", "GO_CALLS": str(self.go_calls)}
-        return self._play(
-            "playbooks/preflight.yml",
-            environment=environment,
-            lab_platform="local",
-            lab_tools_needed="true",
-            lab_tools_dir=str(self.tools),
-            **extra,
-        )
+        return self._play(playbook, environment=environment, lab_tools_dir=str(self.tools), **extra)
 
 
 class Handler(SimpleHTTPRequestHandler):
@@ -141,6 +157,58 @@ def test_download_must_have_the_pinned_checksum_and_needs_no_gnu_tar(machine: Ma
     done = machine.preflight(tools_release=address, tools_wanted=[pinned])
     assert done.returncode == 0, done.output
     assert (machine.tools / "helm").read_text() == (machine.path / "kind").read_text()
+
+
+@pytest.mark.slow
+def test_helm_comes_from_conda_forge_if_the_download_fails(machine: Machine) -> None:
+    machine.has("helm", "exit 127")
+    machine.has("micromamba", FAKE_CONDA)
+    machine.has("go", FAKE_GO)
+
+    done = machine.make_helm()
+
+    assert done.returncode == 0, done.output
+    assert "Could not install" not in done.output
+    arguments = (machine.tools / "helm").read_text()
+    assert "--override-channels --channel=conda-forge kubernetes-helm>=3.14.0,<4" in arguments
+    assert not machine.go_calls.exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("conda_error", ["", "conda-forge is unreachable"], ids=["no conda", "conda fails"])
+def test_make_helm_explains_a_missing_helm_and_compiles_nothing(machine: Machine, conda_error: str) -> None:
+    machine.has("helm", "exit 127")
+    machine.has("go", FAKE_GO)
+    if conda_error:
+        machine.has("conda", f"echo {conda_error} >&2; exit 1")
+
+    done = machine.make_helm()
+
+    assert done.returncode == 0, done.output
+    assert re.search(
+        rf"Could not install helm: the download failed \(.+\)\. ?{conda_error}", " ".join(done.output.split())
+    )
+    assert list(machine.tools.iterdir()) == []
+    assert not machine.go_calls.exists()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("ci", "outcome"), [("", "1 passed, 1 skipped"), ("true", "1 passed, 1 error")])
+def test_chart_without_helm_is_skipped_but_fails_in_ci(tmp_path: Path, ci: str, outcome: str) -> None:
+    (tmp_path / "conftest.py").write_text((ROOT / "tests" / "conftest.py").read_text())
+    (tmp_path / "test_it.py").write_text(CHART_TESTS)
+
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-rs", "-p", "no:cacheprovider", "."],
+        cwd=tmp_path,
+        env={**os.environ, "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTHONPATH": str(ROOT), "PATH": "", "CI": ci},
+        capture_output=True,
+        text=True,
+    )
+
+    assert outcome in done.stdout, done.stdout
+    assert "needs Helm: put helm, micromamba or conda on PATH" in done.stdout
+    assert done.returncode == (1 if ci else 0)
 
 
 def test_kubectl_module_has_the_pinned_version() -> None:
