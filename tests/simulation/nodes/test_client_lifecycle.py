@@ -12,7 +12,7 @@ import pytest
 
 from examples.on_change import on_change
 from raft_zmq import AsyncClient, Holder, LockLostError, NotDoneError, RejectedError, Values
-from raft_zmq.client.lock import LEAVE_S
+from raft_zmq.client.lock import LEAVE_S, VALID_SHARE
 from tests.simulation.nodes.programs import CANCELLED, ENDED, PROMPT_S, Async, Blocking, restore
 
 
@@ -168,6 +168,18 @@ def test_holder_stops_before_the_next_one_starts(cluster, program):
     cluster.run_until(lambda: not claims(cluster))
     assert holder.cleaned_up
     assert isinstance(holder.wait(3), LockLostError)
+
+
+def test_lock_counts_from_the_request_on_a_slow_network(cluster):
+    """The node counts from the arrival of a claim, which is earlier than that of the response."""
+    client = cluster.client()
+    client.put(b"session", b"open")
+    cluster.network.latency_s = (0.2, 0.2)
+
+    with client.lock(b"job", ttl_s=10) as lock:
+        for _ in range(100):  # includes renewals
+            assert 0 < lock.left_s < VALID_SHARE * 10 - 0.3
+            cluster.run_for(0.1)
 
 
 def test_lock_of_a_killed_process_expires(cluster, program):

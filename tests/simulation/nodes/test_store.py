@@ -19,6 +19,22 @@ def test_compacted_watch_offers_the_current_values(client):
     assert next(client.watch(b"gap/", after=raised.value.values.revision)).value is None
 
 
+@pytest.mark.parametrize("after", [None, 0])
+def test_watch_notices_a_new_cluster_with_the_same_revisions(simulate, after):
+    cluster = simulate(1)
+    watch = cluster.client().watch(after=after)
+    cluster.put(b"key", b"old")
+    assert next(watch).value == b"old"
+
+    cluster.wipe("n1")
+    cluster.form()
+    for _ in range(5):
+        cluster.put(b"key", b"new")
+
+    with pytest.raises(CompactedError):
+        next(watch)
+
+
 @pytest.mark.parametrize(
     "arguments", [{"put": {b"a": None}}, {"put": {"a": b""}}, {"delete": b"ab"}, {"put": {b"a": b""}, "delete": [b"a"]}]
 )

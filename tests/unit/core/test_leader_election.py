@@ -144,12 +144,16 @@ def test_randomised_timeouts_seldom_conflict():
     assert conflicts / rounds < 0.3
 
 
-@pytest.mark.parametrize("term", [2, 3])
-def test_rejected_vote_does_not_delay_the_own_election(term):
+@pytest.mark.parametrize(
+    ("term", "last"),
+    [(2, (1, 1)), (3, (1, 1)), (2, (2, 2))],
+    ids=["shorter log", "shorter log in a newer term", "already voted"],
+)
+def test_rejected_vote_does_not_delay_the_own_election(term, last):
     """§5.2: only a message from the leader or a granted vote restarts the timer, even if the term is newer"""
     server = Server(term=2, voted_for="n3", entries=log(1, 2))
     deadline_s = server.raft.state.election_deadline_s
     server.wait(0.5)
-    server.receive("n2", ask_vote(term, last=(1, 1)))
+    server.receive("n2", ask_vote(term, last=last))
     assert server.raft.state.current_term == term
     assert server.raft.state.election_deadline_s == deadline_s

@@ -158,6 +158,16 @@ def test_each_record_is_one_write_and_one_sync(tmp_path):
         assert [call for call, _, _ in disk.calls] == ["pwrite", "fdatasync"]
 
 
+def test_restart_syncs_the_names_of_the_segments(tmp_path):
+    """Rule 28: the previous process may have been killed after it renamed a segment, but before the sync."""
+    with opened(tmp_path) as storage:
+        put(storage, entries=log(1, 2))
+
+    disk = TracingDisk()
+    with opened(tmp_path, disk=disk):
+        assert ("sync_directory", tmp_path.name, None) in disk.calls
+
+
 def test_crash_between_snapshot_and_log_reset(tmp_path):
     """Rule 20: a log that ends before the received snapshot is dropped."""
     with opened(tmp_path) as storage:

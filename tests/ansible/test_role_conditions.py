@@ -1,0 +1,40 @@
+"""The conditions of tasks that could hide a failure or delete data. Only slow tests run these cases with Ansible."""
+
+import os
+
+import jinja2
+import pytest
+import yaml
+
+from tests.ansible.conftest import ROOT
+
+pytestmark = pytest.mark.smoke
+
+
+def task(file, name):
+    tasks = yaml.safe_load((ROOT / "roles" / file).read_text())
+    return next(each for each in tasks if each["name"] == name)
+
+
+def holds(condition, **variables):
+    environment = jinja2.Environment(undefined=jinja2.StrictUndefined, autoescape=True)
+    environment.tests["exists"] = os.path.exists
+    return environment.compile_expression(condition, undefined_to_none=False)(**variables)
+
+
+@pytest.mark.parametrize(
+    ("verify_code", "report_code", "failure", "passes"),
+    [(0, 0, "", True), (1, 0, "", False), (2, 0, "", False), (0, 1, "", False), (0, 0, "The client failed.", False)],
+)
+def test_lab_passes_only_if_every_step_passed(verify_code, report_code, failure, passes):
+    conditions = task("validate/tasks/judge.yml", "Check that every step passed")["ansible.builtin.assert"]["that"]
+    results = {"validate_verdict": {"rc": verify_code}, "validate_report": {"rc": report_code}}
+
+    assert all(holds(each, validate_failure_before=failure, **results) for each in conditions) == passes
+
+
+@pytest.mark.parametrize(("converges", "deletes"), [(False, True), (True, False)])
+def test_only_a_fresh_run_deletes_the_data(tmp_path, converges, deletes):
+    condition = task("local_cluster/tasks/start.yml", "Delete the previous run's data")["when"]
+
+    assert holds(condition, local_cluster_converge=converges, local_cluster_dir=tmp_path) == deletes
