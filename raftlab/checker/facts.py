@@ -137,7 +137,7 @@ class Histories(msgspec.Struct, dict=True):
 class Fault(msgspec.Struct, frozen=True):
     """A line of faults.jsonl: a fault applied to `nodes` from `ts` to `end_ts` ("" if it never ended).
 
-    `peers` are the nodes that a network fault separates from the node, if its log shows the fault. `effect` is what the
+    `peers` are the nodes that a network fault separates from the node; empty means all. `effect` is what the
     fault did, if known: "held back 312 messages involving n1". `unsynced` maps the nodes that lost data in a power
     failure to their last sync times ("" if none). `acted` is the interval in which the fault was definitely active, if
     known, since installing and clearing it take time.

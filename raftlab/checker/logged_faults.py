@@ -22,7 +22,7 @@ def faults_of(run: Run) -> list[Fault]:
         return run.faults
 
     injected = _without_repeats(list(_injected(run)))
-    faults = [_with_logged_start(fault, injected) for fault in run.faults]
+    faults = [_with_logged_times(fault, injected) for fault in run.faults]
     # A single experiment records all its faults. Its logs may also cover earlier runs on the same cluster.
     if not (run.faults and run.zero_ts):
         logged = [*injected, *_killed(run)]
@@ -55,6 +55,8 @@ def _requested(node: str, request: Line[FaultInjected], later: Sequence[Line[Eve
     ends = [line.ts for line in later if isinstance(line.event, ending)]
     if event.duration_s and not action.stops:  # `fault_cleared` appears only after the node's last fault
         ends.append(utc(_expiry_s(request, later)))
+    if event.duration_s and action.suspends:
+        ends.append(utc(begin_s + event.duration_s))
 
     end_ts = min(ends, default="")
     return Fault(utc(begin_s), event.kind, nodes=(node,), direction=event.direction, end_ts=end_ts, peers=event.peers)
@@ -134,13 +136,16 @@ def _connection_lost(run: Run, node: str, begin_ts: str, end_ts: str) -> str:
     return min((line.ts for line in latest.values() if isinstance(line.event, PeerLost)), default="")
 
 
-def _with_logged_start(recorded: Fault, injected: Sequence[Fault]) -> Fault:
-    """The lab records when it asked a node to stop, but the node's log shows when it did."""
-    if not action_named(recorded.action).stops:
+def _with_logged_times(recorded: Fault, injected: Sequence[Fault]) -> Fault:
+    """The lab records when it asked a node to stop, but the node's log shows when it did, and how long it paused."""
+    action = action_named(recorded.action)
+    if not action.stops:
         return recorded
 
-    starts = [fault.ts for fault in injected if fault.ts >= recorded.ts and _explains(recorded, fault)]
-    return replace(recorded, ts=min(starts, default=recorded.ts))
+    logged = [fault for fault in injected if fault.ts >= recorded.ts and _explains(recorded, fault)]
+    ends = [fault.end_ts for fault in logged if action.suspends and fault.end_ts and fault.end_ts < recorded.end_ts]
+    begin = min((fault.ts for fault in logged), default=recorded.ts)
+    return replace(recorded, ts=begin, end_ts=max(ends, default=recorded.end_ts))
 
 
 def _explains(recorded: Fault, logged: Fault) -> bool:

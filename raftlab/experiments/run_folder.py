@@ -13,7 +13,7 @@ from raftlab.checker.facts import Fault as RecordedFault
 from raftlab.checker.facts import Histories
 from raftlab.checker.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE, gather
 from raftlab.checker.lines import write_lines
-from raftlab.checker.words import utc
+from raftlab.checker.words import in_order, utc
 from raftlab.experiments.describe import Experiment
 from raftlab.experiments.expectations import PROMISES, RULES, Observed, Result
 from raftlab.experiments.judge import check
@@ -47,6 +47,8 @@ def create(name: str, repeat: str) -> Path:
 
 def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> None:
     """Write faults.jsonl. `utc_offset_s` converts fault times to Unix time."""
+    faults = list(faults)
+    linked = {node for fault in faults for link in fault.links for node in link}
     lines = [
         RecordedFault(
             ts=utc(fault.at_s + utc_offset_s),
@@ -55,6 +57,7 @@ def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> 
             nodes=fault.nodes,
             direction=fault.step.direction if fault.step.kind.cuts_links else "",
             end_ts=utc(fault.end_s + utc_offset_s),
+            peers=_peers(fault, linked),
             effect=str(fault.effect),
             unsynced={name: utc(at_s) if at_s else "" for name, at_s in fault.unsynced.items()},
             acted=_acted(fault, utc_offset_s),
@@ -63,6 +66,13 @@ def write_faults(folder: Path, faults: Iterable[Fault], utc_offset_s: float) -> 
         if fault.nodes
     ]
     write_lines(folder / FAULTS_FILE, lines)
+
+
+def _peers(fault: Fault, nodes: set[str]) -> tuple[str, ...]:
+    """The nodes from which a partition separates its target; empty if these are all the others."""
+    peers = {node for link in fault.links for node in link}.difference(fault.nodes)
+    is_partial = fault.step.kind.cuts_links and peers < nodes.difference(fault.nodes)
+    return tuple(in_order(peers)) if is_partial else ()
 
 
 def _acted(fault: Fault, utc_offset_s: float) -> tuple[str, str] | None:

@@ -1,4 +1,4 @@
-"""The table at the top of the report: each fault, and each election after the first, with the time that it took."""
+"""The report's table of faults: each fault, and each election after the first, with the time that it took."""
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
@@ -28,13 +28,17 @@ class Failover(msgspec.Struct, frozen=True):
 
 
 class Row(msgspec.Struct, frozen=True):
-    """What happened at `ts`, and the election that followed. `failover_s` is None if the logs do not show it."""
+    """What happened at `ts`, and the election that followed.
+
+    `failover_s` is None if the logs do not show it, or if an `obstacle` kept the nodes from electing a leader.
+    """
 
     ts: str
     text: str
     effect: str = ""
     elected: Line[BecameLeader] | None = None
     failover_s: float | None = None
+    obstacle: str = ""
 
 
 def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[Row]:
@@ -48,7 +52,7 @@ def rows_of(run: Run, zero_s: float, gaps: Sequence[Gap]) -> list[Row]:
         failover_s = unix_s(elected) - to_unix_s(fault.ts) if elected else None
         rows.append(Row(fault.ts, describe(fault), fault.effect, elected, failover_s))
     rows += [_without_fault(failover) for failover in failovers if failover.fault is None]
-    rows = [_unless_hidden(row, gaps) for row in rows]
+    rows = [_unless_hidden(_unless_hindered(row, faults, run), gaps) for row in rows]
 
     return [
         msgspec.structs.replace(row, text=with_run_times(row.text, row.ts, to_unix_s(row.ts) - zero_s))
@@ -85,6 +89,44 @@ def _cause(faults: Sequence[Fault], leader: Line[BecameLeader], deposed: Line[Ev
         if unix_s(deposed) <= to_unix_s(fault.end_ts) + ELECTION_S:
             just_ended = fault
     return just_ended
+
+
+def _unless_hindered(row: Row, faults: Sequence[Fault], run: Run) -> Row:
+    """While no election is possible, the time measures the faults instead of Raft."""
+    if row.elected is None:
+        return row
+
+    meanwhile = [fault for fault in faults if fault.ts <= row.elected.ts and _lasts_beyond(fault, row.ts)]
+    obstacle = _obstacle(meanwhile, run)
+    return msgspec.structs.replace(row, failover_s=None, obstacle=obstacle) if obstacle else row
+
+
+def _obstacle(faults: Sequence[Fault], run: Run) -> str:
+    nodes = len(run.logs)
+    actions = {fault.action for fault in faults}
+    if any(2 * len(_stopped_at(fault.ts, faults)) >= nodes for fault in faults):
+        return "no majority was running"
+    if any(_splits_every_majority(fault, nodes) for fault in faults):
+        return "no majority was connected"
+    if "drop_vote_requests" in actions:
+        return "the lab blocked vote requests"
+    if "delay" in actions and run.fault_scenario:  # which chooses a latency that splits the vote
+        return "the lab delayed the votes"
+    return ""
+
+
+def _splits_every_majority(fault: Fault, nodes: int) -> bool:
+    is_whole = action_named(fault.action).cuts_links and not fault.peers
+    return is_whole and (fault.target == "all" or 2 * len(fault.nodes) == nodes)
+
+
+def _stopped_at(ts: str, faults: Sequence[Fault]) -> set[str]:
+    acting = (fault for fault in faults if fault.ts <= ts and _lasts_beyond(fault, ts))
+    return {node for fault in acting if action_named(fault.action).stops for node in fault.nodes}
+
+
+def _lasts_beyond(fault: Fault, ts: str) -> bool:
+    return not fault.end_ts or ts < fault.end_ts
 
 
 def _unless_hidden(row: Row, gaps: Sequence[Gap]) -> Row:

@@ -10,15 +10,15 @@ from pathlib import Path
 
 import jinja2
 import msgspec
+from markupsafe import Markup, escape
 
 from raftlab.checker.facts import Run
-from raftlab.checker.finding_text import by_severity
 from raftlab.checker.gaps import describe_gap
 from raftlab.checker.gather import REPORT_FILE
-from raftlab.checker.times import seconds
+from raftlab.checker.times import seconds, to_unix_s, with_run_times
 from raftlab.checker.verdict import Verdict
-from raftlab.checker.words import clock, counted
-from raftlab.report import experiment, failovers, foreign, latency, logs, reported_logs
+from raftlab.checker.words import capitalized, clock, counted, utc
+from raftlab.report import _situations, _violations, experiment, failovers, foreign, latency, logs, reported_logs
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.timeline import begin_s, build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
@@ -30,6 +30,8 @@ SCRIPTS = (
     "panels", "pointer", "page",
 )  # fmt: skip
 _IMPORT_OR_EXPORT = re.compile(r"^import [^;]+;\n|^export ", re.MULTILINE)  # an import can span several lines
+# Backticks inside a word belong to a user's key or value. panels.js has the same pattern.
+_CODE = re.compile(r"(?<![^\s(])`(.+?)`(?![^\s.,;:?)])")
 
 
 def write_report(folder: Path, run: Run, verdict: Verdict) -> None:
@@ -41,6 +43,7 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
     tried = experiment.read(folder)
     timeline = build_timeline(folder, run, verdict, tried.zero_ts)
     gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
+    zero_s = begin_s(verdict) + timeline.zero
     script = join_scripts()
     simulated_logs = logs.side_by_side(run.simulated.logs if run.simulated else ())
     return fill(
@@ -48,21 +51,27 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         title=folder.resolve().name,
         tried=tried,
         deployment=describe_deployment(folder, run),
-        fault_rows=failovers.rows_of(run, begin_s(verdict) + timeline.zero, gaps),
+        fault_rows=failovers.rows_of(run, zero_s, gaps),
+        stories=_situations.stories_of(run, verdict, zero_s),
+        scenario=run.fault_scenario,
+        safety_tests=run.safety_tests,
         verdict=verdict,
         raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
         headline=headline(verdict, counts_losses=run.primary is not None),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
-        by_rule=_by_rule(verdict),
-        violation_counts={check.name: check.violations for check in verdict.checks},
+        broken=_violations.broken_rules(run, verdict),
         timeline=timeline,
         seconds=lambda at: seconds(at - timeline.zero),
+        run_time=lambda ts: seconds(to_unix_s(ts) - zero_s),
         data=msgspec.json.encode(timeline, enc_hook=str)
         .decode()
         .replace("<", "\\u003c"),  # so that no string can close the script element
         style=(SOURCES / "style.css").read_text(encoding="utf-8"),
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
+        in_run_time=lambda text: with_run_times(text, utc(zero_s), 0.0),
+        capitalized=capitalized,
+        counted=counted,
         clock=clock,
         describe_gap=describe_gap,
         client_log=run.client,
@@ -81,20 +90,20 @@ def fill(template: Path, **values: object) -> str:
         trim_blocks=True,
         lstrip_blocks=True,
     )
+    environment.filters["code"] = _with_code
     return environment.get_template(template.name).render(**values)
+
+
+def _with_code(text: str) -> Markup:
+    """Escape a sentence, and show its parts in backticks as code."""
+    parts = _CODE.split(str(text))
+    code = Markup("<code>{}</code>")
+    return Markup().join(code.format(part) if number % 2 else escape(part) for number, part in enumerate(parts))
 
 
 def join_scripts() -> str:
     """Concatenate the modules, since a self-contained page cannot import. Their top-level names must be unique."""
     return "".join(_IMPORT_OR_EXPORT.sub("", (SOURCES / f"{name}.js").read_text(encoding="utf-8")) for name in SCRIPTS)
-
-
-def _by_rule(verdict: Verdict) -> dict[str, list[int]]:
-    """The violation numbers for each rule, with rules in order of first violation. The first number is explained."""
-    numbers: dict[str, list[int]] = {violation.rule: [] for violation in verdict.violations}
-    for number in by_severity(verdict.violations):
-        numbers[verdict.violations[number].rule].append(number)
-    return numbers
 
 
 def headline(verdict: Verdict, counts_losses: bool = False) -> str:

@@ -9,13 +9,17 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab.checker.check import check_run
+from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.gather import gather
+from raftlab.checker.verdict import Violation, of
 from raftlab.report.command import report
+from raftlab.rules import FAULT_SCENARIO
 from raftlab.simulator.known_bugs import BUGS
 from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.world import World
 from tests.browser import Browser
+from tests.unit.report.faulty_samples import ts
 from tests.unit.verify_samples import Sample
 
 pytestmark = pytest.mark.browser
@@ -229,6 +233,36 @@ def test_all_sections_are_open_only_while_printing(browser: Browser, pages: dict
         browser.evaluate(f"dispatchEvent(new Event('{event}'))")
         text = browser.evaluate("document.body.innerText")
         assert [part in text for part in ("Election Safety", "p99", "RESULT: passed")] == [is_shown] * 3
+
+
+def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> None:
+    reached = Reached(
+        "a kill", "raft-1 took over", (), ts(4), ts(5), action="Killed the leader.", duty="Elect another."
+    )
+    scenario = FaultScenario(ts(2), ts(8), reached=[reached])
+    (Sample().write(tmp_path) / "situations.json").write_bytes(msgspec.json.encode(scenario))
+    assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
+
+    with Browser() as phone:
+        phone.resize(360, 740)
+        phone.open(tmp_path / "report.html")
+        assert phone.evaluate("document.documentElement.scrollWidth") == 360
+        assert phone.evaluate("document.querySelector('#situations tbody th').offsetWidth") > 300
+
+        phone.evaluate("document.querySelector('#situations button').click()")
+        assert moment(phone).startswith("4.000 s")
+        assert phone.problems == []
+
+
+def test_selected_violation_shows_code_and_no_markup(browser: Browser, tmp_path: Path) -> None:
+    crash = of(FAULT_SCENARIO, Violation(ts=ts(3), node="raft-0", what="It printed `<b>x</b>` and a`b`c."))
+    scenario = FaultScenario(ts(2), ts(3), violations=[crash])
+    (Sample().write(tmp_path) / "situations.json").write_bytes(msgspec.json.encode(scenario))
+    assert CliRunner().invoke(report, [str(tmp_path)]).exit_code == 0
+
+    browser.open(tmp_path / "report.html")
+    assert moment(browser).endswith("It printed <b>x</b> and a`b`c.")
+    assert browser.evaluate("document.querySelector('#moment code').textContent") == "<b>x</b>"
 
 
 def test_labels_fit_on_a_phone(pages: dict[str, Path]) -> None:

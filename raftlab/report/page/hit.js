@@ -83,7 +83,7 @@ function operationAt(view, filter, row, x, y) {
   if (!near) return null;
   const { call, returned, result, text, op } = near.one;
   const took = returned === null ? "no response: it may take effect at any later time" : `took ${duration(returned - call)}`;
-  return { at: call, title: text, text: `invoked at ${seconds(call)}, ${took}`, fields: { operation: op, result } };
+  return { at: call, title: text, text: `invoked at ${seconds(call)}, ${took}`, fields: { operation: op, result }, hasCode: true };
 }
 
 function faultAt(view, x) {

@@ -11,7 +11,7 @@ import { bins, drawLatency, drawOperations, drawThroughput, visibleOperations } 
 import { describeEvent, describeFault, find } from "./hit.js";
 import { Filter } from "./filter.js";
 import { connectPointer } from "./pointer.js";
-import { connectViolations, labelRows, showAround, showDetails, showStates } from "./panels.js";
+import { connectViolations, labelRows, showAround, showDetails, showStates, words } from "./panels.js";
 
 const JUMP_SPAN_S = messages.length ? 0.4 : 4; // the longest period to show around a moment that was jumped to
 const VIOLATION_SPAN_S = 0.02; // the shortest period to show around a violation
@@ -91,7 +91,8 @@ function spanAround({ spread }) {
 
 function describeViolation({ at, rule, section, what, why }) {
   const event = events.find((one) => one.isEvidence && Math.abs(one.at - at) < SAME_S);
-  return { at, event, title: what, text: section ? `${rule} (${section})` : rule, fields: { why: why.join(" ") } };
+  const fields = { why: why.join(" ") };
+  return { at, event, title: what, text: section ? `${rule} (${section})` : rule, fields, hasCode: true };
 }
 
 const showViolation = (violation) => select(violation.at, describeViolation(violation), spanAround(violation));
@@ -99,6 +100,12 @@ const showViolation = (violation) => select(violation.at, describeViolation(viol
 /** Show a violation, and scroll to the timeline: the explanations above it can fill the window. */
 function jumpTo(violation) {
   showViolation(violation);
+  document.getElementById("run-view").scrollIntoView();
+}
+
+function jumpToPeriod(begin, until) {
+  view.show(begin - AROUND_FAULT_S, until + AROUND_FAULT_S);
+  select(begin);
   document.getElementById("run-view").scrollIntoView();
 }
 
@@ -149,6 +156,9 @@ document.addEventListener("keydown", (event) => {
 for (const button of document.querySelectorAll("button[data-action]")) {
   button.addEventListener("click", ACTIONS[button.dataset.action]);
 }
+for (const button of document.querySelectorAll("button[data-begin]")) {
+  button.addEventListener("click", () => jumpToPeriod(Number(button.dataset.begin), Number(button.dataset.end)));
+}
 connectViolations(jumpTo);
 
 connectPointer(canvas, view, {
@@ -156,7 +166,9 @@ connectPointer(canvas, view, {
     const found = find(view, filter, x, y);
     tooltip.hidden = !found;
     if (!found) return;
-    tooltip.replaceChildren(Object.assign(document.createElement("strong"), { textContent: found.title }), found.text);
+    const title = document.createElement("strong");
+    title.append(...words(found, found.title));
+    tooltip.replaceChildren(title, found.text);
     tooltip.style.left = `${Math.max(0, Math.min(x + 14, view.width - tooltip.offsetWidth))}px`;
     tooltip.style.top = `${y + 18}px`;
   },

@@ -6,12 +6,19 @@ import { describeRole } from "./hit.js";
 import { seconds, wholeMs } from "./view.js";
 
 const AROUND = 6; // events shown before and after the moment
+const CODE = /(?<![^\s(])`(.+?)`(?![^\s.,;:?)])/; // as in page.py
 
 /** Create an element. `children` are elements or strings, which are never parsed as HTML. */
 function element(tag, attributes, ...children) {
   const made = Object.assign(document.createElement(tag), attributes);
   made.append(...children);
   return made;
+}
+
+/** The nodes for a text of `found`. If it `hasCode`, its parts in backticks are code; a node's own output has none. */
+export function words(found, text) {
+  if (!found?.hasCode) return [text];
+  return text.split(CODE).map((part, number) => (number % 2 ? element("code", {}, part) : part));
 }
 
 const labels = document.getElementById("labels");
@@ -66,12 +73,13 @@ function logText({ role, term, leader, vote, applied }) {
 /** Show the selected element with all its fields. */
 export function showDetails(at, found) {
   const clock = unixBegin === null ? "simulated" : `${new Date(wholeMs(unixBegin + at)).toISOString().slice(11, 23)} UTC`;
-  document.getElementById("moment").replaceChildren(element("strong", {}, seconds(at)), ` (${clock})  `, found?.title ?? "");
+  const title = () => words(found, found?.title ?? "");
+  document.getElementById("moment").replaceChildren(element("strong", {}, seconds(at)), ` (${clock})  `, ...title());
   const rows = Object.entries(found?.fields ?? {}).map(([name, value]) =>
-    element("tr", {}, element("th", {}, name), element("td", {}, plain(value))),
+    element("tr", {}, element("th", {}, name), element("td", {}, ...words(found, plain(value)))),
   );
   document.getElementById("details").replaceChildren(
-    element("p", {}, element("strong", {}, found?.title ?? "Select an event, an operation or a message.")),
+    element("p", {}, element("strong", {}, ...(found ? title() : ["Select an event, an operation or a message."]))),
     element("p", { className: "soft" }, found?.text ?? ""),
     element("table", {}, ...rows),
   );

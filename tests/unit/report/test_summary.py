@@ -1,37 +1,17 @@
 """The top of the report: what was deployed, each fault exactly once, and each failover."""
 
-import msgspec
 import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Fault
 from raftlab.checker.fault_words import describe, faults_of
-from raftlab.checker.gather import gather
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.failovers import failovers_of
 from raftlab.report.page import render
 from raftlab.report.timeline import build_timeline
+from tests.unit.report.faulty_samples import add, inject, read, ts
 from tests.unit.verify_samples import MEMBERS, Sample, digest
-
-
-def ts(seconds: float) -> str:
-    return f"2026-05-04T12:00:{seconds:09.6f}Z"
-
-
-def add(sample, node, seconds, event, /, **fields):
-    sample.logs[node].append({"ts": ts(seconds), "event": event, "node": node, "term": 1, **fields})
-    sample.logs[node].sort(key=lambda line: line["ts"])
-
-
-def inject(sample, node, seconds, kind, peers=(), **fields):
-    add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0, **fields)
-
-
-def read(sample, folder, *recorded):
-    (sample.write(folder) / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines(recorded))
-    (folder / "repeat.txt").write_text("make lab")
-    return gather(folder)
 
 
 @pytest.mark.parametrize("is_recorded", [False, True])

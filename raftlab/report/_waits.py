@@ -1,0 +1,51 @@
+"""How long clients waited during a part of the run."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+
+from raftlab.checker.words import counted
+from raftlab.history import Operation
+from raftlab.report.latency import duration
+
+_PROBE = "probe-"  # a client with this prefix asks only the node whose name follows, which the lab has usually cut off
+
+
+def waits_s(operations: Sequence[Operation]) -> list[float | None]:
+    """For each operation, the time until it or a later one of its client succeeded; None if none did.
+
+    The operations are in call order. A client that retries after a timeout is still waiting.
+    """
+    served_ns: dict[str | int, int] = {}
+    waits = []
+    for operation in reversed(operations):
+        if operation.result == "ok" and operation.return_ is not None:
+            served_ns[operation.client] = operation.return_
+        until_ns = served_ns.get(operation.client)
+        waits.append(None if until_ns is None else (until_ns - operation.call) / 1e9)
+    return waits[::-1]
+
+
+def describe_waits(requests: Sequence[tuple[Operation, float | None]]) -> list[str]:
+    """Sentences about these operations, each of which comes with its wait."""
+    probes = [operation for operation, _ in requests if _is_probe(operation)]
+    waits = [wait_s for operation, wait_s in requests if not _is_probe(operation)]
+    served = [wait_s for wait_s in waits if wait_s is not None]
+
+    sentences = []
+    if served:
+        sentences.append(f"Up to {duration(max(served))} ({counted(len(served), 'request')}).")
+    if unserved := len(waits) - len(served):
+        sentences.append(f"{counted(unserved, 'request')} never succeeded.")
+    sentences += _describe_probes(probes)
+    return sentences or ["No requests began."]
+
+
+def _is_probe(operation: Operation) -> bool:
+    return str(operation.client).startswith(_PROBE)
+
+
+def _describe_probes(probes: Sequence[Operation]) -> Iterator[str]:
+    succeeded = Counter(probe.client for probe in probes if probe.result == "ok")
+    for client, count in Counter(probe.client for probe in probes).items():
+        node = str(client).removeprefix(_PROBE)
+        yield f"{succeeded[client]} of {counted(count, 'direct request')} to {node} succeeded."

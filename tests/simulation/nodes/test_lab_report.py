@@ -1,0 +1,154 @@
+"""The report of a lab tells each situation as the raw logs and the history show it."""
+
+import json
+import re
+from datetime import datetime
+
+import pytest
+from msgspec.structs import replace
+
+from raftlab import rules
+from raftlab.checker._safety_tests import SafetyTests
+from raftlab.checker.check import check_run
+from raftlab.checker.verdict import Violation, of
+from raftlab.fault_scenario import situations
+from raftlab.report.page import render
+from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
+from tests.simulation.nodes.simulated_lab import SimulatedLab
+from tests.unit.report.pages import rows_of, text_of
+
+pytestmark = pytest.mark.slow
+
+MS = 0.0011  # the page rounds to milliseconds
+
+
+class Report:
+    """The page of a simulated lab, and its files as plain JSON."""
+
+    def __init__(self, folder, raft=None):
+        lab = SimulatedLab(folder, 3, raft)
+        self.run, self.verdict = lab.verdict()
+        self.folder = lab.evidence_folder
+        self.page = render(self.folder, self.run, self.verdict)
+        self.lines = sorted(self.read("*.log"), key=lambda line: line["ts"])
+        self.zero_s = datetime.fromisoformat(self.lines[0]["ts"]).timestamp()
+
+    def read(self, pattern):
+        lines = (line for path in self.folder.glob(pattern) for line in path.read_text().splitlines())
+        return [json.loads(line) for line in lines if line.startswith("{")]
+
+    def at(self, ts):
+        return datetime.fromisoformat(ts).timestamp() - self.zero_s
+
+    def logged(self, event):
+        return [line for line in self.lines if line["event"] == event]
+
+    def row(self, situation):
+        [row] = [row for row in rows_of(self.page, "situations") if situation.title in row.lower()]
+        return row
+
+
+@pytest.fixture(scope="module")
+def passed(tmp_path_factory):
+    return Report(tmp_path_factory.mktemp("passed"))
+
+
+@pytest.fixture(scope="module")
+def failed(tmp_path_factory):
+    return Report(tmp_path_factory.mktemp("failed"), example_with(MISTAKES["commits alone"]))
+
+
+def numbers(pattern, text):
+    return [float(number) for number in re.search(pattern, text).groups()]
+
+
+def test_situations_come_before_the_collapsed_faults(passed):
+    assert len(passed.run.fault_scenario.reached) == 10
+    for situation in passed.run.fault_scenario.reached:
+        row = passed.row(situation)
+        assert row.startswith("✓")
+        assert f"{situation.action} {situation.duty}" in row
+        assert situation.proof[1:] in row
+        period = [passed.at(situation.begin), passed.at(situation.end)]
+        assert numbers(r"([\d.]+) s to ([\d.]+) s", row) == pytest.approx(period, abs=MS)
+
+    assert re.search(r'id="situations".*id="faults">\s*<details><summary>', passed.page, re.DOTALL)
+
+
+def test_each_election_is_told_once_with_its_logged_time(passed):
+    told = re.findall(r"(\S+) won term (\d+) at ([\d.]+) s", text_of(passed.page, "situations"))
+    logged = passed.logged("became_leader")[1:]
+
+    assert [(node, int(term)) for node, term, _ in told] == [(line["node"], line["term"]) for line in logged]
+    assert [float(at) for _, _, at in told] == pytest.approx([passed.at(line["ts"]) for line in logged], abs=MS)
+
+
+def test_leaders_and_commits_are_those_of_the_logs(passed):
+    reached = {situation.title: situation for situation in passed.run.fault_scenario.reached}
+    slow = reached[situations.SLOW_SYNCS.title]
+    leader = [line for line in passed.logged("became_leader") if line["ts"] < slow.begin][-1]
+    assert f"{leader['node']} led term {leader['term']} throughout." in passed.row(slow)
+
+    repair = reached[situations.LOG_REPAIR.title]
+    applied = [line for line in passed.lines if line["event"] in ("applied", "write_applied")]
+    commits = [max(line["index"] for line in applied if line["ts"] <= ts) for ts in (repair.begin, repair.end)]
+    assert numbers(r"from entry (\d+) to (\d+)", passed.row(repair)) == commits
+
+    assert "no leader at the end" in passed.row(situations.CONFLICTING_CANDIDATE)
+    assert "no leader at first" in passed.row(situations.LOG_REPAIR)
+
+
+def test_wait_is_that_of_the_slowest_request(passed):
+    [slow] = [each for each in passed.run.fault_scenario.reached if each.title == situations.SLOW_SYNCS.title]
+    begin_ns, end_ns = ((passed.zero_s + passed.at(ts)) * 1e9 for ts in (slow.begin, slow.end))
+    history = passed.read("history*.jsonl")
+    waits_ms = [(line["return"] - line["call"]) / 1e6 for line in history if begin_ns <= line["call"] <= end_ns]
+
+    assert numbers(r"Up to ([\d.]+) ms", passed.row(slow)) == pytest.approx([max(waits_ms)], abs=0.1)
+    assert "0 of 12 direct requests" in passed.row(situations.ISOLATED_LEADER_WRITES)
+
+
+def test_only_unhindered_elections_have_a_failover_time(passed):
+    faults = text_of(passed.page, "faults")
+    assert len(re.findall(r"s until \S+ won", faults)) == 2  # the isolated leader and the paused one
+    assert set(re.findall("none, because (.*?);", faults)) == {
+        "no majority was running",
+        "the lab blocked vote requests",
+        "the lab delayed the votes",
+    }
+
+
+def test_partition_from_one_node_names_that_node(passed):
+    """The stale candidates must reach the voters."""
+    assert len(re.findall(r"n\d could not reach n\d from", text_of(passed.page, "faults"))) == 2
+
+
+def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
+    cause, _, consequences = text_of(failed.page, "violations").partition("Probable consequences:")
+    assert cause.startswith(rules.ACKNOWLEDGED_BY_A_MAJORITY.title)
+    assert "Usual causes" in cause
+    assert rules.LEADER_COMPLETENESS.title in consequences
+
+    row = failed.row(situations.ISOLATED_LEADER_WRITES)
+    assert f"Failed: {rules.ACKNOWLEDGED_BY_A_MAJORITY.title}" in row
+    assert "12 of 12 direct requests" in row
+    assert text_of(failed.page, "situations").count("✕") == 1
+    assert "✓" not in text_of(failed.page, "situations")
+
+
+def test_simulated_violation_is_marked_and_has_its_replay_command(failed):
+    found = Violation(what="n9 lacks <entry> 3.", simulated=True, repeat="raftlab safety --only X", function="f()")
+    tests = SafetyTests(
+        code="mine.py", passed=["Y"], violations=[of(rules.LEADER_COMPLETENESS, found)], not_tested=["Snapshots."]
+    )
+    run = replace(failed.run, safety_tests=tests)
+    page = render(failed.folder, run, check_run(run))
+
+    simulated, _, deployed = text_of(page, "violations").partition("On the deployed nodes:")
+    assert simulated.endswith(
+        "with the deployed code n9 lacks <entry> 3. Look at: f() Replay: raftlab safety --only X "
+    )
+    assert rules.LEADER_COMPLETENESS.title in deployed
+    assert "simulated" not in deployed
+    assert "mine.py passed 1 scenario and broke 1 rule" in text_of(page, "coverage")
+    assert text_of(page, "coverage").endswith("Not tested Snapshots.")

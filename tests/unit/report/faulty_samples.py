@@ -1,0 +1,24 @@
+"""Add faults to the sample run."""
+
+import msgspec
+
+from raftlab.checker.gather import gather
+
+
+def ts(seconds: float) -> str:
+    return f"2026-05-04T12:00:{seconds:09.6f}Z"
+
+
+def add(sample, node, seconds, event, /, **fields):
+    sample.logs[node].append({"ts": ts(seconds), "event": event, "node": node, "term": 1, **fields})
+    sample.logs[node].sort(key=lambda line: line["ts"])
+
+
+def inject(sample, node, seconds, kind, peers=(), **fields):
+    add(sample, node, seconds, "fault_injected", kind=kind, peers=peers, share=1.0, seconds=0.0, **fields)
+
+
+def read(sample, folder, *recorded):
+    (sample.write(folder) / "faults.jsonl").write_bytes(msgspec.json.Encoder().encode_lines(recorded))
+    (folder / "repeat.txt").write_text("make lab")
+    return gather(folder)
