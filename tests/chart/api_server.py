@@ -49,18 +49,23 @@ def serving(objects: list[dict[str, Any]]) -> Iterator[str]:
     """Serve these objects during a `with` block, and return the server's address."""
 
     class Handler(BaseHTTPRequestHandler):
+        # One rendering makes about 90 requests. They share a connection, and each response is a single packet.
+        protocol_version = "HTTP/1.1"
+        wbufsize = -1
+        disable_nagle_algorithm = True
+
         def do_GET(self) -> None:
             response = respond(self.path.partition("?")[0], objects)
-            self.send_response(response.get("code", 200))
-            self.send_header("Content-Type", "application/json")
-            self.end_headers()
-            self.wfile.write(json.dumps(response).encode())
+            body = json.dumps(response).encode()
 
-        def log_message(self, format: str, *args: object) -> None:
-            """Print nothing."""
+            self.send_response_only(response.get("code", 200))
+            self.send_header("Content-Type", "application/json")
+            self.send_header("Content-Length", str(len(body)))
+            self.end_headers()
+            self.wfile.write(body)
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}).start()
+        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01}).start()
         try:
             yield f"http://127.0.0.1:{server.server_port}"
         finally:

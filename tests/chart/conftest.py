@@ -18,6 +18,7 @@ from tests.chart.api_server import READING, serving
 ROOT = Path(__file__).parents[2]
 CHART = ROOT / "chart"
 NAMESPACE = "lab"
+SHORT_GO_PROCESS = {"GOGC": "off", "GOMAXPROCS": "1"}  # saves a quarter of Helm's CPU time
 VALUE_SETS = yaml.safe_load((Path(__file__).parent / "value_sets.yaml").read_text())
 
 Manifest = dict[str, Any]
@@ -38,7 +39,7 @@ def template(
 ) -> subprocess.CompletedProcess[str]:
     """Run `helm template` with `values` as JSON."""
     command = [helm, "template", release, str(chart), f"--namespace={NAMESPACE}", "--values=-", *options]
-    no_cluster = {**os.environ, "KUBECONFIG": os.devnull}
+    no_cluster = {**os.environ, **SHORT_GO_PROCESS, "KUBECONFIG": os.devnull}
     return subprocess.run(command, input=values, env=no_cluster, capture_output=True, text=True, timeout=180)
 
 

@@ -5,13 +5,13 @@ import json
 import kubernetes_validate
 import pytest
 
-from tests.chart.conftest import pod_spec, read_manifests, template
+from tests.chart.conftest import pod_spec, read_manifests, template, template_once
 from tests.chart.pod_security import violations
 
 
 @pytest.fixture
 def offline(helm):
-    return lambda values=None: read_manifests(template(helm, values=json.dumps(values or {})))
+    return lambda values=None: read_manifests(template_once(helm, values=json.dumps(values or {})))
 
 
 def job(manifests, name):
@@ -19,10 +19,10 @@ def job(manifests, name):
     return pod_spec(found)
 
 
-def test_rendering_twice_gives_the_same_manifests(offline):
+def test_rendering_twice_gives_the_same_manifests(helm, offline):
     """A random secret would replace the keys of all nodes and clients with every sync."""
     first = offline()
-    assert first == offline()
+    assert first == read_manifests(template(helm))
     assert "data" not in first["Secret", "raft-secret"]
 
 
