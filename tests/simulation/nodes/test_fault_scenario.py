@@ -9,6 +9,7 @@ from raftlab.checker import table
 from raftlab.fault_scenario import driver, run, situations
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
+from tests.sampling import sample
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
@@ -103,17 +104,18 @@ def assert_passes_in_one_attempt(lab):
     assert sum(fault.action == "pause" for fault in facts.faults) == (len(lab.node_ids()) >= 3)
 
 
-@pytest.mark.parametrize("nodes", range(1, 8))
+@pytest.mark.parametrize("nodes", sample([1, 2, 3, 4, 5, 6, 7], first=4))
 def test_built_in_raft_passes(tmp_path, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes))
 
 
+@pytest.mark.slow
 def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
     timeouts = {"election_timeout_s_min": 2, "election_timeout_s_max": 5, "heartbeat_interval_s": 0.5}
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, 3, **timeouts))
 
 
-@pytest.mark.parametrize("nodes", [1, 2, 3, 4])
-@pytest.mark.parametrize("design", sorted(DESIGNS.glob("[a-z]*.py")), ids=lambda path: path.stem)
+@pytest.mark.parametrize("nodes", sample([1, 2, 3, 4], first=3))
+@pytest.mark.parametrize("design", sample(sorted(DESIGNS.glob("[a-z]*.py")), first=2), ids=lambda path: path.stem)
 def test_legal_design_passes(tmp_path, design, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(design)))
