@@ -21,6 +21,8 @@
     - name: Install missing tools
       ansible.builtin.import_role:
         name: ../../roles/tools
+      vars:
+        tools_only: [helm]
 
     - name: Build the images
       ansible.builtin.import_role:

@@ -8,6 +8,7 @@ import pytest
 import yaml
 
 from tests.ansible.conftest import ROOT, Play, fake_docker
+from tests.ansible.test_tools import FITTING
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 from tests.conftest import LAB_CONTEXT
 
@@ -80,13 +81,20 @@ ARM_ENGINE = """case $1 in
 esac"""
 
 
-def test_images_are_published_for_the_requested_platform(play: Callable[..., Play], tmp_path: Path) -> None:
+def test_images_are_published_for_the_requested_platform(play: Callable[..., Play], tmp_path: Path, helm: str) -> None:  # noqa: F811
+    (tmp_path / "helm").symlink_to(helm)
+    for name in ("kind", "kubectl"):
+        (tmp_path / name).write_text(f"#!/bin/sh\ntouch $0.used; echo '{FITTING[name]}'\n")
+        (tmp_path / name).chmod(0o755)
+
     environment = {**fake_docker(tmp_path, ARM_ENGINE), "DOCKER_DEFAULT_PLATFORM": "linux/amd64"}
-    settings = {"lab_platform": "auto", "lab_registry": "registry.example.org", "lab_build_dir": str(tmp_path)}
+    folders = {"lab_build_dir": str(tmp_path), "lab_tools_dir": str(tmp_path)}
+    settings = {"lab_platform": "auto", "lab_registry": "registry.example.org", **folders}
 
     done = play("playbooks/publish.yml", environment=environment, **settings)
 
     assert done.returncode == 0, done.output
+    assert list(tmp_path.glob("*.used")) == [], "without these tools, the playbook would spend minutes compiling them"
     assert (tmp_path / "docker.builds").read_text().split() == ["linux/amd64", "linux/amd64"]
     (wheel,) = (tmp_path / "wheelhouse").glob("pyzmq-*")
     assert "x86_64" in wheel.name
