@@ -31,6 +31,7 @@ from raftlab.learning.runtime.adapter import LACKS
 from raftlab.playground.plan import Plan
 from raftlab.playground.recording import Playground
 from raftlab.simulator.known_bugs import BUGS
+from tests.sampling import slow
 
 ROOT = Path(__file__).parents[2]
 VALID = """name: mine
@@ -39,6 +40,17 @@ steps:
   - {action: kill, target: leader}
 expect: {linearizable: true}
 """
+LONG = {  # in `make test`, test_faults.py and the random seeds give the core the same faults
+    "bridge-partition",
+    "clock-jump",
+    "leaders-killed-in-a-row",
+    "lost-messages",
+    "member-added-during-partition",
+    "minority-partition",
+    "overlapping-faults",
+    "ring-partition",
+    "rolling-restart",
+}
 
 
 def simulate(name):
@@ -46,7 +58,7 @@ def simulate(name):
     return run(one, Simulator(), 1, Path(), lambda line: None)
 
 
-@pytest.mark.parametrize("name", catalog.names())
+@pytest.mark.parametrize("name", [slow(name) if name in LONG else name for name in catalog.names()])
 def test_experiment_passes(name):
     results = simulate(name)
     assert verdict(results) == "passed", results
@@ -257,6 +269,7 @@ def test_smallest_set_counts_equal_faults(monkeypatch):
     assert smallest(figure_8, Simulator()) == ["partition of a minority (2 times)"]
 
 
+@pytest.mark.slow
 def test_json_has_the_results_and_nothing_else(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     done = CliRunner().invoke(experiment, ["run", "split-votes", "--bug", "votes-twice", "--json"])

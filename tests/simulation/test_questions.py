@@ -84,6 +84,7 @@ def test_answers_follow_from_the_rules(variant, tmp_path):
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.slow
 def test_two_sheets(language, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(SOLUTION.read_text())

@@ -104,7 +104,7 @@ STORAGE_BUGS = {  # from the same page; the core's simulator does not run their 
 INJECT = {bug.name: bug.planted for bug in known_bugs.BUGS} | {bug.name: bug.injected for bug in injected_bugs.BUGS}
 
 
-@pytest.mark.parametrize("name", MISTAKES)
+@pytest.mark.parametrize("name", sample(MISTAKES, first=3))
 def test_mistake_fails_at_its_root_cause(name, tmp_path):
     old, new, rule, function = MISTAKES[name]
 
@@ -115,6 +115,7 @@ def test_mistake_fails_at_its_root_cause(name, tmp_path):
     assert found.usual_causes
 
 
+@pytest.mark.slow
 def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_path):
     folder = tmp_path / "my files"
     folder.mkdir()
@@ -128,7 +129,7 @@ def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_pa
     assert first.what in " ".join(replay.stdout.split())
 
 
-@pytest.mark.parametrize("name", ENGINE_BUGS)
+@pytest.mark.parametrize("name", sample(ENGINE_BUGS, first=8))
 def test_bug_in_the_core_fails_at_its_root_cause(name):
     with INJECT[name]():
         assert first_violation().rule_id == ENGINE_BUGS[name].id
@@ -140,7 +141,7 @@ def test_bug_in_the_storage_fails_at_its_root_cause(name):
         assert first_violation(prefix="Nodes").rule_id == STORAGE_BUGS[name].id
 
 
-@pytest.mark.parametrize("file", [None, designs.SOLUTION], ids=["engine", "example"])
+@pytest.mark.parametrize("file", sample([None, designs.SOLUTION]), ids=["engine", "example"])
 def test_correct_code_runs_every_scenario_to_its_end(file):
     tests = run_tests(file)
 
@@ -148,6 +149,7 @@ def test_correct_code_runs_every_scenario_to_its_end(file):
     assert len(tests.not_tested) == 1  # the command that tests more
 
 
+@pytest.mark.slow
 def test_slow_raft_without_optional_features_passes(tmp_path):
     file = changed(tmp_path, "random(0.25, 0.5)", "random(2, 5)", PLAIN)
     changed(tmp_path, "set_timer(0.05)", "set_timer(0.5)", file)
@@ -169,6 +171,7 @@ def test_legal_design_passes(design, tmp_path):
     assert (tests.violations, tests.missing) == ([], [])
 
 
+@pytest.mark.slow
 def test_wasteful_engine_passes():
     with INJECT["repeats_entries_without_a_reply"]():
         assert first_violation() is None

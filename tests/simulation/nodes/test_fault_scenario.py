@@ -40,11 +40,11 @@ EARNED_BY = {
     (situations.POWER_FAILURE, rules.LINEARIZABILITY): "never saves",
 }
 CLAIMS = [
-    pytest.param(phase, situation, rule, nodes, id=f"{situation.title}: {rule.title}, {nodes} nodes")
+    pytest.param(phase, situation, rule, nodes, id=f"{situation.title}: {rule.title}, {nodes} nodes", marks=marks)
     for phase in PHASES
     for situation in phase.situations
     for rule in situation.tests
-    for nodes in (3, 4 if phase.needs_failover else 2)
+    for nodes, marks in ((3, ()), (4 if phase.needs_failover else 2, pytest.mark.slow))
 ]
 
 
@@ -116,6 +116,6 @@ def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
 
 
 @pytest.mark.parametrize("nodes", sample([1, 2, 3, 4], first=3))
-@pytest.mark.parametrize("design", sample(sorted(DESIGNS.glob("[a-z]*.py")), first=2), ids=lambda path: path.stem)
+@pytest.mark.parametrize("design", sample(sorted(DESIGNS.glob("[a-z]*.py"))), ids=lambda path: path.stem)
 def test_legal_design_passes(tmp_path, design, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(design)))

@@ -25,6 +25,17 @@ from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
+LONG_SEARCHES = {
+    "backup_uses_an_older_snapshot",
+    "damage_is_not_repaired",
+    "log_is_not_kept",
+    "memory_is_never_full",
+    "pending_writes_are_acknowledged",
+    "timeout_counts_as_failure",
+    "unknown_write_is_repeated",
+    "watch_skips_a_snapshot",
+    "watch_skips_the_rest",
+}
 
 
 @pytest.mark.parametrize("load", ["light", "large", "heavy", "filling", "store", "minority"])
@@ -42,7 +53,7 @@ def failure_without_bug(encoded_plan):
 
 
 @pytest.mark.parametrize(
-    "bug", [slow(bug) if bug.load == "minority" else bug for bug in BUGS], ids=lambda bug: bug.name
+    "bug", [slow(bug) if bug.name in LONG_SEARCHES else bug for bug in BUGS], ids=lambda bug: bug.name
 )
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find()

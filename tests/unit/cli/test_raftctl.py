@@ -20,6 +20,7 @@ from raft_zmq.core.membership import Member
 from raft_zmq.keys import key_folder
 from raft_zmq.wire.client_messages import ChangeMembers, Done, Rejected, Transfer
 from raft_zmq.wire.commands import VALUE_BYTES_MAX, Put
+from tests.sampling import sample
 from tests.unit.client_fakes import FakeNode, Leader
 from tests.unit.node_status import STATUS
 
@@ -76,7 +77,7 @@ def test_misspelled_option_is_no_value(run):
 
 
 @pytest.mark.parametrize(
-    "value", [b"", b"word", "señal".encode(), b"line\r\n\n", bytes(range(256)), b"\xff", b"\x1b[1m"]
+    "value", sample([b"word", bytes(range(256)), b"", "señal".encode(), b"line\r\n\n", b"\xff", b"\x1b[1m"], first=2)
 )
 def test_only_text_gets_a_new_line_in_a_file(real_node, tmp_path, value):
     """Shell scripts read lines. Everything else, and all with --raw, is exactly what `put` has read."""
