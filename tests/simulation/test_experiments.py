@@ -40,16 +40,24 @@ steps:
   - {action: kill, target: leader}
 expect: {linearizable: true}
 """
-LONG = {  # in `make test`, test_faults.py and the random seeds give the core the same faults
-    "bridge-partition",
-    "clock-jump",
-    "leaders-killed-in-a-row",
-    "lost-messages",
-    "member-added-during-partition",
-    "minority-partition",
-    "overlapping-faults",
-    "ring-partition",
-    "rolling-restart",
+IN_MAKE_TEST = {  # test_faults.py and the random seeds give the core the faults of the others
+    "failing-disk",
+    "figure-8",
+    "first-leader",
+    "follower-isolated",
+    "full-disk",
+    "grow-to-five",
+    "leader-cannot-hear",
+    "leader-killed",
+    "leader-lost-disk",
+    "leader-paused",
+    "leader-removed",
+    "leadership-transfer",
+    "power-failure",
+    "snapshot-catch-up",
+    "split-votes",
+    "stale-leader-read",
+    "three-writes",
 }
 
 
@@ -58,7 +66,7 @@ def simulate(name):
     return run(one, Simulator(), 1, Path(), lambda line: None)
 
 
-@pytest.mark.parametrize("name", [slow(name) if name in LONG else name for name in catalog.names()])
+@pytest.mark.parametrize("name", [name if name in IN_MAKE_TEST else slow(name) for name in catalog.names()])
 def test_experiment_passes(name):
     results = simulate(name)
     assert verdict(results) == "passed", results
