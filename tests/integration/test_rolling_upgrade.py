@@ -34,7 +34,7 @@ def folder(tmp_path: Path, old: OldVersion) -> Iterator[Path]:
     found = tmp_path / "cluster"
     # That version would choose ports that other tests have reserved, and reserve none itself.
     up = f"from raft_zmq.local import folder; folder.free_ports = lambda _: {free_ports(9)}; {RAFTCTL}"
-    assert old.start("-c", up, "local", "up", f"--dir={found}").wait(TIMEOUT_S) == 0
+    old.run("-c", up, "local", "up", f"--dir={found}")
     yield found
     local.down(found)
 
@@ -61,8 +61,7 @@ def test_nodes_are_replaced_one_by_one(folder, old):
                 client.snapshot(client.address_of(node_id))
             for node_id in NODES:  # roll back
                 local.stop(folder, node_id)
-                start = old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", node_id)
-                assert start.wait(TIMEOUT_S) == 0
+                old.run("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", node_id)
             for node_id in NODES:
                 assert {node.status.version for node in client.survey(timeout_s=TIMEOUT_S)} >= {"0.1.0"}
                 with pytest.raises(OperationError, match="expected"):  # on each node, whatever its version
@@ -94,7 +93,7 @@ def test_first_release_upgraded_in_two_steps(tmp_path, old):
     """Version 0.1.0 hides its large values. There, nodes of both versions never work in one cluster."""
     folder = unpack("ec09934-large-values", tmp_path)
     create_keys(folder)
-    assert old.start("-m", "raft_zmq.cli.ctl", "local", "up", f"--dir={folder}").wait(TIMEOUT_S) == 0
+    old.run("-m", "raft_zmq.cli.ctl", "local", "up", f"--dir={folder}")
     try:
         with RaftClient(config.load(folder / "client.yaml"), timeout_s=TIMEOUT_S) as client:
             # n1 has the values in its snapshot, and may lead again at any time.
@@ -121,7 +120,7 @@ def test_last_release_opens_what_this_version_writes(tmp_path):
             client.put(b"b", b"in the log")
             before = client.get_many([b"a", b"b", b"absent"])
             local.stop(folder, "n1")
-            assert old.start("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", "n1").wait(TIMEOUT_S) == 0
+            old.run("-m", "raft_zmq.cli.ctl", "local", "start", f"--dir={folder}", "n1")
             assert client.status().version != VERSION
             assert client.transact(require=[lock], expect=before)
     finally:

@@ -53,6 +53,12 @@ class OldVersion:
         command = [sys.executable, *arguments]
         return subprocess.Popen(command, cwd=self._directory, env=environment, **options)
 
+    def run(self, *arguments: str) -> None:
+        """Run a command that must succeed. It has its own time limits, after which it cleans up and names the cause."""
+        with self.start(*arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
+            output, _ = process.communicate()
+        assert process.returncode == 0, output.decode(errors="replace")
+
 
 def extract(name: str, directory: Path) -> Path:
     """`name` is an archive, or a directory in one."""
