@@ -44,7 +44,8 @@ BESIDE_KIND := test-lab
 READ_THE_LAB := $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
 # What `make test-all` runs besides `make test`. The tests in these folders wait for no real node.
 WITHOUT_NODES := tests/unit tests/simulation tests/chart
-WITH_NODES := $(addprefix --ignore ,$(WITHOUT_NODES) tests/site tests/servers)
+# The first folder has the longest tests. At the end, the last of them would run alone.
+WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 SUBMAKE = $(MAKE) --no-print-directory
 # Runs each target even if an earlier one fails, and adds those that fail to $$failed.
 EACH = for target in $(1); do \
