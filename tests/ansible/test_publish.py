@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.ansible.conftest import ROOT, Play, fake_docker
-from tests.ansible.test_tools import FITTING
+from tests.ansible.conftest import FITTING, ROOT, Play, fake_docker
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
 from tests.conftest import LAB_CONTEXT
 

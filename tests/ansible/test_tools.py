@@ -17,13 +17,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.ansible.conftest import ROOT, Play
+from tests.ansible.conftest import FITTING, ROOT, Play
 
 Run = Callable[..., Play]
 
 TOOLS = yaml.safe_load((ROOT / "inventory" / "group_vars" / "lab" / "tools.yml").read_text())["tools_wanted"]
 KIND, HELM, KUBECTL = (tool["version"] for tool in TOOLS)
-FITTING = {"kind": "kind v0.30.0 go1.24 linux/amd64", "helm": "v3.19.5+g1", "kubectl": "Client Version: v1.34.4"}
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
 
 # Builds what it is asked for: `go install … MODULE@VERSION`, `go -C FOLDER build … -o PATH .`, `go version`.
