@@ -39,7 +39,9 @@ def test_released_data_opens_whole(folder):
             check_whole(client, folder)
 
 
-@pytest.mark.parametrize("folder", ["a5a3668f-cluster", "a5a3668f-cluster/restored"], indirect=True)
+@pytest.mark.parametrize(
+    "folder", [name for name in CLUSTERS if name.startswith(("a5a3668f", "fb44c36f"))], indirect=True
+)
 def test_released_watch_resumes_and_tokens_grow(folder):
     stored = json.loads((folder / "locks.json").read_text())
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:
