@@ -7,9 +7,11 @@ from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 from weakref import WeakSet
 
+from raft_zmq.client._alarms import Alarms
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
+from raft_zmq.client.outages import RETRY_S, is_outage
 from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
 from raft_zmq.errors import NotDoneError
@@ -25,6 +27,7 @@ class AsyncEngine:
         self.loop = asyncio.get_running_loop()
         self._engine = Engine(config, host, host.new_loop_poller(self.loop, self._turn))
         self.store = Store(self._engine)
+        self._alarms = Alarms(self.loop, host.now_s)
         self._turn_is_planned = False
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at_s = math.inf
@@ -65,6 +68,17 @@ class AsyncEngine:
                 self._engine.abandon(step)
             steps.close()
             raise
+
+    def _write_after_outage(self, command: bytes, timeout_s: float) -> None:
+        """Repeat an idempotent write until it gets through or the engine is closed. A task could outlive its loop."""
+
+        def retry(call: Call) -> None:
+            if is_outage(call.error) and not self._closed:
+                self.loop.call_later(RETRY_S, self._write_after_outage, command, timeout_s)
+
+        if not self._closed:
+            self._engine.write(command, timeout_s, retry)
+            self._plan_turn()
 
     def close(self) -> None:
         """Close the connections, and fail the pending calls."""

@@ -254,7 +254,7 @@ class RaftClient(AbstractContextManager["RaftClient"]):
         LockLostError. `holder` returns the `identity` (default: HOST:PID).
         """
         self._creator = None
-        return LockBlock(partial(self._hold, name, ttl_s, wait_s, identity))
+        return LockBlock(partial(self._hold, name, ttl_s, wait_s, identity), self.host.thread_id)
 
     @contextmanager
     def _hold(self, name: bytes, ttl_s: float, wait_s: float, identity: bytes | None) -> Iterator[Lock]:

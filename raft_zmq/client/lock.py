@@ -11,7 +11,7 @@ from math import inf
 import msgspec
 
 from raft_zmq.client.checks import check_key, check_seconds, expect, output_of, size_of
-from raft_zmq.client.outages import pause_or_raise
+from raft_zmq.client.outages import is_outage, pause_or_raise
 from raft_zmq.client.session import NONCE_BYTES
 from raft_zmq.client.steps import Steps, body_of
 from raft_zmq.client.store import Store, needs_upgrade
@@ -116,10 +116,19 @@ def renew(lock: Lock, store: Store) -> Steps[None]:
     lock.renewed_s = sent_s if token == lock.token and lock.held else -inf
 
 
-def release(lock: Lock, store: Store, timeout_s: float) -> Steps[None]:
-    """Give up the lock or the place in its queue. Without a response, the claim expires."""
+def release(lock: Lock, store: Store, timeout_s: float) -> Steps[bool]:
+    """Give up the lock or the place in its queue. Returns whether to try again, because of an outage.
+
+    Cluster time stands still in an outage, so the claim would block others for its whole TTL afterward.
+    """
     lock.lose()
-    yield store.engine.write(_encode(ReleaseLock(lock.name, lock.owner)), min(timeout_s, lock.ttl_s))
+    call = store.engine.write(_release_command(lock), min(timeout_s, lock.ttl_s))
+    yield call
+    return is_outage(call.error)
+
+
+def _release_command(lock: Lock) -> bytes:
+    return _encode(ReleaseLock(lock.name, lock.owner))
 
 
 def _claim(lock: Lock, store: Store, timeout_s: float) -> Steps[int]:

@@ -7,10 +7,15 @@ RETRY_S = 0.2
 _TEMPORARY_KINDS = ("disk_full", "memory_full", "not_ready")
 
 
+def is_outage(error: RaftLabError | None) -> bool:
+    """Whether a later attempt may succeed."""
+    is_temporary = isinstance(error, RejectedError) and error.kind in _TEMPORARY_KINDS
+    return is_temporary or isinstance(error, NotDoneError | OutcomeUnknownError)
+
+
 def pause_or_raise(error: RaftLabError, what: str) -> Steps[None]:
     """Pause before the next attempt. Raises the error if a retry cannot help."""
-    is_temporary = isinstance(error, RejectedError) and error.kind in _TEMPORARY_KINDS
-    if not (is_temporary or isinstance(error, NotDoneError | OutcomeUnknownError)):
+    if not is_outage(error):
         raise error
     import logging  # slow import
 

@@ -7,10 +7,11 @@ change nor the release of a lock.
 import asyncio
 from collections import deque
 from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import AbstractAsyncContextManager, contextmanager, suppress
-from typing import Self
+from contextlib import AbstractAsyncContextManager, AsyncContextDecorator, contextmanager, suppress
+from typing import Any, Self
 
 from raft_zmq.client import lock as locking
+from raft_zmq.client._blocks import OpenBlocks
 from raft_zmq.client.async_engine import AsyncEngine
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.interruption import Interruption
@@ -19,8 +20,6 @@ from raft_zmq.client.threads import Scope
 from raft_zmq.client.watch import NO_CHANGE, WatchCursor
 from raft_zmq.errors import LockLostError, NotDoneError
 from raft_zmq.wire.commands import Change
-
-_EXPIRY_CHECK_S = 0.1
 
 
 class AsyncClaim:
@@ -122,25 +121,11 @@ class AsyncClaim:
     async def _keep_renewing(self) -> None:
         """If the process was paused, a timer interrupts the block before any task resumes."""
         while self._lock.held:
-            self._plan_expiry_check()
+            self._engine._alarms.add(self._interrupt, self._lock.expires_in_s)
             try:
                 await self._engine.run(locking.renew(self._lock, self._engine.store))
             finally:
-                self._expiry.cancel()
-
-    def _plan_expiry_check(self) -> None:
-        """Check in short steps, because the loop's timers stop while the machine is suspended."""
-        left_s = self._lock.expires_in_s
-        if left_s > _EXPIRY_CHECK_S:
-            self._expiry = self._engine.loop.call_later(_EXPIRY_CHECK_S, self._check_expiry)
-        else:
-            self._expiry = self._engine.loop.call_later(left_s, self._interrupt)
-
-    def _check_expiry(self) -> None:
-        if self._lock.expires_in_s > 0:
-            self._plan_expiry_check()
-        else:
-            self._interrupt()
+                self._engine._alarms.cancel(self._interrupt)
 
     async def _end(self) -> None:
         self._is_stopped = True
@@ -161,7 +146,28 @@ class AsyncClaim:
             self._interrupt()
 
         with suppress(NotDoneError):  # the engine was closed
-            await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s))
+            if await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s)):
+                self._engine._write_after_outage(locking._release_command(self._lock), self._timeout_s)
+
+
+class _AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
+    """Acquires the lock anew for each `async with` block, or each call of the function that it decorates."""
+
+    def __init__(self, hold: Callable[[], AbstractAsyncContextManager[Lock]]) -> None:
+        self._hold = hold
+        self._blocks: OpenBlocks[AbstractAsyncContextManager[Lock]] = OpenBlocks()
+
+    async def __aenter__(self) -> Lock:
+        block = self._hold()
+        lock = await block.__aenter__()
+        self._blocks.add(asyncio.current_task(), block)
+        return lock
+
+    async def __aexit__(self, *error: Any) -> bool | None:
+        task = None
+        with suppress(RuntimeError):  # an abandoned coroutine is closed outside its loop
+            task = asyncio.current_task()
+        return await self._blocks.take(task).__aexit__(*error)
 
 
 class AsyncWatch(AsyncIterator[Change], AbstractAsyncContextManager["AsyncWatch"]):

@@ -17,8 +17,10 @@ from math import inf
 from typing import Any, ParamSpec, TypeVar
 
 from raft_zmq.client import lock as locking
+from raft_zmq.client._blocks import OpenBlocks
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.lock import Lock
+from raft_zmq.client.outages import RETRY_S
 from raft_zmq.client.steps import CLOSED, run, run_until
 from raft_zmq.client.store import Store
 from raft_zmq.client.watch import NO_CHANGE, WatchCursor
@@ -38,6 +40,7 @@ class Scope:
     def __init__(self, host: Host) -> None:
         self.host = host
         self.closed = False
+        self._unreleased: deque[Lock] = deque()  # because of an outage
 
     def check_open(self) -> None:
         if self.closed:
@@ -143,21 +146,52 @@ class Claim(_Job):
             self.stopped.wait()
             self._left.wait(locking.LEAVE_S)
         finally:
-            run(engine, locking.release(lock, store, self._timeout_s))
+            if run(engine, locking.release(lock, store, self._timeout_s)):
+                self.scope._unreleased.append(lock)
+                with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
+                    _Releases(self.scope, self._borrow, self._timeout_s).start()
+
+
+class _Releases(_Job):
+    """Repeats the releases that failed in an outage, until they get through or the client is closed."""
+
+    def start(self) -> None:
+        """One thread is enough, however many locks a program gives up during the outage."""
+        if not any(isinstance(job, _Releases) and job.scope is self.scope for job in _jobs.copy()):
+            super().start()
+
+    def _run(self) -> None:
+        super()._run()
+        if self.scope._unreleased and self.error is None:  # added while this thread was ending
+            with suppress(NotDoneError, RuntimeError):
+                _Releases(self.scope, self._borrow, self._timeout_s).start()
+
+    def _work(self, store: Store) -> None:
+        with suppress(IndexError):  # none is left
+            while True:
+                lock = self.scope._unreleased.popleft()
+                while run_until(self.stopped, store.engine, locking.release(lock, store, self._timeout_s)):
+                    self.stopped.wait(RETRY_S)
 
 
 class LockBlock(AbstractContextManager[Lock]):
-    """Holds a lock during a `with` block, or during each call of the function that it decorates."""
+    """Acquires the lock anew for each `with` block, or each call of the function that it decorates."""
 
-    def __init__(self, hold: Callable[[], AbstractContextManager[Lock]]) -> None:
+    def __init__(
+        self, hold: Callable[[], AbstractContextManager[Lock]], thread_id: Callable[[], int] = threading.get_ident
+    ) -> None:
         self._hold = hold
-        self._block = hold()
+        self._thread_id = thread_id
+        self._blocks: OpenBlocks[AbstractContextManager[Lock]] = OpenBlocks()
 
     def __enter__(self) -> Lock:
-        return self._block.__enter__()
+        block = self._hold()
+        lock = block.__enter__()
+        self._blocks.add(self._thread_id(), block)
+        return lock
 
     def __exit__(self, *error: Any) -> None:
-        self._block.__exit__(*error)
+        self._blocks.take(self._thread_id()).__exit__(*error)
 
     def __call__(self, function: Callable[_P, _T]) -> Callable[_P, _T]:
         deferring = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)

@@ -3,6 +3,7 @@
 from raft_zmq.wire.commands import AdvanceClock
 
 STEPS_PER_TTL = 10
+_FIRST_STEP_MS = 100
 
 
 class ClusterClock:
@@ -10,12 +11,16 @@ class ClusterClock:
 
     Cluster time never runs faster than real time, so nothing expires early. A long gap, such as a process pause or an
     election, counts for very little, because clients could not renew anything during it.
+
+    The time after a leader's last step is lost. While there are locks, a new leader therefore starts with short steps
+    and doubles them, so that even short terms count.
     """
 
     def __init__(self, session_ttl_s: float) -> None:
         self._ttl_ms = max(STEPS_PER_TTL, round(session_ttl_s * 1000))
         self._step_ms = self._ttl_ms // STEPS_PER_TTL
         self._stepped_s = -self._step_ms / 1000  # time of the last step, by the caller's monotonic clock
+        self._elected_s = self._stepped_s
 
     @property
     def next_s(self) -> float:
@@ -24,7 +29,7 @@ class ClusterClock:
 
     def restart(self, now_s: float) -> None:
         """Schedule the next step; called when the node becomes leader."""
-        self._stepped_s = now_s
+        self._stepped_s = self._elected_s = now_s
 
     def due(
         self, now_s: float, cluster_time_ms: int, sessions: int, lock_ttl_ms: int | None = None
@@ -34,10 +39,12 @@ class ClusterClock:
         `cluster_time_ms`, the number of `sessions` and the shortest `lock_ttl_ms` come from the applied state.
         """
         interval_ms = min(self._step_ms, (lock_ttl_ms or self._ttl_ms) // STEPS_PER_TTL)
+        if lock_ttl_ms is not None:
+            interval_ms = min(interval_ms, max(_FIRST_STEP_MS, int((self._stepped_s - self._elected_s) * 1000)))
         if now_s < self._stepped_s + interval_ms / 1000:
             return None
         elapsed_ms = max(interval_ms, int((now_s - self._stepped_s) * 1000))
-        self.restart(now_s)
+        self._stepped_s = now_s
         if sessions == 0 and lock_ttl_ms is None:
             return None
         step_ms = min(elapsed_ms, 2 * interval_ms, self._step_ms)

@@ -160,6 +160,88 @@ def test_leaving_a_lock_in_an_outage(cluster, program):
     assert holder.wait(program.client.timeout_s + PROMPT_S) is None
 
 
+def test_release_is_retried_after_an_outage(cluster, program):
+    holders = [program.claim(name, ttl_s=600) for name in (b"first", b"second")]
+    cluster.kill("n1")
+    for holder in holders:
+        holder.leave = True
+        holder.wait(program.client.timeout_s + PROMPT_S)
+
+    cluster.run_for(30)
+    assert len(program.host.process.threads) == 1, "the releases share a thread, or the event loop"
+    cluster.start("n1")
+    cluster.run_for(5)
+    assert [cluster.client().holder(name) for name in (b"first", b"second")] == [None, None]
+
+
+def test_close_ends_the_retries_of_a_release(cluster, program):
+    holder = program.claim(ttl_s=600)
+    cluster.kill("n1")
+    holder.leave = True
+    holder.wait(program.client.timeout_s + PROMPT_S)
+
+    program.start(program.close).wait()
+    cluster.start("n1")
+    cluster.run_for(10)
+    assert claims(cluster) == 1
+
+
+def test_lock_object_is_reusable_and_may_be_shared(cluster, program):
+    shared, tokens = program.client.lock(b"job"), []
+
+    def in_thread():
+        for _ in range(2):
+            with shared as lock:
+                tokens.append(lock.token)
+
+    async def in_task():
+        for _ in range(2):
+            async with shared as lock:
+                tokens.append(lock.token)
+
+    users = [program.start(in_task if program.kind is AsyncClient else in_thread) for _ in range(2)]
+    assert [user.wait(3) for user in users] == [None, None]
+    assert len(set(tokens)) == 4
+    assert not claims(cluster)
+
+
+def test_async_lock_decorates_a_coroutine_function(cluster):
+    program = Async(cluster)
+    holder = program.client.lock(b"job")(program.client.holder)
+    assert program.call(holder, b"job").token < program.call(holder, b"job").token
+
+
+def test_idle_async_locks_share_one_timer(cluster):
+    program = Async(cluster)
+
+    async def hold(name):
+        async with program.client.lock(name, ttl_s=600):
+            await asyncio.Event().wait()
+
+    for number in range(20):
+        program.start(hold, b"%d" % number)
+    cluster.run_for(2)
+    assert claims(cluster) == 20
+
+    program.loop.call_at = Mock(wraps=program.loop.call_at)
+    cluster.run_for(1)
+    assert program.loop.call_at.call_count < 20
+
+
+def test_lock_of_a_dead_holder_expires_while_leaders_change(simulate):
+    cluster = simulate()
+    program = Blocking(cluster)
+    program.claim(ttl_s=10)
+    program.host.kill()
+    killed_s, administrator = cluster.now_s, cluster.client()
+
+    while len(cluster[cluster.leader()].replica.locks):
+        assert cluster.now_s < killed_s + 25
+        administrator.transfer(cluster.followers()[0])
+        cluster.run_for(0.9)
+    assert cluster.now_s > killed_s + 10
+
+
 def test_holder_stops_before_the_next_one_starts(cluster, program):
     holder = program.claim(ttl_s=2)
     cluster.run_for(5)
