@@ -1,7 +1,7 @@
 """The node's event loop: it feeds messages to the core and carries out the work that the core returns.
 
 Each round has these steps: send to followers, write, sync, send the replies, apply, respond to clients (see
-`raft_zmq.core`).
+`raft_zmq.core`). Entries that a turn has no time to apply wait in a backlog for the next turns.
 
 Everything, including the sync, runs in one thread. Requests that arrive during a sync share the next one (group
 commit), so the cost per operation drops under load. Snapshots are written in a separate thread. The HTTP server also
@@ -19,8 +19,8 @@ import msgspec
 
 from raft_zmq import events
 from raft_zmq.core import inputs
-from raft_zmq.core.interface import RaftCore, RaftFactory, Role
-from raft_zmq.core.messages import Entry, InstallSnapshot
+from raft_zmq.core.interface import RaftCore, RaftFactory, Role, Status
+from raft_zmq.core.messages import AppendEntries, InstallSnapshot, PeerMessage
 from raft_zmq.core.outdated import OutdatedRaft
 from raft_zmq.core.raft import Raft
 from raft_zmq.core.ready import Ready
@@ -28,6 +28,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.errors import OUTDATED_DATA, SettingsError, StorageError
 from raft_zmq.measures import Measures
 from raft_zmq.node import process_faults, status
+from raft_zmq.node._backlog import Backlog
 from raft_zmq.node.backups import Backups
 from raft_zmq.node.compaction import Compaction
 from raft_zmq.node.damage_watch import DamageWatch
@@ -49,6 +50,7 @@ from raft_zmq.node.trimming_load import TrimmingLoad
 from raft_zmq.node.write_trace import WriteTrace
 from raft_zmq.observability.http import MemberReport
 from raft_zmq.observability.metrics import Metrics
+from raft_zmq.requests._window import WriteWindow
 from raft_zmq.requests.fair_queue import FairQueue
 from raft_zmq.requests.requests import Requests
 from raft_zmq.requests.responses import Admission, Pending, Responses
@@ -98,7 +100,7 @@ class Node:
         self._log = self._host.event_log(settings)
         self._stopping = ""  # why the node is stopping
         self._maintained_s = self._started_s
-        self._unfinished = False  # the turn ran out of time while the core still had work
+        self._unfinished = False  # the turn ran out of time while there was still work
         self._chunks_s = 0.0  # time spent storing snapshot chunks, which the next round reports as a sync
         self._stuck = False  # waiting for disk space for the next record
         self._join_hint_at_s = math.inf
@@ -151,6 +153,7 @@ class Node:
         self._kept_log = KeptLog(self._raft, self._config, self._storage, self._log, host)
         self._read_budget = ReadBudget(host.now_s)
         self._lag_watch = LagWatch(self._storage, self._kept_log, self._log)
+        self._backlog = Backlog(self._replica, host.now_s)
         self._digests = DigestLog(self._replica, self._log)
         self._reported_memory = inputs.MemoryChanged(self._memory.level)  # to the core
         self._clock = ClusterClock(settings.session_ttl_s)
@@ -176,6 +179,8 @@ class Node:
             replica=self._replica,
             are_upgraded=self._are_upgraded,
         )
+        self._window = WriteWindow()
+        self._requests.limit_writes(self._window.writes_max)
         self._installation = Installation(
             self._raft, self._storage, self._replica, self._mailbox, self._disk, self._log, host
         )
@@ -362,10 +367,17 @@ class Node:
                 self._reports.receive(header.sender, message)
             elif self._stuck or (isinstance(message, InstallSnapshot) and not self._disk.may_snapshot(now_s)):
                 continue  # treat it as lost; the sender will retransmit
+            elif self._backlog.batches and self._exceeds_backlog(message):
+                continue
             elif admitted := self._memory.admit(header.sender, message, now_s):
                 self._raft.step(
                     now_s, inputs.Received(header.sender, header.incarnation, admitted, header.bootstrap_id)
                 )
+
+    def _exceeds_backlog(self, message: PeerMessage) -> bool:
+        """Heartbeats still arrive, and make the leader retransmit. A custom Raft may send none without entries."""
+        has_entries = isinstance(message, AppendEntries) and bool(message.entries)
+        return has_entries and self._backlog.is_full and isinstance(self._raft, Raft)
 
     def _receive_requests(self, batches: Sequence[wire.Batch]) -> None:
         for pending in self._requests.receive(batches, self._now_s(), self._memory.reject_reason):
@@ -388,6 +400,8 @@ class Node:
         self._network.check_connections(now_s)
         self._addresses.save()
         self._requests.expire(now_s)
+        self._window.expire(now_s)
+        self._requests.limit_writes(self._window.writes_max)
         self._measures.counters.log_lines_dropped += self._log.take_dropped_lines()
         self._check_successor()
         if now_s >= self._join_hint_at_s:
@@ -397,7 +411,7 @@ class Node:
         self._disk.check(now_s)
         if cleared := self._faults.expired(now_s):
             self._log.emit(cleared)
-        core = self._raft.status()
+        core = self._core_status()
         self._lag.check(now_s, core)
         self._lag_watch.check(core)
         self._pace.check(now_s, is_leader=core.role is Role.LEADER)
@@ -455,10 +469,15 @@ class Node:
         Time spent in syncs does not count. Otherwise a node with a slow disk could not keep up with incoming messages.
         """
         until_s = self._now_s() + TURN_S
+        self._backlog.begin_turn()
         self._unfinished = self._raft.has_ready()
         while self._unfinished and self._now_s() < until_s:
             until_s += self._run_round()
             self._unfinished = self._raft.has_ready()
+
+        if self._backlog.batches and not self._installation.running:
+            self._apply()
+            self._unfinished = self._unfinished or bool(self._backlog.batches)
 
     def _run_round(self) -> float:
         """Process one Ready in the order that Raft requires. Returns the sync duration."""
@@ -480,7 +499,10 @@ class Node:
         self._requests.decided(ready, self._replica.last_applied)
         self._memory.full_followers = ready.full_memory
         if ready.committed:
-            self._apply(ready.committed)
+            self._backlog.add(ready.committed)
+            if self._trace:
+                self._trace.committed(ready.committed)
+            self._apply()
             self._send_responses()
         self._raft.advance(max(sync_s, self._chunks_s))
         self._chunks_s = 0.0
@@ -554,21 +576,20 @@ class Node:
             self._disk.synced(sync_s)
             self._disk.check(self._now_s())
 
-    def _apply(self, committed: Sequence[Entry]) -> None:
-        committed_s = self._now_s()
-        if committed[0].index <= self._replica.last_applied:  # a custom Raft may ignore `Stored.applied_index`
-            committed = committed[self._replica.last_applied + 1 - committed[0].index :]
+    def _apply(self) -> None:
+        """Apply as much of the backlog as this turn has time for, unless another thread is replacing the state."""
+        while self._backlog.batches and not self._installation.running and (applied := self._backlog.apply_next()):
+            entries, results, committed_s = applied
+            if self._trace:
+                self._trace.applied(entries)
+            if in_log := self._requests.in_window:
+                self._window.applied(in_log, self._backlog.entry_s, committed_s)
+                self._requests.limit_writes(self._window.writes_max)
 
-        if self._trace:
-            self._trace.committed(committed)
-        results = self._replica.apply(committed)
-        if self._trace:
-            self._trace.applied(committed)
-
-        self._requests.applied(committed, results, self._replica.last_applied, committed_s)
-        self._compaction.applied(committed)
-        if self._replica.checkpoints:
-            self._digests.log_checkpoints()
+            self._requests.applied(entries, results, self._replica.last_applied, committed_s)
+            self._compaction.applied(entries)
+            if self._replica.checkpoints:
+                self._digests.log_checkpoints()
 
     def _send_responses(self) -> None:
         if self._responses.by_connection:
@@ -580,7 +601,7 @@ class Node:
             self._network.reach(core.membership, [follower.node_id for follower in core.followers])
             self._report_waiting()
         elif isinstance(event, events.SteppedDown):
-            self._requests.leadership_lost()
+            self._requests.leadership_lost(self._backlog)
         elif isinstance(event, events.BecameCandidate):
             self._measures.counters.elections += 1
         elif isinstance(event, events.BecameLeader):
@@ -680,7 +701,15 @@ class Node:
             other_keys=self._network.peers.with_other_keys(),
             invalid_keys=self._network.has_invalid_keys(),
             uptime_s=self._now_s() - self._started_s,
+            core=self._core_status(),
         )
+
+    def _core_status(self) -> Status:
+        """The core counts the backlog as applied."""
+        core = self._raft.status()
+        if not self._backlog.batches:
+            return core
+        return msgspec.structs.replace(core, last_applied=min(self._replica.last_applied, core.commit_index))
 
     def _member_reports(self) -> list[MemberReport]:
         return self._reports.refresh(self._now_s(), self._raft.status().membership.node_ids())

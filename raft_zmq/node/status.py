@@ -69,12 +69,13 @@ def node_status(
     lagging: tuple[LaggingFollower, ...] = (),
     slow_leader: SlowLeader | None = None,
     uptime_s: float,
+    core: Status | None = None,
 ) -> NodeStatus:
     """Collect the status from the node's components. `address_of` returns a member's client address.
 
-    `stuck`: the node is waiting for disk space.
+    `stuck`: the node is waiting for disk space. `core` replaces the status of `raft`.
     """
-    core, log = raft.status(), raft.log
+    core, log = core or raft.status(), raft.log
     membership = core.membership
     addresses = {node_id: address_of(node_id) for node_id in membership.node_ids()}
     is_built_in = isinstance(raft, Raft)

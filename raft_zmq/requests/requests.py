@@ -13,6 +13,7 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.ready import Ready, Rejected, TransferDone
 from raft_zmq.errors import SettingsError
 from raft_zmq.measures import Measures
+from raft_zmq.requests._window import WRITES_MIN
 from raft_zmq.requests.administration import core_input
 from raft_zmq.requests.reads import Reads
 from raft_zmq.requests.responses import RETRY_AFTER_S, Pending, Responses
@@ -170,9 +171,11 @@ class Requests:
     def begin_turn(self) -> list[CoreInput]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
         asked: list[CoreInput] = []
-        if self._writes.may_propose:
+        if self._may_propose():
             ticket = next(self._tickets)
-            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX)
+            room = self._writes.window_writes - self.in_window
+            room = max(WRITES_MIN, room) if room > 0 else 0
+            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX, room)
             asked.append(Propose(ticket, list(map(command_of, writes))))
         if self._reads.waiting:
             ticket = next(self._tickets)
@@ -191,6 +194,19 @@ class Requests:
         self._watches.run(writes_waited=bool(self._in_log))
         return asked
 
+    def _may_propose(self) -> bool:
+        writes = self._writes
+        return writes.may_propose and (self.in_window < writes.window_writes or writes.has_urgent)
+
+    @property
+    def in_window(self) -> int:
+        """The number of entries that count toward `limit_writes`."""
+        return len(self._in_log) - len(self._writes.urgent_in_log)
+
+    def limit_writes(self, writes_max: int) -> None:
+        """Propose only urgent writes while this many are not applied yet."""
+        self._writes.window_writes = writes_max
+
     def _take_administration(self) -> list[Pending]:
         taken, self._administration = self._administration, []
         return taken
@@ -202,7 +218,7 @@ class Requests:
             if requests := self._asked.pop(accepted.ticket, None):
                 self._term = accepted.term
                 self._in_log.update(enumerate(requests, start=accepted.first_index))
-                self._writes.bulk.accepted(accepted.first_index + len(requests) - 1)
+                self._writes.accepted(accepted.first_index, len(requests))
                 self._measures.counters.proposals += len(requests)
         for rejection in ready.rejected:
             self._rejected(rejection)
@@ -220,7 +236,7 @@ class Requests:
         """
         if self._in_log:
             self._respond_to_writes(entries, results, committed_s)
-        self._writes.bulk.applied(last_applied)
+        self._writes.applied(last_applied)
         self._reads.applied(last_applied)
         self._lock_waits.applied()
         self._watches.run(writes_waited=True)
@@ -242,18 +258,24 @@ class Requests:
             self._measures.commit_s.observe(committed_s - oldest_s)
 
     def _membership_changed(self, entry: Entry) -> None:
-        """Report success once the final configuration of a membership change is committed.
-
-        All earlier writes have already been answered, so only the membership request remains.
-        """
+        """Report success once the final configuration of a membership change is committed."""
         if entry.kind == EntryKind.CONFIGURATION and not memberships.decode(entry.data).joint:
             for index in [index for index in self._in_log if index <= entry.index]:
-                self._responses.done(self._in_log.pop(index), None)
+                if type(self._in_log[index].request) is not wire.Write:
+                    self._responses.done(self._in_log.pop(index), None)
 
-    def leadership_lost(self) -> None:
-        """Respond with Unknown for uncommitted entries, which the next leader may or may not commit (rule 24)."""
+    def leadership_lost(self, unapplied: Iterable[Entry] = ()) -> None:
+        """Respond with Unknown for uncommitted entries, which the next leader may or may not commit (rule 24).
+
+        The same goes for writes that are committed but `unapplied`: a retry gets their result. A membership change is
+        never retried, and a leader that removes itself steps down as soon as that is committed.
+        """
+        for entry in unapplied:
+            if entry.term == self._term:
+                self._membership_changed(entry)
+
         lost, self._in_log = self._in_log, {}
-        self._writes.bulk.leadership_lost()
+        self._writes.leadership_lost()
         for pending in lost.values():
             self._responses.unknown(pending)
         self.expire(math.inf)  # the next long polls are redirected
@@ -271,7 +293,7 @@ class Requests:
     @property
     def has_work(self) -> bool:
         """Whether the next turn has work to do immediately."""
-        return bool(self._writes.may_propose or self._reads or self._administration or self._watches)
+        return bool(self._may_propose() or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests, and of writes at each stage. Any thread may call this."""

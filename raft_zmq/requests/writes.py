@@ -1,5 +1,6 @@
 """Writes waiting to be proposed."""
 
+import sys
 import time
 from collections import deque
 from collections.abc import Callable
@@ -12,6 +13,7 @@ from raft_zmq.wire.commands import (
     SINCE_VERSION,
     UNREADABLE,
     ClaimLock,
+    OpenSession,
     ReleaseLock,
     SessionCommand,
     decode_client_command,
@@ -19,6 +21,8 @@ from raft_zmq.wire.commands import (
     frees_memory,
 )
 from raft_zmq.wire.frames import COMMAND_BYTES_MAX, VERSION_1_COMMAND_BYTES_MAX
+
+_OPENING_BYTES = 128  # fits any valid OpenSession; urgent commands have no limit in bytes
 
 command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a write that `Writes.add` has accepted
 
@@ -31,7 +35,11 @@ class Writes:
     Commands for locks go first, because a holder would lose its lock if the renewal had to wait. Bulk writes go last.
     They may fill only half of `waiting_bytes_max` in the log, which leaves space for the others.
 
-    The writes of one connection keep their order, so a small write behind a bulk write is treated as one too.
+    The writes of one connection keep their order, so a small write behind a bulk write is treated as one too. So
+    are the writes of a connection that has filled the queue with `window_writes` (`_window.py`).
+
+    The urgent commands, for locks and new sessions, do not count toward that window. They never reach the state
+    machine, so they say nothing about the cost of the operations that follow them.
     """
 
     def __init__(
@@ -50,7 +58,10 @@ class Writes:
         self._waiting: deque[Pending] = deque()
         self._waiting_bytes = 0
         self._small_taken = 0  # from `_waiting`, in total
-        self._urgent: deque[Pending] = deque()  # for locks
+        self._urgent: deque[Pending] = deque()  # for locks and new sessions
+        self._urgent_taken = 0  # at the start of the latest proposal
+        self.urgent_in_log: deque[int] = deque()  # their indexes, until they are applied
+        self.window_writes = sys.maxsize
         self.bulk = BulkWrites(waiting_bytes_max // 2, clock)
 
     def __len__(self) -> int:
@@ -59,6 +70,10 @@ class Writes:
     @property
     def may_propose(self) -> bool:
         return bool(self._waiting or self._urgent or self.bulk.may_propose)
+
+    @property
+    def has_urgent(self) -> bool:
+        return bool(self._urgent)
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
@@ -82,9 +97,13 @@ class Writes:
             self._responses.reject(pending, "not_ready", f"{message}, found {len(command)}. Try again later")
         elif memory_full and not frees_memory(decoded):
             self._responses.reject(pending, "memory_full", memory_full)
-        elif kind is ClaimLock or kind is ReleaseLock:
+        elif kind is ClaimLock or kind is ReleaseLock or (kind is OpenSession and len(command) <= _OPENING_BYTES):
             self._urgent.append(pending)
-        elif len(command) > BULK_BYTES or pending.connection in self.bulk.connections:
+        elif (
+            len(command) > BULK_BYTES
+            or pending.connection in self.bulk.connections
+            or (len(self._waiting) >= self.window_writes and self._waiting[-1].connection == pending.connection)
+        ):
             self._add_bulk(pending, len(command))
         elif self._has_space(self._waiting_bytes, len(command)):
             self._waiting.append(pending)
@@ -101,9 +120,10 @@ class Writes:
     def _has_space(self, waiting_bytes: int, size_bytes: int) -> bool:
         return not waiting_bytes or waiting_bytes + size_bytes <= self._waiting_bytes_max
 
-    def take(self, count: int) -> list[Pending]:
-        """Remove the next writes, at most `count`. Bulk writes get their turn even if there are enough others."""
-        bulk_max = max(count // 2, count - len(self._urgent) - len(self._waiting))
+    def take(self, count: int, room: int = sys.maxsize) -> list[Pending]:
+        """Remove at most `count` writes, of which `room` may be other than urgent. Bulk writes always get a share."""
+        count = min(count, room + len(self._urgent))
+        bulk_max = min(room, max(count // 2, count - len(self._urgent) - len(self._waiting)))
         small_min = max(0, count - bulk_max - len(self._urgent))
         bulk = self.bulk.take(bulk_max, self._small_taken + small_min)
 
@@ -112,7 +132,24 @@ class Writes:
         small = [self._waiting.popleft() for _ in range(min(count - len(urgent), len(self._waiting)))]
         self._waiting_bytes -= sum(map(len, map(command_of, small)))
         self._small_taken += len(small)
+        self._urgent_taken = len(urgent)
         return urgent + small + bulk
+
+    def accepted(self, first_index: int, count: int) -> None:
+        """The latest proposal is in the log."""
+        self.bulk.accepted(first_index + count - 1)
+        if self._urgent_taken:
+            self.urgent_in_log.extend(range(first_index, first_index + min(count, self._urgent_taken)))
+            self._urgent_taken = 0
+
+    def applied(self, last_applied: int) -> None:
+        self.bulk.applied(last_applied)
+        while self.urgent_in_log and self.urgent_in_log[0] <= last_applied:
+            self.urgent_in_log.popleft()
+
+    def leadership_lost(self) -> None:
+        self.bulk.leadership_lost()
+        self.urgent_in_log.clear()
 
     def take_all(self) -> list[Pending]:
         taken = [*self._urgent, *self._waiting, *self.bulk.take_all()]

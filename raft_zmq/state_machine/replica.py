@@ -4,8 +4,9 @@ The result depends only on the entries. Two nodes that have applied the same ent
 their digests at an index are equal (Figure 3, State Machine Safety).
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
+from math import inf
 from typing import Final, assert_never
 
 import msgspec
@@ -122,21 +123,26 @@ class Replica:
         """Cluster time, set by the last applied AdvanceClock. Sessions and locks expire by it."""
         return self._sessions.cluster_time_ms
 
-    def apply(self, entries: Sequence[Entry]) -> list[bytes | None]:
-        """Apply the entries after `last_applied` and return one result for each.
+    def apply(
+        self, entries: Sequence[Entry], clock: Callable[[], float] = float, until_s: float = inf
+    ) -> list[bytes | None]:
+        """Apply the entries after `last_applied` and return one result for each. Stop early once `until_s` has passed.
 
         The result of a COMMAND is an encoded Outcome or SESSION_EXPIRED. For other kinds it is None. Raises
         UnknownEntryError and ApplyError, after which the replica must not be used.
         """
         token = CALLING_REPLICA.set(self)
         try:
-            return self._apply(entries)
+            return self._apply(entries, clock, until_s)
         finally:
             CALLING_REPLICA.reset(token)
 
-    def _apply(self, entries: Sequence[Entry]) -> list[bytes | None]:
+    def _apply(self, entries: Sequence[Entry], clock: Callable[[], float], until_s: float) -> list[bytes | None]:
         results: list[bytes | None] = []
         for entry in entries:
+            if results and clock() >= until_s:
+                break
+
             assert entry.index == self.last_applied + 1, f"entry {entry.index} applied after {self.last_applied}"
             starts_term = entry.term != self.last_applied_term
             if starts_term and self.last_applied:

@@ -1,0 +1,74 @@
+"""Committed entries that the node has taken from the core, but not applied yet.
+
+An entry can take any time to apply, so each turn applies only as many as fit into APPLY_S. Two limits keep the rest
+short: a leader proposes fewer writes (`requests/_window.py`), and a follower that `is_full` accepts no entries.
+"""
+
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from raft_zmq.core.messages import Entry
+from raft_zmq.state_machine.replica import Replica
+
+APPLY_S: Final = 0.01  # per turn, plus the entry that exceeds it
+FULL_S: Final = 1.0  # of work; a follower that becomes leader responds to nothing before it has done this
+
+
+class Applied(NamedTuple):
+    """Entries with their results, and the time at which they were committed."""
+
+    entries: Sequence[Entry]
+    results: Sequence[bytes | None]
+    committed_s: float
+
+
+class Backlog:
+    """A queue in front of the replica. `entry_s` is the time that one entry has recently taken to apply."""
+
+    def __init__(self, replica: Replica, clock: Callable[[], float]) -> None:
+        self.entry_s = 0.0
+        self.batches: deque[tuple[Sequence[Entry], float]] = deque()  # each with the time of its commit
+        self._replica = replica
+        self._clock = clock
+        self._left_s = APPLY_S
+
+    def __iter__(self) -> Iterator[Entry]:
+        return (entry for entries, _ in self.batches for entry in entries)
+
+    @property
+    def is_full(self) -> bool:
+        return self.entry_s * sum(len(entries) for entries, _ in self.batches) > FULL_S
+
+    def add(self, committed: Sequence[Entry]) -> None:
+        self.batches.append((committed, self._clock()))
+
+    def begin_turn(self) -> None:
+        self._left_s = APPLY_S
+
+    def apply_next(self) -> Applied | None:
+        """Apply the oldest batch, or as much of it as this turn has time for. None if nothing was applied."""
+        while self.batches and self._left_s > 0:
+            entries, committed_s = self.batches[0]
+            # A snapshot may have been installed since, and a custom Raft may ignore `Stored.applied_index`.
+            if (known := self._replica.last_applied + 1 - entries[0].index) > 0:
+                entries = entries[known:]
+
+            results = self._apply(entries) if entries else []
+            if len(results) < len(entries):
+                self.batches[0] = entries[len(results) :], committed_s
+                return Applied(entries[: len(results)], results, committed_s)
+
+            self.batches.popleft()
+            if results:
+                return Applied(entries, results, committed_s)
+        return None
+
+    def _apply(self, entries: Sequence[Entry]) -> list[bytes | None]:
+        begun_s = self._clock()
+        results = self._replica.apply(entries, self._clock, begun_s + self._left_s)
+        spent_s = self._clock() - begun_s
+
+        self._left_s -= spent_s
+        self.entry_s = (self.entry_s + spent_s / len(results)) / 2
+        return results
