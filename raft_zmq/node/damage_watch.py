@@ -1,37 +1,49 @@
-"""Scrub the data directory, report damaged files, and repair them while the node still has their contents in memory.
+"""Check the data directory, report damaged files, and repair them while the node still has their contents in memory.
 
-Damage that is first found at startup needs an operator, so a thread slowly reads all files in the background.
+Damage that is first found at startup needs an operator. The loop therefore checks the names, sizes and identities of
+the files every few seconds, and a thread slowly reads all their bytes.
 """
 
 import contextlib
+import math
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from raft_zmq import events
+from raft_zmq.core.interface import RaftCore
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.observability.log import EventLog
-from raft_zmq.storage.damage import Check, damage_in
-from raft_zmq.storage.errors import CorruptionError, DiskFullError
+from raft_zmq.storage._checks import Scrub
+from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.storage import Storage
 
 SCRUB_INTERVAL_S: Final = 60.0  # from the end of one pass to the start of the next
 SLICE_PAUSE_S: Final = 0.2  # after each 256 KiB
-REPAIR_INTERVAL_S: Final = 0.5
+REPAIR_INTERVAL_S: Final = 0.5  # doubles after each failure
+_REPAIR_INTERVAL_S_MAX: Final = 30.0
+_CHECK_INTERVAL_S: Final = 1.0
+_CHECK_TURN_S: Final = 0.002  # the remaining files wait for the next turn
+_STOP_S: Final = 8.0  # SIGKILL follows SIGTERM after 10 s in Docker, and after 15 s in the chart
 
 
 class DamageWatch:
     """Watches one node's files. `Compaction` writes the snapshots that the repairs need."""
 
-    def __init__(self, storage: Storage, mailbox: Mailbox, log: EventLog, host: Host) -> None:
+    def __init__(self, raft: RaftCore, storage: Storage, mailbox: Mailbox, log: EventLog, host: Host) -> None:
+        self._raft = raft
         self._storage = storage
         self._mailbox = mailbox
         self._log = log
         self._host = host
+        self._check_at_s = host.now_s() + _CHECK_INTERVAL_S
+        self._unchecked: dict[Path, Callable[[], None]] = {}
         self._scrub_at_s = host.now_s() + SCRUB_INTERVAL_S
         self._repair_at_s = 0.0
+        self._retry_s = REPAIR_INTERVAL_S
         self._is_scrubbing = False
         self._is_closed = False
         self._reported: set[str] = set()
@@ -39,41 +51,75 @@ class DamageWatch:
     def read_failed(self, path: Path, error: StorageError) -> None:
         """Start a repair if the error proves that a file is damaged."""
         reason = damage_in(error)
-        if reason and self._storage.damage.add(path):
+        if reason and self._storage.damage.add(path, error):
             self._reported.add(path.name)
             self._log.emit(events.FileDamaged(file=path.name, reason=reason))
 
-    def segment_deleted(self) -> None:
-        """Start the repair at once, because the node accepts no writes without its current segment."""
-        if self._storage.wal.is_deleted():
-            path = self._storage.wal.segments[-1].path
-            self.read_failed(path, CorruptionError(path, 0, "the file is missing"))
-
     def check(self, now_s: float) -> None:
-        """Call this several times per second. Raises StorageError if a write fails."""
+        """Call this several times per second. Raises StorageError if a write to the log fails."""
+        if now_s >= self._check_at_s and not self._unchecked:
+            self._check_at_s = now_s + _CHECK_INTERVAL_S
+            self._unchecked = self._storage.damage.quick_checks()
+        self._check_files(self._host.now_s() + _CHECK_TURN_S)
+
         if self._reported and now_s >= self._repair_at_s:
-            self._repair_at_s = now_s + REPAIR_INTERVAL_S
-            self._repair()
+            self._repair(now_s)
 
         if now_s >= self._scrub_at_s and not self._is_scrubbing:
             self._is_scrubbing = True
-            self._host.start_thread("scrub", partial(self._scrub, self._storage.damage.checks()))
+            self._host.start_thread("scrub", partial(self._scrub, self._storage.damage.scrubs()))
+
+    def repair_before_stop(self, turn: Callable[[], None]) -> None:
+        """Run the loop until the node could restart, or the time is up. Raises StorageError like `check`."""
+        until_s = self._host.now_s() + _STOP_S
+        self._check_all_files()
+        self._repair_at_s, self._retry_s = 0.0, REPAIR_INTERVAL_S
+        while self._reported and self._host.now_s() < until_s:
+            turn()
+
+        if names := ", ".join(self._storage.damage.files):
+            self._log.message("error", f"Stopping with damaged files ({names}). The node may refuse to start.")
 
     def close(self) -> None:
         self._is_closed = True
 
-    def _repair(self) -> None:
-        with contextlib.suppress(DiskFullError):
-            self._storage.damage.repair(self._storage.identity)
+    def _check_all_files(self) -> None:
+        self._unchecked = self._storage.damage.quick_checks()
+        self._check_files(math.inf)
 
-        for name in sorted(self._reported.difference(self._storage.damage.files)):
+    def _check_files(self, until_s: float) -> None:
+        while self._unchecked:
+            path, check = self._unchecked.popitem()  # the current segment comes first
+            try:
+                check()
+            except StorageError as error:
+                self.read_failed(path, error)
+            if self._host.now_s() >= until_s:
+                return
+
+    def _repair(self, now_s: float) -> None:
+        damage = self._storage.damage
+        self._check_all_files()  # a repair relies on the other files
+        try:
+            damage.repair(self._raft.log, self._raft.status().commit_index)
+        except StorageError as error:
+            if self._storage.wal.has_failed:
+                raise
+            self._retry_s = min(2 * self._retry_s, _REPAIR_INTERVAL_S_MAX)
+            names = ", ".join(damage.files)
+            self._log.message("error", f"Cannot repair {names}; next attempt in {self._retry_s:g} s. {error}")
+        else:
+            self._retry_s = REPAIR_INTERVAL_S
+        self._repair_at_s = now_s + self._retry_s
+
+        for name in sorted(self._reported.difference(damage.files)):
             self._reported.remove(name)
             self._log.emit(events.FileRepaired(file=name))
 
-    def _scrub(self, checks: dict[Path, Check]) -> None:
-        for path, check in checks.items():
+    def _scrub(self, scrubs: dict[Path, Scrub]) -> None:
+        for path, scrub in scrubs.items():
             try:
-                with contextlib.closing(check()) as slices:
+                with contextlib.closing(scrub()) as slices:
                     for _ in slices:
                         self._host.sleep(SLICE_PAUSE_S)
                         if self._is_closed:

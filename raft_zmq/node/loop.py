@@ -201,7 +201,7 @@ class Node:
         )
         log = self._raft.log
         self._compaction.applied(log.entries(log.snapshot_index + 1, self._replica.last_applied))
-        self._damage = DamageWatch(self._storage, self._mailbox, self._log, host)
+        self._damage = DamageWatch(self._raft, self._storage, self._mailbox, self._log, host)
         self._closers.callback(self._damage.close)
         self._kept_log.read_failed = self._damage.read_failed
         self._backups = Backups(
@@ -243,7 +243,7 @@ class Node:
         self._closers.callback(host.serve_pages(settings, ask_status, metrics.render, reports))
 
     def run(self) -> None:
-        """Run until `stop` is called; then transfer leadership, close everything and return.
+        """Run until `stop` is called; then repair damaged files, transfer leadership, close everything and return.
 
         Raises StorageError if the disk fails, because the node can no longer guarantee durability (rule 25).
         """
@@ -252,6 +252,7 @@ class Node:
                 self.start()
                 while not self._stopping:
                     self.turn()
+                self._damage.repair_before_stop(self.turn)
                 self._transfer_leadership()
             except StorageError as error:
                 if not (self._stopping and isinstance(error, DiskFullError)):
@@ -420,8 +421,6 @@ class Node:
         self._check_memory(now_s)
         if self._memory.full and core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION:
             self._network.to_peer(core.leader_id, MemoryFull())
-        if self._disk.state == "deleted":
-            self._damage.segment_deleted()
         self._damage.check(now_s)
         self._compaction.check(now_s)
         if not self._installation.running:

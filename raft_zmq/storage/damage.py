@@ -2,25 +2,22 @@
 
 import contextlib
 import errno
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
+from raft_zmq.core.interface import LogView
 from raft_zmq.errors import StorageError
+from raft_zmq.storage import _checks
 from raft_zmq.storage import identity as identities
-from raft_zmq.storage.disk import Disk, opened, storage_errors
+from raft_zmq.storage.disk import rename_durably, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
-from raft_zmq.storage.replay import Segment
-from raft_zmq.storage.segment_reader import SegmentReader
-from raft_zmq.storage.snapshot_file import SnapshotReader
+from raft_zmq.storage.replay import Segment, segment_numbers, segment_path
 from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.wal import Wal
 
-CHECKED_BYTES = 256 << 10  # per step of a check
-_MISSING = "the file is missing"
-_REASONS = {errno.ENOENT: _MISSING, errno.EIO: "the disk cannot read the file"}
-
-Check = Callable[[], Generator[None, None, None]]  # yields between two slices of a file, and raises StorageError
+_UNREADABLE = {errno.EIO: "the disk cannot read the file", errno.EACCES: "the node has no permission to use the file"}
+_REASONS = {errno.ENOENT: _checks.MISSING, **_UNREADABLE}
 
 
 def damage_in(error: StorageError) -> str:
@@ -35,19 +32,25 @@ def damage_in(error: StorageError) -> str:
 class Damage:
     """The damaged files of one data directory. The log lacks the entries up to `dropped_index` after a repair."""
 
-    def __init__(self, snapshots: SnapshotStore, wal: Wal, lock_descriptor: int) -> None:
+    def __init__(
+        self, snapshots: SnapshotStore, wal: Wal, lock_descriptor: int, identity: Callable[[], identities.Identity]
+    ) -> None:
         self.dropped_index = 0
         self._snapshots = snapshots
         self._wal = wal
         self._disk = snapshots.disk
+        self._directory = snapshots.directory
         self._lock_descriptor = lock_descriptor
+        self._identity = identity
         self._identity_path = snapshots.directory / identities.IDENTITY_FILE
         self._is_identity_damaged = False
         self._segments: list[Segment] = []
+        self._unexpected: list[Path] = []
+        self._has_lost_records = False  # of the current segment, so that the rest could pass for a whole log
 
     @property
     def files(self) -> tuple[str, ...]:
-        paths = [segment.path for segment in self._segments]
+        paths = [segment.path for segment in self._segments] + self._unexpected
         if self._snapshots.is_damaged:
             paths.append(self.snapshot_path)
         if self._is_identity_damaged:
@@ -58,51 +61,125 @@ class Damage:
     def snapshot_path(self) -> Path:
         return self._snapshots.path_of(self._snapshots.newest)
 
-    def checks(self) -> dict[Path, Check]:
-        """A check for each file that a restart needs. They may run in any thread."""
-        checks: dict[Path, Check] = {self._identity_path: self._check_identity}
+    # -- finding damage ------------------------------------------------------------------------------------------------
+
+    def quick_checks(self) -> dict[Path, Callable[[], None]]:
+        """Check the name, size and identity of each file that a start would read. They run in the loop's thread."""
+        checks: dict[Path, Callable[[], None]] = {
+            path: partial(_checks.reject_unexpected, path) for path in self._unexpected_files()
+        }
+        checks[self._identity_path] = lambda: _checks.check_identity(self._disk, self._directory, self._identity())
         if self._snapshots.newest.index:
-            path = self.snapshot_path
-            checks[path] = partial(self._check_snapshot, path)
+            checks[self.snapshot_path] = partial(_checks.check_snapshot, self._snapshots)
         for segment in self._wal.segments:
-            checks[segment.path] = partial(_check_segment, self._disk, segment)
+            checks[segment.path] = partial(_checks.check_segment, self._disk, self._wal, segment)
         return checks
 
-    def add(self, path: Path) -> bool:
+    def scrubs(self) -> dict[Path, _checks.Scrub]:
+        """Read every byte of these files from the device. They may run in any thread."""
+        scrubs: dict[Path, _checks.Scrub] = {
+            self._identity_path: partial(_checks.scrub_identity, self._disk, self._identity_path)
+        }
+        if self._snapshots.newest.index:
+            scrubs[self.snapshot_path] = partial(_checks.scrub_snapshot, self._snapshots, self.snapshot_path)
+        for segment in self._wal.segments:
+            scrubs[segment.path] = partial(_checks.scrub_segment, self._disk, segment)
+        return scrubs
+
+    def add(self, path: Path, error: StorageError) -> bool:
         """Record a damaged file. False if it is already known, or no longer needed."""
         if path.name in self.files or not self._has_directory():
             return False
+
         if path == self._identity_path:
             self._is_identity_damaged = True
         self._segments += [segment for segment in self._wal.segments if segment.path == path]
         self._snapshots.mark_damaged(path)
+        if path in self._unexpected_files():
+            self._unexpected.append(path)
+
+        if path == self._wal.segments[-1].path and damage_in(error) not in _UNREADABLE.values():
+            self._has_lost_records = True
+            with contextlib.suppress(StorageError):  # `repair` tries again, and reports it
+                self._wal.mark_incomplete()
         return path.name in self.files
 
-    def needs_snapshot(self, applied_index: int) -> bool:
-        """Whether a snapshot at this index would replace a damaged file."""
-        return self._snapshots.is_damaged or self._snapshots.newest.index < (self._last_index() or 0) <= applied_index
+    def _unexpected_files(self) -> list[Path]:
+        """The segments and snapshots that a start would read, although this node has not written them."""
+        known = {segment.number for segment in self._wal.segments}
+        if self._has_lost_records:
+            known.add(self._wal.segments[-1].number + 1)
+        try:
+            numbers = [number for number in segment_numbers(self._directory, self._disk) if number not in known]
+            return [segment_path(self._directory, number) for number in numbers] + self._snapshots.unexpected_files()
+        except OSError:  # the checks of the files report it
+            return []
 
-    def repair(self, identity: identities.Identity) -> None:
-        """Do all that is possible without a new snapshot. Raises StorageError; retry after DiskFullError."""
+    def _has_directory(self) -> bool:
+        """A directory that was emptied, moved or given to another node is left alone: new files would look intact."""
+        if not self._wal.is_deleted():
+            return True
+        with contextlib.suppress(StorageError):
+            found = identities.read(self._directory, self._disk)
+            if found is None or found.incarnation == self._identity().incarnation:
+                return found is not None
+        with contextlib.suppress(OSError):
+            return self._disk.is_at(self._lock_descriptor, self._directory / identities.LOCK_FILE)
+        return False
+
+    # -- repairing it --------------------------------------------------------------------------------------------------
+
+    def needs_snapshot(self, applied_index: int) -> bool:
+        """Whether a snapshot at this index would replace a damaged file, or a part of one."""
+        return self._snapshots.is_damaged or self._snapshots.newest.index < min(self._last_index() or 0, applied_index)
+
+    def repair(self, log: LogView, commit_index: int) -> None:
+        """Do all that is possible without a new snapshot. After a StorageError, retry unless the log `has_failed`."""
         if not self._has_directory():
             return
-        with storage_errors(self._snapshots.directory):
-            if self._segments:
-                self._drop_segments()
+
+        with storage_errors(self._directory):
+            self._leave_segment()
             if self._is_identity_damaged:
-                identities.write(self._snapshots.directory, identity, self._disk)
+                identities.write(self._directory, self._identity(), self._disk)
                 self._is_identity_damaged = False
+            self._move_unexpected_files()
+            if self._segments and not self._snapshots.is_damaged:
+                self._drop_segments(log, commit_index)
 
-    def _drop_segments(self) -> None:
+    def _leave_segment(self) -> None:
+        """The new segment's record number then shows a start whether any earlier record is missing."""
         if self._wal.segments[-1] in self._segments:
+            if self._has_lost_records:
+                self._wal.mark_incomplete()
             self._wal.leave_segment()
+        self._has_lost_records = False
 
-        last_index = self._last_index()
-        if last_index is not None and last_index <= self._snapshots.newest.index and not self._snapshots.is_damaged:
-            self._wal.compact(last_index + 1)
-            self._disk.sync_directory(self._snapshots.directory)
+    def _move_unexpected_files(self) -> None:
+        for path in self._unexpected_files() if self._unexpected else ():
+            rename_durably(self._disk, path, path.with_name(f"{path.name}.unexpected"))
+        self._unexpected.clear()
+
+    def _drop_segments(self, log: LogView, commit_index: int) -> None:
+        last_index, snapshot = self._last_index(), self._snapshots.newest
+        assert last_index is not None
+        if last_index <= snapshot.index:
             self.dropped_index = max(self.dropped_index, last_index)
-            self._segments.clear()
+            self._wal.compact(last_index + 1)
+        elif 0 < commit_index <= snapshot.index == log.snapshot_index and self._is_written_from(log):
+            # No snapshot can hold the rest, which may never be committed without a majority.
+            self.dropped_index = max(self.dropped_index, snapshot.index)
+            self._wal.rewrite((snapshot.index, snapshot.term), log.entries(snapshot.index + 1, self._wal.last[0]))
+        else:
+            return
+
+        self._disk.sync_directory(self._directory)
+        self._segments.clear()
+
+    def _is_written_from(self, log: LogView) -> bool:
+        """Whether the log in memory holds the written entries; it may be ahead of the disk (§5.3)."""
+        index, term = self._wal.last
+        return log.snapshot_index <= index <= log.last_index and log.term_at(index) == term
 
     def _last_index(self) -> int | None:
         """The entry that a snapshot must cover before the damaged segments can go; None while one is being written."""
@@ -111,43 +188,3 @@ class Damage:
         first_intact = max(segment.number for segment in self._segments) + 1
         starts = [segment.start_index for segment in self._wal.segments[1:] if segment.number <= first_intact]
         return max(starts, default=0)
-
-    def _has_directory(self) -> bool:
-        """A directory that was emptied, moved or replaced is left alone: a few new files would make it look intact."""
-        if not self._wal.is_deleted():
-            return True
-        with contextlib.suppress(OSError):
-            if self._disk.exists(self._identity_path) and not self._disk.exists(self._wal.segments[-1].path):
-                return self._disk.is_at(self._lock_descriptor, self._snapshots.directory / identities.LOCK_FILE)
-        return False
-
-    def _check_identity(self) -> Generator[None, None, None]:
-        if identities.read(self._snapshots.directory, self._disk) is None:
-            raise CorruptionError(self._identity_path, 0, _MISSING)
-        yield
-
-    def _check_snapshot(self, path: Path) -> Generator[None, None, None]:
-        newest = self._snapshots.newest  # a repair replaces this object, but keeps the path
-        with SnapshotReader(path, self._disk) as reader:
-            for offset in range(0, reader.total_bytes, CHECKED_BYTES):
-                if self._snapshots.newest is not newest:  # the damage of a replaced file no longer matters
-                    return
-                reader.read_verified(offset, CHECKED_BYTES)
-                yield
-
-
-def _check_segment(disk: Disk, segment: Segment) -> Generator[None, None, None]:
-    """Check the records that are synced by now. The file is reopened for each slice, so that compaction frees it."""
-    synced_bytes = segment.used_bytes
-    offset = 0
-    while offset < synced_bytes:
-        with storage_errors(segment.path), opened(disk, segment.path) as descriptor:
-            size_bytes = disk.size_bytes(descriptor)
-            frames = SegmentReader(disk, descriptor, segment.path, segment.number).frames_at(offset)
-
-        if size_bytes < segment.size_bytes:
-            raise CorruptionError(segment.path, size_bytes, "the file is truncated")
-        if not frames:
-            raise CorruptionError(segment.path, offset, "the record is corrupt")
-        offset = frames[-1].end
-        yield

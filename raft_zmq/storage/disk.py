@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raft_zmq.errors import StorageError
+from raft_zmq.storage import _page_cache
 from raft_zmq.storage.errors import DiskFullError
 
 Bytes = bytes | bytearray | memoryview
@@ -48,6 +49,11 @@ class Disk:
     def pread(self, descriptor: int, length: int, offset: int) -> bytes:
         """Read at `offset`; the result is shorter than `length` at the end of the file."""
         return os.pread(descriptor, length, offset)
+
+    def drop_cache(self, descriptor: int, length: int) -> None:
+        """Make the next read of the first `length` bytes come from the device, if the file system allows that."""
+        with contextlib.suppress(OSError):
+            _page_cache.evict(descriptor, length)
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
         """Write at `offset` and return the number of bytes written, which may be fewer than all."""

@@ -94,8 +94,12 @@ def frame_end(offset: int, body_bytes: int) -> int:
 
 def has_end_mark(data: memoryview, end: int, segment: int) -> bool:
     """Whether the bytes before `end` are the end mark of a record."""
-    mark_at = end - _END_MARK.size
-    return data[mark_at:end] == _END_MARK.pack(_end_mark(segment, mark_at))
+    return data[end - _END_MARK.size : end] == end_mark_before(end, segment)
+
+
+def end_mark_before(end: int, segment: int) -> bytes:
+    """The last bytes of a record that ends at this offset."""
+    return _END_MARK.pack(_end_mark(segment, end - _END_MARK.size))
 
 
 def _end_mark(segment: int, offset: int) -> int:

@@ -32,6 +32,7 @@ class Segment(msgspec.Struct):
     size_bytes: int  # allocated size
     start_index: int  # the log's last entry when the segment began
     used_bytes: int = 0  # end of the last record
+    checked_bytes: int = 0  # `used_bytes` when the running node last checked the file
 
 
 class Replay:
@@ -121,7 +122,7 @@ def surplus_segments(directory: Path, disk: Disk, snapshot_index: int, kept_byte
     """
     covered: list[tuple[int, int]] = []  # number and size
     for number, following in itertools.pairwise(segment_numbers(directory, disk)):
-        record = _first_record(directory, disk, following)
+        record = first_record(directory, disk, following)
         if following != number + 1 or record is None or record.start is None or record.start[0] > snapshot_index:
             break
         covered.append((number, record.segment_bytes))
@@ -130,7 +131,7 @@ def surplus_segments(directory: Path, disk: Disk, snapshot_index: int, kept_byte
     return [number for number, _ in covered]
 
 
-def _first_record(directory: Path, disk: Disk, number: int) -> Record | None:
+def first_record(directory: Path, disk: Disk, number: int) -> Record | None:
     """None if the record is invalid, which `read_log` reports."""
     with opened(disk, segment_path(directory, number)) as descriptor, contextlib.suppress(*UNREADABLE):
         if frame := read_frame(memoryview(disk.pread(descriptor, FIRST_RECORD_BYTES_MAX, 0)), 0, number):
@@ -173,6 +174,8 @@ def _read_segment(
             after_record(replay)
     if is_newer(magic := reader.read(end, end + len(MAGIC)), MAGIC):
         raise NewerFormatError(path, end, f"expected {MAGIC!r}, found {magic!r}")
+    if not reader.read(0, 1):  # see Wal.mark_incomplete
+        raise CorruptionError(path, 0, "the file is empty: it was truncated, or records before it were lost")
     if end == 0:
         # A segment is renamed only after its first record is synced, so this is corruption, not a torn write.
         raise CorruptionError(path, 0, "the segment's first record is corrupt")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from raft_zmq.events import StorageRepaired
 from raft_zmq.storage.disk import SLICE_BYTES, Disk
-from raft_zmq.storage.record import HEADER, Frame, frame_end, read_frame
+from raft_zmq.storage.record import HEADER, Frame, end_mark_before, frame_end, read_frame
 from raft_zmq.storage.tail import check_tail
 
 
@@ -43,6 +43,11 @@ class SegmentReader:
         ):
             data += more
         return data
+
+    def ends_record(self, end: int) -> bool:
+        """Whether a record ends at this offset."""
+        mark = end_mark_before(end, self._number)
+        return self.read(end - len(mark), end) == mark
 
     def torn_record(self, end: int, allocated_bytes: int) -> StorageRepaired | None:
         """Return the torn record after `end`, the end of the last valid one. Raises CorruptionError on corruption."""

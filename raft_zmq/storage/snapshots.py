@@ -51,13 +51,30 @@ class SnapshotStore:
         self.newest_bytes = 0
         self.is_damaged = False
         self.rewritten_index = 0
-        names = [SNAPSHOT_NAME.fullmatch(path.name) for path in disk.files(directory)]
-        if found := [(int(name[1]), int(name[2]), name[0]) for name in names if name]:
-            path = directory / max(found)[2]
-            with SnapshotReader(path, disk) as reader:
+        if found := self._newer_files():
+            with self.open_file(found[-1]) as reader:
                 self.newest, self.newest_bytes = reader.meta, reader.total_bytes
-            if path != self.path_of(self.newest):
-                raise CorruptionError(path, 0, f"the contents belong to {self.path_of(self.newest).name}")
+
+    def open_file(self, path: Path) -> SnapshotReader:
+        """Open a snapshot, and check that it has the right name. The caller closes it. Raises StorageError."""
+        reader = SnapshotReader(path, self.disk)
+        if path != self.path_of(reader.meta):
+            reader.close()
+            raise CorruptionError(path, 0, f"the contents belong to {self.path_of(reader.meta).name}")
+        return reader
+
+    def unexpected_files(self) -> list[Path]:
+        """The files that a start would prefer to the newest snapshot. Raises OSError."""
+        if not self._newer_files():  # the usual case must not wait for `publish`
+            return []
+        with self._lock:
+            return self._newer_files()
+
+    def _newer_files(self) -> list[Path]:
+        names = [SNAPSHOT_NAME.fullmatch(path.name) for path in self.disk.files(self.directory)]
+        found = sorted((int(name[1]), int(name[2]), name[0]) for name in names if name)
+        newest = self.newest
+        return [self.directory / name for index, term, name in found if (index, term) > (newest.index, newest.term)]
 
     def remove_leftovers(self) -> None:
         """Delete files left by a crash: temporary files and older snapshots."""
@@ -103,7 +120,7 @@ class SnapshotStore:
                 return None
             if self.is_damaged:
                 raise CorruptionError(self.path_of(newest), 0, "the file is damaged")
-            return SnapshotReader(self.path_of(newest), self.disk)
+            return self.open_file(self.path_of(newest))
 
     def restore(self, replica: Loadable) -> None:
         """Restore the state from the newest snapshot, if there is one. Raises StorageError."""

@@ -91,7 +91,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self.repairs = [] if replay.torn is None else [replay.torn]
             self._match_log_to_snapshot(replay)
             self.stored = self._describe(replay, replica.last_applied if replica else 0)
-            self.damage = Damage(self.snapshots, self.wal, lock_descriptor)  # found while the node runs
+            self.damage = Damage(self.snapshots, self.wal, lock_descriptor, lambda: self.identity)
             self.receiver = SnapshotReceiver(self.snapshots)
             resources.callback(self.receiver.abort)
             self.backup_receiver = Receiver(directory / f"{BACKUP_FILE}.tmp", disk)

@@ -6,13 +6,13 @@ their entries.
 
 import math
 import os
+import sys
 from collections.abc import Sequence
 from pathlib import Path
 
 from raft_zmq.core.messages import Entry, HardState
 from raft_zmq.errors import StorageError
-from raft_zmq.storage.disk import Disk, is_out_of_space, rename_durably, storage_error, storage_errors, write_all
-from raft_zmq.storage.errors import DiskFullError
+from raft_zmq.storage.disk import Disk, is_out_of_space, opened, storage_error, storage_errors, write_all
 from raft_zmq.storage.record import Record, encode, seal
 from raft_zmq.storage.replay import FIRST_RECORD_BYTES_MAX, Replay, Segment, segment_path
 from raft_zmq.storage.spare import SpareSegment
@@ -55,6 +55,16 @@ class Wal:
     @property
     def segments(self) -> Sequence[Segment]:
         return self._segments
+
+    @property
+    def last(self) -> tuple[int, int]:
+        """(index, term) of the last entry."""
+        return self._last
+
+    @property
+    def has_failed(self) -> bool:
+        """Whether a write or a sync has failed, so that the node must stop."""
+        return self._failed != ""
 
     @property
     def used_bytes(self) -> int:
@@ -112,6 +122,20 @@ class Wal:
     def leave_segment(self) -> None:
         """Continue in a new segment, so that a damaged one can be deleted. Raises the same errors as `write`."""
         self._begin_segment(0)
+
+    def mark_incomplete(self) -> None:
+        """Make a start fail until `leave_segment`, because the current segment has lost records. Raises StorageError.
+
+        The next segment is created as an empty file, which fits on a full disk, and which every release rejects.
+        """
+        path = segment_path(self._directory, self._segments[-1].number + 1)
+        with storage_errors(path), opened(self._disk, path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC):
+            self._disk.sync_directory(self._directory)
+
+    def rewrite(self, start: tuple[int, int], entries: Sequence[Entry]) -> None:
+        """Write the entries after a synced snapshot again, and delete the older segments. Raises like `write`."""
+        self.write(self._hard_state, entries, reset_to=start)
+        self.compact(sys.maxsize)
 
     def is_deleted(self) -> bool:
         """Whether the current segment is no longer at its path, because its directory was deleted or moved."""
@@ -200,7 +224,7 @@ class Wal:
         try:
             self._append(segment, record, buffer, encode(record, buffer))
             self._name_spare(segment.path)  # only now: a segment without a valid first record counts as corrupt
-        except DiskFullError:
+        except StorageError:
             self._disk.close_file(self._descriptor)
             self._descriptor, self._sequence = previous, sequence
             raise
@@ -209,9 +233,13 @@ class Wal:
             self._disk.close_file(previous)
 
     def _name_spare(self, path: Path) -> None:
-        """Turn the spare file into a segment. If the file was deleted, the log is unchanged."""
+        """Turn the spare file into a segment. If the file was deleted or may not be renamed, the log is unchanged."""
         try:
-            rename_durably(self._disk, self._spare.path, path)
+            try:
+                self._disk.rename(self._spare.path, path)
+            except PermissionError as error:
+                raise storage_error(self._spare.path, error) from error
+            self._disk.sync_directory(self._directory)
         except FileNotFoundError as error:
             raise storage_error(self._spare.path, error) from error
         except OSError as error:

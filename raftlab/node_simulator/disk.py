@@ -23,7 +23,8 @@ from raftlab.node_simulator.processes import Process, Scheduler
 # Shorter reads and directory syncs take no time, because storage/snapshots.py holds a real lock during them.
 TIMED_READ_BYTES = 16 << 10
 HUNG_POLL_S = 0.05
-DAMAGE_KINDS = ("flipped", "truncated", "unreadable", "deleted")
+DAMAGE_KINDS = ("flipped", "truncated", "unreadable", "deleted", "forbidden")
+COPY_KINDS = ("replaced", "overwritten")  # with another valid file: by a rename, or in place
 _FIRST_DESCRIPTOR = 1 << 20  # higher than any real file descriptor
 
 
@@ -96,14 +97,18 @@ def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
 class FileDamage(NamedTuple):
     """Changes what the running process sees of a file. The checks still see the bytes that it wrote."""
 
-    kind: str  # one of DAMAGE_KINDS
+    kind: str  # one of DAMAGE_KINDS or COPY_KINDS, or "decayed": a flipped bit that the page cache still hides
     offset: int
+    copy: File | None = None
 
-    def distort(self, data: bytes, start: int) -> bytes:
+    def distort(self, data: bytes, start: int, length: int) -> bytes:
+        if self.copy:
+            return self.copy.read(length, start)
+
         position = self.offset - start
         if self.kind == "truncated":
             return data[: max(0, position)]
-        if self.kind == "deleted" or not 0 <= position < len(data):
+        if self.kind in ("deleted", "forbidden", "decayed") or not 0 <= position < len(data):
             return data
         if self.kind == "unreadable":
             raise os_error(errno.EIO)
@@ -169,6 +174,13 @@ class SimulatedDisk:
         for file in self.files.values():
             file.lose_power(self.rng)
 
+    def undo_damage(self) -> None:
+        """The damaged files are intact again, so the empty segment that marks lost records goes too."""
+        for files in (self.files, *self.journal) if self.damage else ():
+            for path in [path for path, file in files.items() if path.suffix == ".log" and not file.size_bytes]:
+                del files[path]
+        self.damage.clear()
+
     def delete_directory(self) -> None:
         """Delete all files. A running node can still use those that it has opened."""
         self.replace_files({})
@@ -201,8 +213,11 @@ class Mount(Disk):
             disk.files[path] = File()
             disk.journal.append(disk.files.copy())
 
+        file = self._file_at(path)
+        if self._kind_of_damage(file) == "forbidden":
+            raise os_error(errno.EACCES)
         descriptor = next(self._descriptors)
-        disk.opened[descriptor] = self._file_at(path), path
+        disk.opened[descriptor] = file, path
         return descriptor
 
     def close_file(self, descriptor: int) -> None:
@@ -214,16 +229,24 @@ class Mount(Disk):
     def size_bytes(self, descriptor: int) -> int:
         file, _ = self._alive().opened[descriptor]
         damage = self._disk.damage.get(file)
+        if damage and damage.copy:
+            return damage.copy.size_bytes
         return damage.offset if damage and damage.kind == "truncated" else file.size_bytes
 
     def is_at(self, descriptor: int, path: Path) -> bool:
-        return self._file_at(path) is self._disk.opened[descriptor][0]
+        file = self._file_at(path)
+        return file is self._disk.opened[descriptor][0] and self._kind_of_damage(file) != "replaced"
+
+    def drop_cache(self, descriptor: int, length: int) -> None:
+        file, _ = self._alive().opened[descriptor]
+        if self._kind_of_damage(file) == "decayed" and (offset := self._disk.damage[file].offset) < length:
+            self._disk.damage[file] = FileDamage("flipped", offset)
 
     def pread(self, descriptor: int, length: int, offset: int) -> bytes:
         file, _ = self._alive().opened[descriptor]
         data = file.read(length, offset)
         if damage := self._disk.damage.get(file):
-            data = damage.distort(data, offset)
+            data = damage.distort(data, offset, length)
 
         self._disk.read_bytes += len(data)
         if len(data) >= TIMED_READ_BYTES:
@@ -274,10 +297,7 @@ class Mount(Disk):
 
     def exists(self, path: Path) -> bool:
         file = self._alive().files.get(path)
-        if file is None:
-            return False
-        damage = self._disk.damage.get(file)
-        return damage is None or damage.kind != "deleted"
+        return file is not None and self._kind_of_damage(file) != "deleted"
 
     def unlink(self, path: Path) -> None:
         disk = self._begin("unlink", path)
@@ -317,6 +337,10 @@ class Mount(Disk):
         file, path = self._alive().opened[descriptor]
         self._begin(call, path)
         return file
+
+    def _kind_of_damage(self, file: File) -> str:
+        damage = self._disk.damage.get(file)
+        return damage.kind if damage else ""
 
     def _file_at(self, path: Path) -> File:
         if not self.exists(path):

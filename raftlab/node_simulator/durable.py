@@ -54,7 +54,7 @@ class Durable:
                         self._add(records.decode(frame.body))
                     self._offset = frame.end
 
-            if self._next_path not in files:
+            if self._next_path not in files or not files[self._next_path].size_bytes:  # see Wal.mark_incomplete
                 return
             self._segment += 1
             self._path = self._next_path
@@ -99,6 +99,7 @@ class Durable:
         self.hard_state = record.hard_state or self.hard_state
         if record.start is not None:
             log.reset(*record.start)
+            self._starts[self._path] = min(self._starts[self._path], record.start[0])
         if record.entries:
             log.put([Entry(entry.index, entry.term, entry.kind, b"") for entry in record.entries])
 

@@ -111,7 +111,7 @@ def replaced_entry_is_read_back(original: Any, cursor: Any, wanted: Any, bytes_m
 
 
 @_bug("storage.damage.Damage.repair", "damage_file")
-def damage_is_not_repaired(_original: Any, _damage: Any, _identity: Any) -> None:
+def damage_is_not_repaired(_original: Any, _damage: Any, *_arguments: Any) -> None:
     """A node reports a damaged file, but does not replace it."""
 
 
@@ -122,10 +122,11 @@ def log_is_not_synced(original: Any, wal: Any, *arguments: Any) -> None:
         original(wal, *arguments)
 
 
-@_bug("storage.wal.rename_durably", "power_failure", "blackout")
-def directory_is_not_synced(original: Any, disk: Any, *paths: Any) -> None:
+@_bug("storage.wal.Wal._name_spare", "power_failure", "blackout")
+def directory_is_not_synced(original: Any, wal: Any, path: Any) -> None:
     """The directory is not fsynced after a new log segment is renamed."""
-    original(_WithoutCall(disk, "sync_directory"), *paths)
+    with patch.object(wal, "_disk", _WithoutCall(wal._disk, "sync_directory")):
+        original(wal, path)
 
 
 @_bug("storage.snapshots.TemporaryFile.sync", "power_failure", "blackout")

@@ -193,7 +193,7 @@ class SimulatedNode:
         if host is not None:
             host.kill()
         self.disk.opened.clear()
-        self.disk.damage.clear()
+        self.disk.undo_damage()
 
     def _objects(self, host: SimulatedHost) -> Iterator[object]:
         """Everything that occupies memory in the process."""
