@@ -19,12 +19,14 @@ from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage._checks import Scrub
 from raft_zmq.storage.damage import damage_in
+from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
 
 SCRUB_INTERVAL_S: Final = 60.0  # from the end of one pass to the start of the next
 SLICE_PAUSE_S: Final = 0.2  # after each 256 KiB
 REPAIR_INTERVAL_S: Final = 0.5  # doubles after each failure
 _REPAIR_INTERVAL_S_MAX: Final = 30.0
+_FULL_DISK_INTERVAL_S: Final = 1.0
 _CHECK_INTERVAL_S: Final = 1.0
 _CHECK_TURN_S: Final = 0.002  # the remaining files wait for the next turn
 _STOP_S: Final = 8.0  # SIGKILL follows SIGTERM after 10 s in Docker, and after 15 s in the chart
@@ -105,9 +107,7 @@ class DamageWatch:
         except StorageError as error:
             if self._storage.wal.has_failed:
                 raise
-            self._retry_s = min(2 * self._retry_s, _REPAIR_INTERVAL_S_MAX)
-            names = ", ".join(damage.files)
-            self._log.message("error", f"Cannot repair {names}; next attempt in {self._retry_s:g} s. {error}")
+            self._back_off(error)
         else:
             self._retry_s = REPAIR_INTERVAL_S
         self._repair_at_s = now_s + self._retry_s
@@ -115,6 +115,14 @@ class DamageWatch:
         for name in sorted(self._reported.difference(damage.files)):
             self._reported.remove(name)
             self._log.emit(events.FileRepaired(file=name))
+
+    def _back_off(self, error: StorageError) -> None:
+        """A full disk is tried often, because the attempts do no harm and somebody is probably making room."""
+        retry_s_max = _FULL_DISK_INTERVAL_S if isinstance(error, DiskFullError) else _REPAIR_INTERVAL_S_MAX
+        previous_s, self._retry_s = self._retry_s, min(2 * self._retry_s, retry_s_max)
+        if self._retry_s != previous_s:
+            names = ", ".join(self._storage.damage.files)
+            self._log.message("error", f"Cannot repair {names}; the node keeps trying. {error}")
 
     def _scrub(self, scrubs: dict[Path, Scrub]) -> None:
         for path, scrub in scrubs.items():

@@ -261,6 +261,17 @@ def test_failed_repair_is_reported_and_retried_with_backoff(simulate, fault, cal
     assert_restarts(cluster, node)
 
 
+def test_repair_follows_soon_after_a_full_disk_has_room(simulate):
+    cluster, node, old = prepare(simulate)
+    node.disk.fill()
+    replace_identity(node, old)
+    cluster.run_for(40.0)
+    assert sum("Cannot repair" in message.text for message in node.logged(events.Message)) == 1
+
+    node.disk.make_room()
+    wait_for_repair(cluster, node, 2.0)
+
+
 def test_failed_sync_of_the_log_is_fatal_in_a_repair_too(simulate):
     cluster, node, old = prepare(simulate)
 
