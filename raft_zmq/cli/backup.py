@@ -67,6 +67,7 @@ def backup(control: Control, names: tuple[str, ...], keep: int | None, node: str
         check_no_terminal(sys.stdout, "kubectl exec POD -- raftctl backup - > FILE")
         for part in download(control.client(), node):
             sys.stdout.buffer.write(part.data)
+            sys.stdout.buffer.flush()  # before the backup counts as saved
         return
     file = Path(names[0])
     if keep:

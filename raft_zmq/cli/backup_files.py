@@ -15,7 +15,7 @@ from typing import BinaryIO
 import click
 
 from raft_zmq.cli.backup_source import SNAPSHOT_S as SNAPSHOT_S
-from raft_zmq.cli.backup_source import receive, verified_parts
+from raft_zmq.cli.backup_source import _confirm_saved, receive, verified_parts
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import SettingsError, StorageError
 from raft_zmq.own_files import check_target, replacing
@@ -44,12 +44,16 @@ def save(
     check_target(file, META, "a backup")
     try:
         with replacing(Path(os.path.realpath(file)), MODE, claimed) as new:  # preserve a symlink
-            receive(client, node, partial(_write, new, make_space))
+            copy = receive(client, node, partial(_write, new, make_space))
             with explained_damage(new, f"The new copy of {file}"):
-                return verify(new)
+                meta = verify(new)
+            total_bytes = new.stat().st_size
     except OSError as error:
         fix = "Free up some space, or choose another disk." if is_out_of_space(error) else "Choose another file."
         raise SettingsError(f"Cannot write {file}: {str(error.strerror).lower()}. {fix}") from error
+
+    _confirm_saved(client, copy, total_bytes)
+    return meta
 
 
 def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") -> tuple[Path, SnapshotMeta]:
@@ -72,10 +76,13 @@ def save_to_folder(client: RaftClient, folder: Path, keep: int, node: str = "") 
 def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
     """Yield the parts of a backup with all acknowledged writes, or of a single `node`'s data.
 
-    A stream cannot start again with another node's copy, so the copy is first read once to verify it.
+    A stream cannot start again with another node's copy, so the copy is first read once to verify it. The backup
+    counts as saved when the caller asks for more after the last part.
     """
     copy = receive(client, node, lambda parts: deque(parts, maxlen=0))
-    yield from verified_parts(client, copy)
+    for part in verified_parts(client, copy):
+        yield part
+    _confirm_saved(client, copy, part.total_bytes)
 
 
 def _write(file: Path, make_space: MakeSpace, parts: Iterable[SnapshotPart]) -> None:

@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from typing import NamedTuple
 
@@ -11,7 +11,7 @@ import msgspec
 from raft_zmq.client.calls import Call
 from raft_zmq.client.client import RaftClient
 from raft_zmq.client.engine import Engine
-from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RejectedError
+from raft_zmq.errors import NotDoneError, OutcomeUnknownError, PeerError, RaftLabError, RejectedError
 from raft_zmq.storage.snapshot_stream import StreamCheck
 from raft_zmq.wire.client_messages import CopyData, NodeStatus, ReadSnapshot, SnapshotPart, Status, TakeSnapshot
 
@@ -19,6 +19,7 @@ SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
 # A hung disk looks like a large snapshot, so the next node is also asked after this time:
 NEXT_FOLLOWER_S = 10.0
 LEADER_S = 60.0
+_ASK_AGAIN_S = 30.0  # a request is lost without notice if its node dies or its connection breaks
 CATCH_UP_S = 1.0  # for the followers to learn the commit index
 STATUS_S = 5.0
 POLL_S = 0.05
@@ -41,6 +42,8 @@ class _Source(NamedTuple):
     request: type[TakeSnapshot | CopyData]
     after_s: float = 0.0
     failures: int = 0
+    not_before_s: float = 0.0  # after a failure
+    asked_s: float = 0.0
 
 
 def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotPart]], object]) -> Copy:
@@ -63,8 +66,24 @@ def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotP
             else:
                 return copy
 
-    reasons = (f"The node at {address} cannot provide a snapshot: {why}." for address, why in problems.items())
-    raise NotDoneError(" ".join(reasons))
+    raise NotDoneError(_summary(problems))
+
+
+def _summary(problems: dict[str, str]) -> str:
+    """Give each reason once, because a faulty state machine fails in the same way on every node."""
+    addresses: dict[str, list[str]] = {}
+    for address, why in problems.items():
+        addresses.setdefault(why, []).append(address)
+    return " ".join(
+        f"The {'node' if len(some) == 1 else 'nodes'} at {', '.join(some)} cannot provide a snapshot: {why}."
+        for why, some in addresses.items()
+    )
+
+
+def _confirm_saved(client: RaftClient, copy: Copy, total_bytes: int) -> None:
+    """Let the node count the backup in its metric. The backup is good even if the node is gone by now."""
+    with suppress(RaftLabError):
+        client.ask(partial(ReadSnapshot, index=copy.last_index, offset=total_bytes), SnapshotPart, copy.address)
 
 
 def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
@@ -103,18 +122,37 @@ def _ask_in_turn(engine: Engine, sources: Sequence[_Source]) -> Iterator[Call]:
         now_s = engine.host.now_s()
         next_s = asked_s + waiting[0].after_s if waiting else math.inf
         if ended:
-            yield ended[0]
-            failed = running.pop(ended.pop(0).address)
-            if failed.failures + 1 < ATTEMPTS:
-                waiting.append(failed._replace(failures=failed.failures + 1))
+            call = ended.pop(0)
+            source = running[call.address]
+            if _is_still_writing(engine, call, source):
+                _ask(engine, source, ended.append)
+                continue
+
+            yield call
+            del running[call.address]
+            if (failures := source.failures + 1) < ATTEMPTS:
+                not_before_s = engine.host.now_s() + failures * RETRY_PAUSE_S
+                waiting.append(source._replace(failures=failures, not_before_s=not_before_s))
         elif running and now_s < next_s:
             engine.turn(next_s - now_s)
         else:
             source = waiting.pop(0)
-            engine.host.sleep(source.failures * RETRY_PAUSE_S)
+            engine.host.sleep(max(0.0, source.not_before_s - now_s))
             _ask_if_up(engine, source, ended.append)
-            running[source.address] = source
             asked_s = now_s
+            running[source.address] = source._replace(asked_s=asked_s)
+
+
+def _is_still_writing(engine: Engine, call: Call, source: _Source) -> bool:
+    """Whether the request has timed out, but the process that got it still responds."""
+    now_s = engine.host.now_s()
+    has_timed_out = isinstance(call.error, NotDoneError | OutcomeUnknownError) and now_s >= call.deadline_at
+    if not has_timed_out or isinstance(call.request, Status) or now_s > source.asked_s + SNAPSHOT_S:
+        return False
+
+    status = engine.ask(Status, STATUS_S, address=source.address)
+    engine.wait(status)
+    return not status.error and msgspec.msgpack.decode(status.body, type=NodeStatus).uptime_s >= _ASK_AGAIN_S
 
 
 def _ask_if_up(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> None:
@@ -124,7 +162,12 @@ def _ask_if_up(engine: Engine, source: _Source, on_end: Callable[[Call], None]) 
     if status.error:
         on_end(status)
     else:
-        engine.ask(source.request, SNAPSHOT_S, on_end, address=source.address, retry=False)
+        _ask(engine, source, on_end)
+
+
+def _ask(engine: Engine, source: _Source, on_end: Callable[[Call], None]) -> None:
+    """A repeated request waits for the snapshot in progress."""
+    engine.ask(source.request, _ASK_AGAIN_S, on_end, address=source.address, retry=False)
 
 
 def _sources(client: RaftClient, node: str) -> tuple[list[_Source], int]:

@@ -31,8 +31,8 @@ def recover(control: Control, yes: bool) -> None:
     if not yes:
         click.echo(f"To back up this data first: {_copy_command(control, chosen.node_id)}")
         _confirm(chosen.node_id)
-    client.ask(RecoverCluster, type(None), client.address_of(chosen.node_id), retry=False)
     timeout_s = LEADER_S + chosen.keys // KEYS_PER_S
+    client.ask(RecoverCluster, type(None), client.address_of(chosen.node_id), timeout_s, retry=False)
     if not wait_for_leader(client, lambda leader: leader.node_id == chosen.node_id, timeout_s):
         raise NotDoneError(
             f"{chosen.node_id} did not become leader within {timeout_s:g} s. Check its log for the reason."

@@ -1,6 +1,7 @@
 """Serve backups over the network, and create a new cluster from a backup or from this node's data."""
 
 import math
+from collections import deque
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -12,22 +13,23 @@ from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.measures import Measures
+from raft_zmq.node.compaction import _explain_failure
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.errors import SnapshotError
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import backup
 from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.errors import RestartError
 from raft_zmq.storage.snapshot_file import SnapshotReader
 from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import ReadSnapshot, RestoreCluster, SnapshotPart
+from raft_zmq.wire.client_messages import ReadSnapshot, RecoverCluster, RestoreCluster, SnapshotPart
 
 PART_BYTES = 256 << 10
 RESPOND_S = 0.2  # time to send the last response before the node restarts from the backup
 IDLE_S = 30.0  # timeout for an abandoned download; an open snapshot keeps using disk space
+_SENT_FILES_MAX = 16
 _REPLACED = "a newer snapshot has replaced this one; restart the backup"
 
 
@@ -44,8 +46,11 @@ class Backups(msgspec.Struct, eq=False):
     host: NodeHost
     installation: Installation
     read_failed: Callable[[Path, StorageError], None] = lambda _path, _error: None
+    log_error: Callable[[str], None] = lambda _text: None
     # By index, with the time of the last read: several clients can save backups at the same time.
     _readers: dict[int, tuple[SnapshotReader, float]] = {}
+    # The index and size of the last files that were read to their end. A client may confirm one after it is closed.
+    _sent: deque[tuple[int, int]] = msgspec.field(default_factory=lambda: deque(maxlen=_SENT_FILES_MAX))
     _copying: list[Pending] = []  # requests waiting for the copy in progress
     _restart_at_s: float = math.inf
     _recovers: bool = False  # whether the restart recovers the cluster from this node's own data
@@ -63,8 +68,8 @@ class Backups(msgspec.Struct, eq=False):
         if len(self._copying) == 1:
             try:
                 chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
-            except SnapshotError as error:
-                self._copy_failed(str(error))
+            except Exception as error:  # noqa: BLE001  # of a custom state machine
+                self._copy_failed(_explain_failure(error))
                 return
             arguments = log.last_index, log.last_term, self.raft.membership_at(replica.last_applied), chunks
             self.host.start_thread("copy", partial(self._write_copy, *arguments))
@@ -74,9 +79,11 @@ class Backups(msgspec.Struct, eq=False):
             with self.storage.copy_writer(index, term, membership) as writer:
                 for chunk in chunks:
                     writer.write(chunk)
-                self.mailbox.post(partial(self._copied, index, writer.finish_copy()))
-        except StorageError as error:
-            self.mailbox.post(partial(self._copy_failed, str(error)))
+                reader = writer.finish_copy()
+        except Exception as error:  # noqa: BLE001  # of the disk or of a custom state machine
+            self.mailbox.post(partial(self._copy_failed, _explain_failure(error)))
+        else:
+            self.mailbox.post(partial(self._copied, index, reader))
 
     def _copied(self, index: int, reader: SnapshotReader) -> None:
         if index in self._readers:  # another client is reading an identical copy
@@ -84,14 +91,28 @@ class Backups(msgspec.Struct, eq=False):
         else:
             self._readers[index] = reader, self.host.now_s()
         while self._copying:
-            self.responses.done(self._copying.pop(), index)
+            pending = self._copying.pop()
+            if not isinstance(pending.request, RecoverCluster):
+                self.responses.done(pending, index)
+            elif self._may_recover(pending):  # a leader may have appeared during the copy
+                self.responses.done(pending, None)
+                self._restart_at_s, self._recovers = self.host.now_s() + RESPOND_S, True
 
     def _copy_failed(self, reason: str) -> None:
+        self.log_error(reason)
         while self._copying:
             self.responses.reject(self._copying.pop(), "not_ready", reason)
 
     def read(self, pending: Pending, request: ReadSnapshot, now_s: float) -> int:
-        """Respond with a verified part of the snapshot. Returns its size."""
+        """Respond with a verified part of the snapshot. Returns its size.
+
+        A read after the last byte confirms that the client has saved the backup, which sending it does not prove.
+        """
+        if (request.index, request.offset) in self._sent:
+            self.measures.backup_at_s = self.host.unix_time_s()
+            self.responses.done(pending, SnapshotPart(request.offset, b""))
+            return 0
+
         path = self.storage.damage.snapshot_path
         try:
             reader = self._open(request.index)
@@ -101,7 +122,7 @@ class Backups(msgspec.Struct, eq=False):
                 self.responses.reject(pending, "not_ready", _REPLACED)
                 return 0
             path = reader.path
-            data = reader.read_verified(request.offset, PART_BYTES)
+            data = reader.read_verified(min(request.offset, reader.total_bytes), PART_BYTES)
         except StorageError as error:
             self.read_failed(path, error)
             self._reject_read(pending, request.index, error)
@@ -109,7 +130,7 @@ class Backups(msgspec.Struct, eq=False):
 
         self.responses.done(pending, SnapshotPart(reader.total_bytes, data))
         if request.offset + len(data) == reader.total_bytes:
-            self.measures.backup_at_s = self.host.unix_time_s()
+            self._sent.append((request.index, reader.total_bytes))
         return len(data)
 
     def _began_before_rewrite(self, request: ReadSnapshot, reader: SnapshotReader) -> bool:
@@ -153,19 +174,36 @@ class Backups(msgspec.Struct, eq=False):
             self.responses.done(pending, None)
 
     def recover(self, pending: Pending) -> None:
-        """Restart the node and recover the cluster from its data."""
-        core = self.raft.status()
+        """Restart the node and recover the cluster from its data.
+
+        A recovery writes a snapshot, and the node exits if that fails. A copy first shows that it can succeed.
+        """
+        if self._may_recover(pending):
+            self.copy(pending)
+
+    def _may_recover(self, pending: Pending) -> bool:
+        """Reject the request unless the cluster needs a recovery, and this node could restart for it."""
+        core, own = self.raft.status(), self.config.node_id
         if core.leader_id:
+            kind = "not_ready"
             message = (
                 f"{core.leader_id} is the leader, so the cluster does not need recovery. If it has just failed, try "
                 "again"
             )
-            self.responses.reject(pending, "not_ready", message)
         elif not core.membership.voters:
-            self.responses.reject(pending, "invalid", "this node has no cluster data. Choose another node")
+            kind, message = "invalid", "this node has no cluster data. Choose another node"
+        elif core.membership.member(own) is None:
+            kind, message = "invalid", f"{own} is not a member of the cluster. Stop it, and choose another node"
+        elif self.storage.wal.is_deleted() or self.storage.damage.files:
+            kind = "not_ready"
+            message = (
+                f"files of {own} are damaged or deleted, so a restart would lose its data. Save it with `raftctl "
+                f"backup --node {own} FILE`, and restore that backup"
+            )
         else:
-            self.responses.done(pending, None)
-            self._restart_at_s, self._recovers = self.host.now_s() + RESPOND_S, True
+            return True
+        self.responses.reject(pending, kind, message)
+        return False
 
     def _reason_to_reject(self) -> tuple[str, str] | None:
         """Return the reason this node must not create a cluster: another node may hold data (rule 29)."""

@@ -4,8 +4,11 @@ Writing is slow, so a thread writes a frozen view of the state while the loop co
 
 A snapshot rewrites all data, so the log must first grow by a fixed fraction of the snapshot's size. This bounds write
 amplification regardless of the data size (thesis 5.1.2).
+
+A failed snapshot leaves the log intact, so the node reports it, keeps serving, and tries again later.
 """
 
+import traceback
 from collections.abc import Iterator, Sequence
 from functools import partial
 from typing import Final
@@ -17,6 +20,7 @@ from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.core.messages import Entry, data_bytes
+from raft_zmq.errors import StorageError
 from raft_zmq.measures import Counters
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
@@ -26,7 +30,7 @@ from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.observability.log import EventLog
 from raft_zmq.requests.responses import Pending, Responses
-from raft_zmq.state_machine.errors import SnapshotError
+from raft_zmq.state_machine.errors import QUOTED_CHARACTERS_MAX
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
@@ -38,11 +42,25 @@ FULL_RATIO: Final = 32  # when memory is full and most writes are rejected
 LOG_SHARE: Final = 0.5  # near the memory limit, snapshot_log_bytes counts only up to this fraction of the limit
 ENTRY_BYTES: Final = 32  # overhead per entry
 CHANGES_RATIO: Final = 64  # a snapshot keeps 1/CHANGES_RATIO of the watch history, or of the log if that is smaller
-UNRESTORABLE_RETRY_S: Final = 60.0
+UNRESTORABLE_RETRY_S: Final = 60.0  # the longest delay after a failed snapshot
+_FIRST_RETRY_S: Final = 10.0  # doubles with each failure
 
 
 class _ReplacedError(Exception):
     """A newer snapshot has arrived from the leader."""
+
+
+def _explain_failure(error: Exception) -> str:
+    """Describe why a snapshot or a copy failed. A custom state machine may raise anything."""
+    if isinstance(error, StorageError):
+        return str(error)
+
+    place = traceback.extract_tb(error.__traceback__)[-1]
+    cause = f"{type(error).__name__}: {error}"[:QUOTED_CHARACTERS_MAX]
+    return (
+        f"Cannot take a snapshot: {cause} ({place.filename}, line {place.lineno}). The log is kept and keeps growing. "
+        "Check that the state machine's `snapshot` yields bytes for this state."
+    )
 
 
 class Compaction(msgspec.Struct, eq=False):
@@ -62,15 +80,22 @@ class Compaction(msgspec.Struct, eq=False):
     installation: Installation
     kept_log: KeptLog
     _retry_at_s: float = 0.0
+    _retry_after_s: float = 0.0  # 0 unless the last snapshot has failed
+    _cannot_trim: bool = False
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
     _covered_bytes: int = 0  # the portion covered by the snapshot in progress
     _requests: list[Pending] = []  # admin requests waiting for the next snapshot
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether the last snapshot has failed."""
+        return self._retry_after_s > 0
+
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
-        self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim(is_writing=self._writing))
+        self._log_bytes_before = max(0, self._log_bytes_before - self._trim())
         if now_s >= self._retry_at_s and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
@@ -89,8 +114,20 @@ class Compaction(msgspec.Struct, eq=False):
 
     def remove_old_entries(self) -> None:
         """After a snapshot, delete the entries that neither the core nor a follower needs."""
-        self.kept_log.trim(is_writing=self._writing)
+        self._trim()
         self._log_bytes_before = self.storage.wal.used_bytes
+
+    def _trim(self) -> int:
+        """Return the size of the deleted entries. Those that remain do no harm, and the next check tries again."""
+        try:
+            deleted_bytes = self.kept_log.trim(is_writing=self._writing)
+        except StorageError as error:
+            if not self._cannot_trim:
+                self.log.message("error", f"The old log is kept for now. {error}")
+            self._cannot_trim = True
+            return 0
+        self._cannot_trim = False
+        return deleted_bytes
 
     def _is_current(self) -> bool:
         return self.replica.last_applied <= self.raft.log.snapshot_index and not self.storage.snapshots.is_damaged
@@ -117,7 +154,7 @@ class Compaction(msgspec.Struct, eq=False):
         changes_bytes = min(self.replica.history.bytes_max, self.snapshot_log_bytes) // CHANGES_RATIO
         try:
             chunks = self.replica.snapshot(changes_bytes=changes_bytes)
-        except SnapshotError as error:
+        except Exception as error:  # noqa: BLE001  # of a custom state machine
             self._failed(error)
             return
         self._writing = True
@@ -152,6 +189,7 @@ class Compaction(msgspec.Struct, eq=False):
     def _written(self, taken: events.SnapshotTaken) -> None:
         """The snapshot is on disk: only now may the log before it be removed (rule 28)."""
         self._writing = False
+        self._retry_at_s = self._retry_after_s = 0.0
         self._applied_bytes -= self._covered_bytes
         self.kept_log.update()
         written = inputs.SnapshotWritten(taken.index, taken.entry_term, self.storage.wal.used_bytes, taken.total_bytes)
@@ -164,15 +202,22 @@ class Compaction(msgspec.Struct, eq=False):
             self.responses.done(self._requests.pop(), taken.index)
 
     def _failed(self, error: Exception) -> None:
-        """Keep the log and continue if the snapshot does not fit or is not restorable. Other errors stop the node."""
+        """Nothing depends on the unfinished file, so even a failed sync of it does not stop the node."""
         self._writing = False
-        if isinstance(error, DiskFullError):
-            self.disk.snapshot_found_no_space(self.host.now_s())
-            self.log.message("error", str(error))
-        elif isinstance(error, SnapshotError):
-            self._retry_at_s = self.host.now_s() + UNRESTORABLE_RETRY_S
-            self.log.message("error", str(error))
-        elif not isinstance(error, _ReplacedError):
-            raise error
+        reason = INSTALLING
+        if not isinstance(error, _ReplacedError):
+            reason = _explain_failure(error)
+            self.log.message("error", reason)
+            self._back_off(error)
+
         while self._requests:
-            self.responses.reject(self._requests.pop(), "not_ready", str(error))
+            self.responses.reject(self._requests.pop(), "not_ready", reason)
+
+    def _back_off(self, error: Exception) -> None:
+        now_s = self.host.now_s()
+        if isinstance(error, DiskFullError):  # the delay does not grow, because a snapshot frees space
+            self.disk.snapshot_found_no_space(now_s)
+            self._retry_after_s = _FIRST_RETRY_S
+        elif now_s >= self._retry_at_s:  # an administrator's attempts in between do not prolong the delay
+            self._retry_after_s = min(2 * self._retry_after_s or _FIRST_RETRY_S, UNRESTORABLE_RETRY_S)
+            self._retry_at_s = now_s + self._retry_after_s

@@ -12,7 +12,7 @@ from raft_zmq import events
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.messages import InstallSnapshot
-from raft_zmq.errors import PeerError
+from raft_zmq.errors import PeerError, StorageError
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.mailbox import Mailbox
@@ -46,7 +46,7 @@ class Installation(msgspec.Struct, eq=False):
             return
         try:
             self.storage.receiver.receive(chunk)
-        except (PeerError, DiskFullError) as error:
+        except (PeerError, StorageError) as error:
             self._rejected(chunk, error)
 
     def _install(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
@@ -58,7 +58,7 @@ class Installation(msgspec.Struct, eq=False):
     def _check_and_restore(self, receiver: SnapshotReceiver, last: InstallSnapshot) -> None:
         try:
             receiver.receive(last)
-        except (PeerError, DiskFullError) as error:
+        except (PeerError, StorageError) as error:
             self.mailbox.post(partial(self._rejected, last, error))
             return
         self.mailbox.post(partial(self._step, inputs.SnapshotStored()))
@@ -79,11 +79,11 @@ class Installation(msgspec.Struct, eq=False):
         )
         self.log.emit(installed)
 
-    def _rejected(self, chunk: InstallSnapshot, error: PeerError | DiskFullError) -> None:
+    def _rejected(self, chunk: InstallSnapshot, error: PeerError | StorageError) -> None:
         """Nothing has changed, and the leader must send the snapshot again."""
         self.running = False
-        if isinstance(error, DiskFullError):
-            self.disk.snapshot_found_no_space(self.host.now_s(), received=True)
+        if isinstance(error, StorageError):  # pause as for a full disk, but report only that one as full
+            self.disk.snapshot_found_no_space(self.host.now_s(), received=isinstance(error, DiskFullError))
         self.log.message("warning", str(error))
         self._step(inputs.SnapshotFailed(chunk.last_index))
 

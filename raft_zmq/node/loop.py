@@ -102,6 +102,7 @@ class Node:
         self._maintained_s = self._started_s
         self._unfinished = False  # the turn ran out of time while there was still work
         self._chunks_s = 0.0  # time spent storing snapshot chunks, which the next round reports as a sync
+        self._send_error = ""  # why the last snapshot chunk could not be read
         self._stuck = False  # waiting for disk space for the next record
         self._join_hint_at_s = math.inf
         self._trace = WriteTrace(self._log) if settings.log_level == "debug" else None
@@ -215,6 +216,7 @@ class Node:
             host,
             self._installation,
             self._damage.read_failed,
+            partial(self._log.message, "error"),
         )
         self._closers.callback(self._backups.close)
         self._network = Network(
@@ -542,14 +544,21 @@ class Node:
             filled = self._storage.fill_chunk(message, to)
         except StorageError as error:
             if not (damage_in(error) or isinstance(error, DiskFullError)):  # the latter: too many files are open
-                raise
+                self._report_unsent(to, error)
             path = self._storage.snapshots.path_of(SnapshotMeta(message.last_index, message.last_term))
             self._damage.read_failed(path, error)
             return  # treat the message as lost
+        self._send_error = ""
         if filled is None:
             self._step(inputs.SnapshotGone(to))
         elif filled.data:
             self._network.to_peers([(to, filled)])
+
+    def _report_unsent(self, to: str, error: StorageError) -> None:
+        """The core repeats the chunk until it can be read, so log each error once."""
+        if str(error) != self._send_error:
+            self._send_error = str(error)
+            self._log.message("error", f"Cannot send the snapshot to {to}. {error}")
 
     def _write_and_sync(self, ready: Ready) -> float:
         """Make the Ready durable; returns how long that took."""
@@ -697,6 +706,7 @@ class Node:
             stuck=self._stuck,
             lagging=self._lag_watch.lagging(self._raft.status()),
             slow_leader=self._pace.slow,
+            snapshot_failed=self._compaction.has_failed,
             other_keys=self._network.peers.with_other_keys(),
             invalid_keys=self._network.has_invalid_keys(),
             uptime_s=self._now_s() - self._started_s,

@@ -68,6 +68,7 @@ def node_status(
     invalid_keys: bool = False,
     lagging: tuple[LaggingFollower, ...] = (),
     slow_leader: SlowLeader | None = None,
+    snapshot_failed: bool = False,
     uptime_s: float,
     core: Status | None = None,
 ) -> NodeStatus:
@@ -116,6 +117,7 @@ def node_status(
         client_addresses=addresses,
         lagging=lagging,
         slow_leader=slow_leader,
+        snapshot_failed=snapshot_failed,
         damaged_files=storage.damage.files,
         data_format=membership.protocol_version if membership.voters and is_built_in else 0,
         data_format_max=NODE_PROTOCOL_VERSION,

@@ -57,6 +57,7 @@ def _health(statuses: Sequence[NodeStatus]) -> list[str]:
         *_slow_leader(newest),
         *_lagging(newest),
         *_damaged(statuses),
+        *_failed_snapshots(statuses),
         *_full(statuses),
         *_invalid_keys(statuses),
     ]
@@ -200,6 +201,15 @@ def _damaged(statuses: Sequence[NodeStatus]) -> Iterator[str]:
             yield (
                 f"{status.node_id}: damaged files ({', '.join(status.damaged_files)}). The node is replacing them from "
                 "memory, so do not restart it. If this persists, check that its disk has space for a snapshot."
+            )
+
+
+def _failed_snapshots(statuses: Sequence[NodeStatus]) -> Iterator[str]:
+    for status in statuses:
+        if status.snapshot_failed:
+            yield (
+                f"{status.node_id}: its last snapshot failed, so its Raft log keeps growing. See the node's log for "
+                f"the error. It tries again when a snapshot is due, or on `raftctl snapshot {status.node_id}`."
             )
 
 

@@ -4,6 +4,7 @@ A snapshot is written to a `.tmp` file, synced and renamed, and then the directo
 previous snapshot deleted. Opening the directory removes temporary files left by a crash.
 """
 
+import contextlib
 import os
 import re
 import threading
@@ -33,6 +34,12 @@ from raft_zmq.storage.snapshot_file import (
 
 SNAPSHOT_NAME = re.compile(r"snapshot-(\d+)-(\d+)\.snap")
 TEMPORARY_NAME = re.compile(r"([a-z]+\.json|[A-Z]+|received|copy|snapshot-\d+-\d+)\.tmp")
+
+
+def _delete_unused(disk: Disk, path: Path) -> None:
+    """A file that cannot be deleted only takes space, until the next start."""
+    with contextlib.suppress(OSError):
+        disk.unlink(path)
 
 
 class SnapshotStore:
@@ -95,13 +102,18 @@ class SnapshotStore:
                 self.disk.unlink(temporary)
                 return
 
-            rename_durably(self.disk, temporary, self.path_of(meta))
+            try:
+                rename_durably(self.disk, temporary, self.path_of(meta))
+            except OSError:
+                if not is_rewrite:  # the node continues with the previous one
+                    _delete_unused(self.disk, self.path_of(meta))
+                raise
             self.newest, self.newest_bytes = meta, total_bytes
             self.is_damaged = False
             if is_rewrite:
                 self.rewritten_index = meta.index
             else:
-                self.disk.unlink(self.path_of(previous))  # an open reader can continue to read it
+                _delete_unused(self.disk, self.path_of(previous))  # an open reader can continue to read it
 
     def mark_damaged(self, path: Path) -> None:
         """Does nothing unless this file is the newest snapshot."""
@@ -162,7 +174,7 @@ class TemporaryFile:
         """Delete the file, unless it has already been published or deleted."""
         if self._descriptor >= 0:
             self._close()
-            self.disk.unlink(self.path)
+            _delete_unused(self.disk, self.path)
 
     def _close(self) -> None:
         self.disk.close_file(self._descriptor)

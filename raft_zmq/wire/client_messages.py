@@ -125,7 +125,8 @@ class CopyData(_Request, frozen=True, gc=False):
 class ReadSnapshot(_Request, frozen=True, gc=False):
     """Read part of the connected node's latest snapshot (or copy) with the given `index`, for a backup.
 
-    Response: Done with an encoded SnapshotPart. Rejected with `not_ready` if a newer snapshot has replaced it.
+    Response: Done with an encoded SnapshotPart. Rejected with `not_ready` if a newer snapshot has replaced it. A
+    client that has saved the backup says so with an empty read at the end of the file, which sets the node's metric.
     """
 
     index: int
@@ -362,6 +363,7 @@ class NodeStatus(msgspec.Struct, frozen=True):
     data_format_max: int = 0  # the one that this node would use after `raftctl finalize`
     damaged_files: tuple[str, ...] = ()  # names in the data directory, until the node has replaced them
     slow_leader: SlowLeader | None = None
+    snapshot_failed: bool = False  # the last attempt failed, so the log keeps growing
 
     def stuck_voters(self) -> list[str]:
         """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""

@@ -3,12 +3,14 @@
 import subprocess
 import sys
 import time
+from functools import partial
 
 import msgspec
 import pytest
 
 from raft_zmq.client import config
 from raft_zmq.keys.key_folder import load_client_keys
+from raft_zmq.wire.client_messages import ReadSnapshot, SnapshotPart
 from tests.integration.key_files import write
 
 
@@ -65,3 +67,12 @@ def test_backups_make_room_for_the_next_one(small_disk, start_cluster, tmp_path)
     failed = cluster.raftctl("backup", "--keep=7", str(backups))
     assert (failed.returncode, "no space left on device. Free up some space" in failed.stderr) == (2, True), failed
     assert len(list(backups.iterdir())) == 3, "no backup is deleted in vain"
+
+
+def test_offset_beyond_any_file_stops_no_node(start_cluster):
+    """Only the real `pread` rejects it."""
+    cluster = start_cluster(1, auth="none")
+    address = cluster.address("n1")
+    with cluster.client() as client:
+        read = partial(ReadSnapshot, index=client.snapshot(address), offset=2**64 - 1)
+        assert client.ask(read, SnapshotPart, address, 5.0).data == b""

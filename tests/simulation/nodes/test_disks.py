@@ -170,14 +170,6 @@ def test_failed_sync_ends_the_node(simulate):
     assert not node.logged(events.BecameLeader)
 
 
-def test_disk_failure_during_a_snapshot_stops_the_node(simulate):
-    """Rule 25: the failure is in the thread that writes the snapshot, and the whole node exits with it."""
-    cluster = simulate(1)
-    fail(cluster["n1"], "rename", "snapshot")
-    assert cluster.raftctl("snapshot").exit_code == 3
-    assert "snapshot" in str(cluster["n1"].error)
-
-
 def test_injected_stall_happens_once(simulate):
     """If the response waited for the slow sync, the client would resend the fault and so stall the node again."""
     cluster = simulate(fault_injection=True)

@@ -199,7 +199,9 @@ def test_terminal_is_no_way_for_a_backup(command: str, tmp_path: Path) -> None:
 
 def send(monkeypatch: pytest.MonkeyPatch, content: bytes) -> None:
     parts = [SnapshotPart(len(content), content)]
-    monkeypatch.setattr(backup_files, "receive", lambda _client, _node, consume: consume(parts))
+    monkeypatch.setattr(
+        backup_files, "receive", lambda _client, _node, consume: consume(parts) or backup_source.Copy("", 1)
+    )
 
 
 def test_each_changed_or_missing_byte_of_a_stream_is_detected(backup: Path) -> None:
