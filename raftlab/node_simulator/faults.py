@@ -7,7 +7,7 @@ cluster must survive all of them.
 import contextlib
 import errno
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 
@@ -18,6 +18,7 @@ from raft_zmq.core.messages import VoteReply
 from raft_zmq.errors import NotLeaderError
 from raft_zmq.settings import parse_members
 from raft_zmq.storage.errors import DiskFullError
+from raft_zmq.wire.client_messages import CopyData
 from raftlab import rules
 from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
 from raftlab.node_simulator.damage import damage_until_repaired
@@ -40,6 +41,8 @@ _LOST_MESSAGES_SHARE = 0.7  # of the isolated leaders; the messages of the other
 _EXTRA_SYNC_S = (0.02, 0.15, 0.6)
 _STALLED_BYTES_PER_S = (500, 5000, 100_000)
 _POLL_S = 0.05
+_SNAPSHOT_FILES = ("snapshot", "received", "copy")  # by the start of their names
+_SNAPSHOT_CALLS = ("create", "pwrite", "fdatasync", "rename", "unlink")
 
 Fault = Callable[["Faults", SimulatedNode], Steps]
 KINDS: dict[str, Fault] = {}
@@ -53,6 +56,21 @@ def _fault(function: Fault) -> Fault:
 def _delay_snapshot(node: SimulatedNode, call: str, path: Path) -> None:
     if node.host and call == "fdatasync" and path.name.startswith("snapshot"):
         node.host.sleep(SLOW_SNAPSHOT_S)
+
+
+def _refuse_snapshot(failing_call: str, number: int, call: str, path: Path) -> None:
+    if call == failing_call and path.name.startswith(_SNAPSHOT_FILES):
+        raise os_error(number)
+
+
+def _broken_chunks() -> Iterator[bytes]:
+    yield b"an incomplete state"
+    raise TypeError("the state cannot be encoded")
+
+
+def _broken_snapshot() -> Iterator[bytes]:
+    """Fail at the call, before there is an iterator."""
+    return iter(list(_broken_chunks()))
 
 
 class Faults:
@@ -306,7 +324,8 @@ class Faults:
         def fail(call: str, path: Path) -> None:
             if call == "fdatasync" and not failed:
                 failed.append(path)
-                self._failed_syncs.add(node.name)
+                if not path.name.startswith(_SNAPSHOT_FILES):
+                    self._failed_syncs.add(node.name)
                 raise os_error(errno.EIO)
 
         yield from self._watch_disk(node, fail, lambda: bool(failed))
@@ -324,6 +343,29 @@ class Faults:
             self._missed("damage_file", node)
         else:
             yield from damage_until_repaired(node, self.rng)
+
+    @_fault
+    def failed_snapshots(self, node: SimulatedNode) -> Steps:
+        """Snapshots and backups fail on one node or on all, in the state machine or on disk. No node may exit."""
+        nodes = self.rng.choice(([node], list(self.cluster)))
+        if self.rng.random() < 0.5:
+            errors = self.rng.choice(_SNAPSHOT_CALLS), self.rng.choice((errno.EIO, errno.EACCES))
+            fail = partial(self._watch_disk, watch=partial(_refuse_snapshot, *errors), done=lambda: False)
+        else:
+            fail = partial(self._break_machine, snapshot=self.rng.choice((_broken_snapshot, _broken_chunks)))
+
+        for each in nodes:
+            self.cluster.scheduler.play(fail(each))
+            self.begin("snapshot", each)
+        self.cluster.hurry_clients(0.0)
+        yield from self._as_administrator(lambda client: client.ask(CopyData, int, node.address, retry=False))
+        yield DURATION_S[1]
+
+    def _break_machine(self, node: SimulatedNode, snapshot: Callable[[], Iterator[bytes]]) -> Steps:
+        attributes = vars(node.state_machine)
+        attributes["snapshot"] = snapshot
+        yield DURATION_S[1]
+        attributes.pop("snapshot", None)
 
     @_fault
     def slow_snapshots(self, _: SimulatedNode) -> Steps:

@@ -13,7 +13,7 @@ from unittest.mock import patch
 import msgspec
 
 from raft_zmq.core.messages import HardState
-from raft_zmq.errors import OutcomeUnknownError
+from raft_zmq.errors import OutcomeUnknownError, StorageError
 from raft_zmq.wire.client_messages import Write
 from raft_zmq.wire.commands import SessionCommand, decode_client_command
 from raftlab.node_simulator.run import Plan, draw, run_plan
@@ -188,6 +188,12 @@ def snapshot_leaves_the_old_data(original: Any, installation: Any, *arguments: A
 def snapshot_has_a_wrong_configuration(original: Any, storage: Any, index: int, term: int, membership: Any) -> Any:
     """A snapshot stores a configuration that differs from the one at its index."""
     return original(storage, index, term, msgspec.structs.replace(membership, outgoing=(), learners=()))
+
+
+@_bug("node.compaction.Compaction._back_off", "failed_snapshots", load="store")
+def failed_snapshot_stops_the_node(_original: Any, _compaction: Any, error: Exception) -> None:
+    """A node exits when a snapshot fails, so one backup can stop every node in turn."""
+    raise StorageError(str(error))
 
 
 @_bug("node.memory_watch.MemoryWatch._is_full", "snapshot", load="filling")
