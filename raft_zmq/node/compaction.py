@@ -99,6 +99,10 @@ class Compaction(msgspec.Struct, eq=False):
         if now_s >= self._retry_at_s and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
+    def end_backoff(self) -> None:
+        """Allow the next snapshot at once, because a repair cannot wait when the node is stopping."""
+        self._retry_at_s = 0.0
+
     def take_snapshot(self, pending: Pending) -> None:
         """Write a snapshot for an administrator, and respond when it is on disk."""
         if self.installation.running:

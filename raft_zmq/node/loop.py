@@ -254,6 +254,7 @@ class Node:
                 self.start()
                 while not self._stopping:
                     self.turn()
+                self._compaction.end_backoff()
                 self._damage.repair_before_stop(self.turn)
                 self._transfer_leadership()
             except StorageError as error:

@@ -137,6 +137,22 @@ def test_failed_requests_do_not_prolong_the_backoff(simulate, tmp_path):
     cluster.run_until(lambda: node.logged(events.SnapshotTaken), "a snapshot", 10)
 
 
+def test_repair_before_a_stop_does_not_wait_for_the_backoff(simulate):
+    cluster = simulate(1)
+    node = cluster["n1"]
+    cluster.succeed("snapshot")
+    cluster.put(b"key", b"value")
+    break_machines(cluster, raises_at_the_call)
+    assert cluster.raftctl("snapshot").failed(1, "TypeError")
+    del node.state_machine.snapshot
+
+    (path,) = (path for path in node.disk.files if path.suffix == ".snap")
+    del node.disk.files[path]
+    node.stop()
+    cluster.run_until(lambda: node.host is None, "the stop", 10)
+    assert node.logged(events.FileRepaired)
+
+
 @pytest.mark.parametrize("call", DISK_CALLS)
 @pytest.mark.parametrize("is_received", [False, True])
 def test_disk_error_in_a_snapshot_loses_nothing(simulate, call, is_received):
