@@ -261,6 +261,24 @@ def test_failed_repair_is_reported_and_retried_with_backoff(simulate, fault, cal
     assert_restarts(cluster, node)
 
 
+def test_repair_outlasts_a_failed_snapshot(simulate):
+    cluster, node, old = prepare(simulate)
+
+    def fail(call: str, path: Path) -> None:
+        if call == "fdatasync" and path.name.startswith("snapshot"):
+            raise os_error(errno.EIO)
+
+    node.disk.before_call.append(fail)
+    delete_snapshot(node, old)
+    cluster.run_for(5.0)
+    cluster.put(b"later", VALUE)
+    assert node.status.damaged_files
+
+    node.disk.before_call.remove(fail)
+    wait_for_repair(cluster, node, 15.0)
+    assert_restarts(cluster, node)
+
+
 def test_repair_follows_soon_after_a_full_disk_has_room(simulate):
     cluster, node, old = prepare(simulate)
     node.disk.fill()
