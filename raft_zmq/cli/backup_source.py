@@ -92,7 +92,8 @@ def verified_parts(client: RaftClient, copy: Copy) -> Iterator[SnapshotPart]:
     offset = 0
     is_last = False
     while not is_last:
-        part = client.ask(partial(ReadSnapshot, index=copy.last_index, offset=offset), SnapshotPart, copy.address)
+        read = partial(ReadSnapshot, index=copy.last_index, offset=offset, confirms=True)
+        part = client.ask(read, SnapshotPart, copy.address)
         offset += len(part.data)
         is_last = offset >= part.total_bytes or not part.data
         check.add(part.data, is_last)

@@ -131,6 +131,8 @@ class Backups(msgspec.Struct, eq=False):
         self.responses.done(pending, SnapshotPart(reader.total_bytes, data))
         if request.offset + len(data) == reader.total_bytes:
             self._sent.append((request.index, reader.total_bytes))
+            if not request.confirms:
+                self.measures.backup_at_s = self.host.unix_time_s()
         return len(data)
 
     def _began_before_rewrite(self, request: ReadSnapshot, reader: SnapshotReader) -> bool:

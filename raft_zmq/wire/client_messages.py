@@ -125,12 +125,13 @@ class CopyData(_Request, frozen=True, gc=False):
 class ReadSnapshot(_Request, frozen=True, gc=False):
     """Read part of the connected node's latest snapshot (or copy) with the given `index`, for a backup.
 
-    Response: Done with an encoded SnapshotPart. Rejected with `not_ready` if a newer snapshot has replaced it. A
-    client that has saved the backup says so with an empty read at the end of the file, which sets the node's metric.
+    Response: Done with an encoded SnapshotPart. Rejected with `not_ready` if a newer snapshot has replaced it. The
+    last part sets the node's backup metric. A client that `confirms` sets it later, with a read at the end of the file.
     """
 
     index: int
     offset: Annotated[int, msgspec.Meta(ge=0)]
+    confirms: bool = False
 
 
 class RestoreCluster(_Request, frozen=True, gc=False):

@@ -390,3 +390,17 @@ def test_removed_member_rejects_a_recovery(simulate):
     cluster.run_for(5.0)
     with pytest.raises(RejectedError, match="not a member"):
         cluster.client().ask(wire.RecoverCluster, type(None), node.address, retry=False)
+
+
+def test_backup_of_a_client_that_never_confirms_counts_once_it_is_sent(simulate):
+    """As the raftctl of 0.4.0 reads it."""
+    cluster = simulate(1)
+    cluster.put(b"key", b"value")
+    client = cluster.client()
+    address = client.address_of("n1")
+
+    read = partial(wire.ReadSnapshot, index=client.snapshot(address), offset=0)
+    part = client.ask(read, wire.SnapshotPart, address)
+
+    assert len(part.data) == part.total_bytes
+    assert any(backup_times(cluster))
