@@ -20,6 +20,7 @@ from raft_zmq.settings import parse_members
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.wire.client_messages import CopyData
 from raftlab import rules
+from raftlab.node_simulator._applying import apply_slowly, import_keys
 from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
 from raftlab.node_simulator.damage import damage_until_repaired
 from raftlab.node_simulator.disk import os_error
@@ -40,6 +41,7 @@ _JOINT_ISOLATION_SHARE = 0.5  # of the leaders that write a joint configuration
 _LOST_MESSAGES_SHARE = 0.7  # of the isolated leaders; the messages of the others arrive late
 _EXTRA_SYNC_S = (0.02, 0.15, 0.6)
 _STALLED_BYTES_PER_S = (500, 5000, 100_000)
+_OPERATION_S = (0.005, 0.02, 0.05)
 _POLL_S = 0.05
 _SNAPSHOT_FILES = ("snapshot", "received", "copy")  # by the start of their names
 _SNAPSHOT_CALLS = ("create", "pwrite", "fdatasync", "rename", "unlink")
@@ -286,6 +288,19 @@ class Faults:
 
     def _write_to(self, name: str) -> Steps:
         return self._as_administrator(lambda client: client.put(b"administrator", b""), name)
+
+    @_fault
+    def slow_apply(self, node: SimulatedNode) -> Steps:
+        if node.node is None:
+            self._missed("slow_apply", node)
+        else:
+            yield from apply_slowly(node, self.rng.choice(_OPERATION_S), self._duration_s())
+
+    @_fault
+    def bulk_import(self, node: SimulatedNode) -> Steps:
+        """The node is slow to apply the writes, so that the other faults meet a backlog."""
+        self.begin("slow_apply", node)
+        return import_keys(self.cluster)
 
     # -- disks ---------------------------------------------------------------------------------------------------------
 

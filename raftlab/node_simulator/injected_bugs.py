@@ -177,6 +177,18 @@ def reply_before_the_sync(original: Any, node: Any, ready: Any) -> Any:
     return original(node, ready)
 
 
+@_bug("state_machine.replica.Replica.apply", "bulk_import")
+def applying_never_yields(original: Any, replica: Any, entries: Any, *_: Any) -> Any:
+    """A node applies all committed entries in one turn, however long that takes."""
+    return original(replica, entries)
+
+
+@_bug("requests.reads.Reads.granted", "slow_apply", "bulk_import")
+def read_overtakes_the_backlog(original: Any, reads: Any, waiting: Any, read_index: int, _last_applied: int) -> None:
+    """A read is answered when its read index is committed, before it is applied."""
+    original(reads, waiting, read_index, read_index)
+
+
 @_bug("node.installation.Installation._restore", "lose_disk", "isolate", load="large")
 def snapshot_leaves_the_old_data(original: Any, installation: Any, *arguments: Any) -> Any:
     """A follower installs a snapshot, but its state machine keeps the old data."""

@@ -49,7 +49,14 @@ _SEGMENT_BYTES_MIN = {  # by load
 _CLUSTER_SIZES = (1, 3, 3, 3, 3, 3, 3, 5)  # repeated by weight
 _MINORITY_CLUSTER_SIZES = (3, 3, 5)
 # These kinds of faults occur in a fixed share of the seeds. Only the store load takes backups.
-FAULT_SHARES = {"damage_file": 0.5, "overtaken_vote_requests": 0.25, "slow_snapshots": 0.05, "failed_snapshots": 0.2}
+FAULT_SHARES = {
+    "damage_file": 0.5,
+    "overtaken_vote_requests": 0.25,
+    "slow_snapshots": 0.05,
+    "failed_snapshots": 0.2,
+    "slow_apply": 0.25,
+    "bulk_import": 0.2,
+}
 STORE_FAULT_SHARES = {"slow_snapshots": 0.75, "failed_snapshots": 0.4}
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
 MEMORY_LIMIT_BYTES = 16 * MIB
