@@ -65,7 +65,7 @@ class DamageWatch:
         self._check_files(self._host.now_s() + _CHECK_TURN_S)
 
         if self._reported and now_s >= self._repair_at_s:
-            self._repair(now_s)
+            self._repair(now_s, self._raft.status().commit_index)
 
         if now_s >= self._scrub_at_s and not self._is_scrubbing:
             self._is_scrubbing = True
@@ -79,6 +79,8 @@ class DamageWatch:
         while self._reported and self._host.now_s() < until_s:
             turn()
 
+        if self._reported:  # no snapshot came in time, so write all entries after the newest one again
+            self._repair(self._host.now_s(), self._storage.snapshots.newest.index)
         if names := ", ".join(self._storage.damage.files):
             self._log.message("error", f"Stopping with damaged files ({names}). The node may refuse to start.")
 
@@ -99,11 +101,11 @@ class DamageWatch:
             if self._host.now_s() >= until_s:
                 return
 
-    def _repair(self, now_s: float) -> None:
+    def _repair(self, now_s: float, awaited_index: int) -> None:
         damage = self._storage.damage
         self._check_all_files()  # a repair relies on the other files
         try:
-            damage.repair(self._raft.log, self._raft.status().commit_index)
+            damage.repair(self._raft.log, awaited_index)
         except StorageError as error:
             if self._storage.wal.has_failed:
                 raise

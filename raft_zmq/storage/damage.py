@@ -13,6 +13,7 @@ from raft_zmq.storage import identity as identities
 from raft_zmq.storage.disk import rename_durably, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
 from raft_zmq.storage.replay import Segment, segment_numbers, segment_path
+from raft_zmq.storage.snapshot_file import SnapshotMeta
 from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.wal import Wal
 
@@ -133,8 +134,11 @@ class Damage:
         """Whether a snapshot at this index would replace a damaged file, or a part of one."""
         return self._snapshots.is_damaged or self._snapshots.newest.index < min(self._last_index() or 0, applied_index)
 
-    def repair(self, log: LogView, commit_index: int) -> None:
-        """Do all that is possible without a new snapshot. After a StorageError, retry unless the log `has_failed`."""
+    def repair(self, log: LogView, awaited_index: int) -> None:
+        """Do all that is possible without a new snapshot. After a StorageError, retry unless the log `has_failed`.
+
+        Entries are written again only once a snapshot has reached `awaited_index`, which keeps that record small.
+        """
         if not self._has_directory():
             return
 
@@ -145,7 +149,7 @@ class Damage:
                 self._is_identity_damaged = False
             self._move_unexpected_files()
             if self._segments and not self._snapshots.is_damaged:
-                self._drop_segments(log, commit_index)
+                self._drop_segments(log, awaited_index)
 
     def _leave_segment(self) -> None:
         """The new segment's record number then shows a start whether any earlier record is missing."""
@@ -160,14 +164,14 @@ class Damage:
             rename_durably(self._disk, path, path.with_name(f"{path.name}.unexpected"))
         self._unexpected.clear()
 
-    def _drop_segments(self, log: LogView, commit_index: int) -> None:
+    def _drop_segments(self, log: LogView, awaited_index: int) -> None:
         last_index, snapshot = self._last_index(), self._snapshots.newest
         assert last_index is not None
         if last_index <= snapshot.index:
             self.dropped_index = max(self.dropped_index, last_index)
             self._wal.compact(last_index + 1)
-        elif 0 < commit_index <= snapshot.index == log.snapshot_index and self._is_written_from(log):
-            # No snapshot can hold the rest, which may never be committed without a majority.
+        elif 0 < awaited_index <= snapshot.index and self._is_written_from(log, snapshot):
+            # No snapshot can hold the rest in time; without a majority, it is never committed.
             self.dropped_index = max(self.dropped_index, snapshot.index)
             self._wal.rewrite((snapshot.index, snapshot.term), log.entries(snapshot.index + 1, self._wal.last[0]))
         else:
@@ -176,10 +180,10 @@ class Damage:
         self._disk.sync_directory(self._directory)
         self._segments.clear()
 
-    def _is_written_from(self, log: LogView) -> bool:
-        """Whether the log in memory holds the written entries; it may be ahead of the disk (§5.3)."""
-        index, term = self._wal.last
-        return log.snapshot_index <= index <= log.last_index and log.term_at(index) == term
+    def _is_written_from(self, log: LogView, snapshot: SnapshotMeta) -> bool:
+        """Whether the log in memory holds the written entries after the snapshot; it may be ahead of them (§5.3)."""
+        ends = (snapshot.index, snapshot.term), self._wal.last
+        return all(log.snapshot_index <= index <= log.last_index and log.term_at(index) == term for index, term in ends)
 
     def _last_index(self) -> int | None:
         """The entry that a snapshot must cover before the damaged segments can go; None while one is being written."""

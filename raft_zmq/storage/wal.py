@@ -233,9 +233,11 @@ class Wal:
             self._disk.close_file(previous)
 
     def _name_spare(self, path: Path) -> None:
-        """Turn the spare file into a segment. If the file was deleted or may not be renamed, the log is unchanged."""
+        """Turn the spare file into a segment. If it is gone, replaced or may not be renamed, the log is unchanged."""
         try:
             try:
+                if not self._disk.is_at(self._descriptor, self._spare.path):
+                    raise FileNotFoundError
                 self._disk.rename(self._spare.path, path)
             except PermissionError as error:
                 raise storage_error(self._spare.path, error) from error

@@ -13,6 +13,7 @@ from raft_zmq.storage.errors import CorruptionError
 from raftlab.node_simulator.disk import File, FileDamage, os_error
 from raftlab.node_simulator.node import SimulatedNode
 from tests.sampling import slow
+from tests.simulation.nodes.test_slow_apply import slow_down, start_import
 
 KEYS = [b"key/%d" % number for number in range(6)]
 VALUE = bytes(range(256)) * 8
@@ -188,6 +189,45 @@ def test_overwritten_segment_is_noticed_although_later_records_follow(simulate):
     cluster.put(b"later", VALUE)
     wait_for_repair(cluster, node)
     assert_restarts(cluster, node)
+
+
+def test_replaced_spare_file_does_not_become_a_segment(simulate):
+    cluster, node, _ = prepare(simulate)
+    cluster.put(b"half", bytes(15_000))
+    spare = newest(node.disk.files, ".spare")
+    put_file(node, spare, node.disk.copy_files()[spare])
+
+    cluster.put(b"last", bytes(40_000))  # in the next segment
+    assert_restarts(cluster, node)
+    assert cluster.get(b"last") == bytes(40_000)
+
+
+def test_repair_before_a_stop_does_not_need_the_backlog_applied(simulate):
+    cluster = simulate()
+    node = cluster[cluster.followers()[0]]
+    slow_down(node, 0.1)
+    start_import(cluster, 200).wait(2.0)
+    cluster.run_for(0.2)
+    last_index = node.status.last_log_index
+    assert last_index - node.status.last_applied > 150
+
+    truncate_log(node, None)
+    stop(cluster, node)
+    node.cut_power()
+    cluster.start(node.name)
+    assert node.status.last_log_index >= last_index
+    cluster.wait_until_equal()
+
+
+def test_repair_before_a_stop_does_not_need_a_new_snapshot(simulate):
+    cluster, node, old = prepare(simulate)
+    cluster.put(b"last", VALUE)
+    node.state_machine.snapshot = None
+    truncate_log(node, old)
+    stop(cluster, node)
+
+    assert_restarts(cluster, node)
+    assert cluster.get(b"last") == VALUE
 
 
 def prepare_uncommitted(simulate):
