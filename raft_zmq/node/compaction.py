@@ -90,8 +90,8 @@ class Compaction(msgspec.Struct, eq=False):
 
     @property
     def has_failed(self) -> bool:
-        """Whether the last snapshot has failed."""
-        return self._retry_after_s > 0
+        """Whether the last snapshot has failed, and none from the leader has made up for it."""
+        return self._retry_after_s > 0 and not self._is_current()
 
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
@@ -143,6 +143,8 @@ class Compaction(msgspec.Struct, eq=False):
         wal, snapshot_bytes = self.storage.wal, self.storage.snapshots.newest_bytes
         if self.disk.full:  # a snapshot may free some of the log
             return wal.used_bytes > wal.segment_bytes
+        if self.has_failed:
+            return True
         if self.memory.tight:  # the log is in memory too
             ratio = FULL_RATIO if self.memory.full else TIGHT_RATIO
             log_bytes = min(self.snapshot_log_bytes, LOG_SHARE * self.memory.limit_bytes)

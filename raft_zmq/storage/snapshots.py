@@ -37,7 +37,7 @@ TEMPORARY_NAME = re.compile(r"([a-z]+\.json|[A-Z]+|received|copy|snapshot-\d+-\d
 
 
 def _delete_unused(disk: Disk, path: Path) -> None:
-    """A file that cannot be deleted only takes space, until the next start."""
+    """A file that cannot be deleted only takes space, until the next attempt or start."""
     with contextlib.suppress(OSError):
         disk.unlink(path)
 
@@ -113,7 +113,14 @@ class SnapshotStore:
             if is_rewrite:
                 self.rewritten_index = meta.index
             else:
-                _delete_unused(self.disk, self.path_of(previous))  # an open reader can continue to read it
+                self._delete_older_files()
+
+    def _delete_older_files(self) -> None:
+        """An open reader can continue to read its file."""
+        with contextlib.suppress(OSError):
+            for path in self.disk.files(self.directory):
+                if (name := SNAPSHOT_NAME.fullmatch(path.name)) and int(name[1]) < self.newest.index:
+                    _delete_unused(self.disk, path)
 
     def mark_damaged(self, path: Path) -> None:
         """Does nothing unless this file is the newest snapshot."""

@@ -183,8 +183,9 @@ def _hash_pair(key: bytes, value: bytes) -> int:
 
 
 def _hash_values(replica: Replica) -> int:
+    chunks = type(replica.machine).snapshot(replica.machine)  # a fault may have replaced the instance's method
     total = 0
-    for flat in map(_decode_chunk, replica.machine.snapshot()):
+    for flat in map(_decode_chunk, chunks):
         for key, value in zip(flat[::2], flat[1::2], strict=True):
             total ^= _hash_pair(key, value)
     return total

@@ -404,3 +404,35 @@ def test_backup_of_a_client_that_never_confirms_counts_once_it_is_sent(simulate)
 
     assert len(part.data) == part.total_bytes
     assert any(backup_times(cluster))
+
+
+def test_requested_snapshot_is_retried_on_an_idle_cluster(simulate):
+    cluster = simulate(1)
+    cluster.put(b"key", b"value")
+    break_machines(cluster, raises_at_the_call)
+    assert cluster.raftctl("snapshot", "n1").failed(1, "TypeError")
+
+    del cluster["n1"].state_machine.snapshot
+    cluster.run_for(11.0)
+
+    assert "snapshot failed" not in cluster.succeed("status")
+
+
+def test_snapshot_that_could_not_be_deleted_goes_with_the_next_one(simulate):
+    def refuse(call, _path):
+        if call == "unlink":
+            raise os_error(errno.EIO)
+
+    cluster = simulate(1)
+    node = cluster["n1"]
+
+    def files_after_a_snapshot():
+        cluster.put(b"key", b"value")
+        cluster.succeed("snapshot", "n1")
+        return len(names_on_disk(node, ".snap"))
+
+    node.disk.before_call.append(refuse)
+    assert [files_after_a_snapshot(), files_after_a_snapshot()] == [1, 2]
+
+    node.disk.before_call.remove(refuse)
+    assert files_after_a_snapshot() == 1
