@@ -55,6 +55,8 @@ def receive(client: RaftClient, node: str, consume: Callable[[Iterator[SnapshotP
 
     problems: dict[str, str] = {}
     with closing(Engine(client.config, client.host)) as engine:
+        # The search for the leader finds a node that forwards requests to those that this machine cannot reach.
+        engine.ask(Status, STATUS_S)
         for call in _ask_in_turn(engine, sources):
             try:
                 copy = _copy_of(call, acknowledged)

@@ -3,6 +3,7 @@
 import pytest
 
 from raft_zmq import events
+from raft_zmq.cli.backup_files import save
 from raftlab.node_simulator.cluster import CLIENTS
 
 
@@ -104,6 +105,19 @@ def test_one_reachable_node_is_enough(simulate, role):
     assert [node.status is not None for node in client.survey()] == [True] * 3
     assert client.status().node_id == leader
     assert client.log(client.address_of(cluster.followers()[1]), 1)[0].index == 1
+
+
+@pytest.mark.parametrize("node", ["", "n2"], ids=["of the cluster", "of another node"])
+@pytest.mark.parametrize("reached", ["n1", "n3"])
+def test_one_reachable_node_is_enough_for_a_backup(simulate, tmp_path, reached, node):
+    cluster = simulate()
+    cluster.put(b"key", b"value")
+    cluster.run_for(1.0)
+    client = client_that_reaches_only(cluster, reached)
+    began_s = cluster.now_s
+
+    assert save(client, tmp_path / "backup", node).index > 1
+    assert cluster.now_s - began_s < 3
 
 
 def test_forwarded_requests_follow_the_leader(simulate):
