@@ -88,7 +88,7 @@ class SnapshotStore:
         for path in self.disk.files(self.directory):
             old = SNAPSHOT_NAME.fullmatch(path.name) and path != self.path_of(self.newest)
             if old or TEMPORARY_NAME.fullmatch(path.name):
-                self.disk.unlink(path)
+                _delete_unused(self.disk, path)
 
     def path_of(self, meta: SnapshotMeta) -> Path:
         return self.directory / f"snapshot-{meta.index}-{meta.term}.snap"

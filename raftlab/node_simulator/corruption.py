@@ -40,8 +40,8 @@ def check_damage_is_detected(node: SimulatedNode, rng: Random) -> None:
 def _damage(files: dict[Path, File], rng: Random) -> str:
     """Damage one segment or snapshot, and describe the damage."""
     segments = sorted(path for path in files if path.suffix == ".log")
-    snapshots = [path for path in files if path.suffix == ".snap"]
-    path = rng.choice([rng.choice(segments), segments[-1], *snapshots])
+    snapshots = sorted((path for path in files if path.suffix == ".snap"), key=_index_of_snapshot)
+    path = rng.choice([rng.choice(segments), segments[-1], *snapshots[-1:]])  # a start reads no older snapshot
     file = files[path]
     draw = rng.random()
 
@@ -65,6 +65,10 @@ def _damage(files: dict[Path, File], rng: Random) -> str:
 
     file.cached[offset] ^= 1 << rng.randrange(8)
     return f"a bit of {path.name} is flipped at offset {offset}"
+
+
+def _index_of_snapshot(path: Path) -> int:
+    return int(path.stem.split("-")[1])
 
 
 def record_offsets(file: File, segment: int) -> list[range]:

@@ -436,3 +436,20 @@ def test_snapshot_that_could_not_be_deleted_goes_with_the_next_one(simulate):
 
     node.disk.before_call.remove(refuse)
     assert files_after_a_snapshot() == 1
+
+
+def test_snapshot_that_cannot_be_deleted_does_not_prevent_a_start(simulate):
+    def refuse(call, path):
+        if (call, path.suffix) == ("unlink", ".snap"):
+            raise os_error(errno.EACCES)
+
+    cluster = simulate(1)
+    cluster["n1"].disk.before_call.append(refuse)
+    for value in (b"old", b"new"):
+        cluster.put(b"key", value)
+        cluster.succeed("snapshot", "n1")
+
+    cluster.kill("n1")
+    cluster.start("n1")
+
+    assert cluster.client().get(b"key") == b"new"
