@@ -63,8 +63,10 @@ def _explain(text: str, error: str, structs: Structs) -> str:
     what, _, place = error.partition(" - at `$")
     node: Any = yaml.compose(text)
     field = ""
-    for name, index in re.findall(r"\.(\w+)|\[(\d+)\]", place):
+    for name, index in re.findall(r"\.(\w+)|\[(\d+|\.\.\.)\]", place):
         field = name or field
+        if index == "...":  # msgspec does not name the key of a mapping
+            return _explain_entry(node, field, what, structs)
         node = _fields(node)[name][1] if name else node.value[int(index)]
     fields = _fields(node)
     if unknown := re.search("unknown field `(.+)`", what):
@@ -78,6 +80,11 @@ def _explain(text: str, error: str, structs: Structs) -> str:
         return f"{line}: {what}."
     found = node.value if isinstance(node, yaml.ScalarNode) else "something else"
     return f"{line}: {field}: expected {expected}, found {found}."
+
+
+def _explain_entry(node: Any, field: str, what: str, structs: Structs) -> str:
+    expected = _describe(field, structs)
+    return f"{_line(node)}: {field}: {f'expected {expected}. ' if expected else ''}{what}."
 
 
 def _line(node: Any) -> int:

@@ -192,6 +192,13 @@ class ServerDescription(Behavior, frozen=True, kw_only=True):
 Selector = Annotated[str, Meta(pattern="=| in ", description="a pod label selector, such as app=postgres")]
 
 
+class _Image(_Fields, frozen=True, kw_only=True):
+    """How to build an image. `build` runs first, in the directory of server.yaml."""
+
+    directory: Annotated[str, Meta(min_length=1, description="the directory that contains the Dockerfile")]
+    build: Annotated[str, Meta(description="a shell command")] = ""
+
+
 class RunningServer(Behavior, frozen=True, kw_only=True):
     """A server that is already running on Kubernetes, in the pods that match `pods`.
 
@@ -199,6 +206,8 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     `username` (optional) and `password`; NAME/KEY selects another password key. The clients run in `image` (default:
     the pods' image), and some of them connect through `service`, as applications do. `tls` is a Secret with the client
     certificate.
+
+    With `manifests`, the lab first builds the `images` and deploys the server in its own kind cluster.
     """
 
     pods: Selector
@@ -208,4 +217,7 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     tls: str = ""
     service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""
     image: str = ""
+    in_memory: Flag = False
+    manifests: Annotated[tuple[Text, ...], Meta(description="a list of files")] = ()
+    images: Annotated[dict[Text, _Image], Meta(description="a mapping of image names to directory and build")] = {}
     failover_timeout_s: Seconds = 60.0  # some operators take half a minute to replace a primary

@@ -22,6 +22,7 @@ from raftlab.foreign.contract import (
     RunningServer,
     ServerDescription,
     Write,
+    _Image,
 )
 from raftlab.foreign.programs import fill_folder, program, split_variables
 from raftlab.foreign.sources import build_mit_node
@@ -70,7 +71,7 @@ def describes_pods(path: Path) -> bool:
 
 def read_running(path: Path) -> RunningServer:
     """Read and validate the description of an already running server. Raises SettingsError."""
-    structs = {**STRUCTS, "": RunningServer}
+    structs = {**STRUCTS, "": RunningServer, "images": _Image}
     server: RunningServer = read_file(path, RunningServer, structs, "raftlab server new")
     if isinstance(server.client, HttpClient):
         no_port = "" if server.port else "no port. Add the port that the pods listen on, such as port: 2379"
@@ -81,7 +82,21 @@ def read_running(path: Path) -> RunningServer:
         )
         _check(path, [("client", _request_problem(server.client)), ("client", no_port), ("secret", secret)])
     _check(path, _behavior_mistakes(server, None))
+    _check(path, _deployment_mistakes(server, path.parent))
     return server
+
+
+def _deployment_mistakes(server: RunningServer, folder: Path) -> Iterator[tuple[str, str]]:
+    if server.images and not server.manifests:
+        yield "images", "has no effect without `manifests`. List the files that use these images."
+    for name in server.manifests:
+        if not (folder / name).is_file():
+            yield "manifests", f"{folder / name} is not a file. Correct the path."
+    for name, image in server.images.items():
+        if not (folder / image.directory / "Dockerfile").is_file():
+            yield "images", f"{name}: there is no Dockerfile in {folder / image.directory}. Correct `directory`."
+    if server.manifests and not server.port:
+        yield "manifests", "no port. Add the port that the pods listen on, such as port: 6000"
 
 
 def _check(path: Path, mistakes: Iterable[tuple[str, str]]) -> None:
