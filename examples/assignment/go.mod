@@ -1,0 +1,3 @@
+module assignment
+
+go 1.22

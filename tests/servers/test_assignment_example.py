@@ -1,0 +1,38 @@
+"""examples/assignment and its mistakes, as far as they can be tested without a cluster."""
+
+import subprocess
+
+import msgspec
+import pytest
+import yaml
+
+from raftlab.foreign.contract import RunningServer
+from tests.servers.assignment import EXAMPLE, MISTAKES, copy_example
+
+
+@pytest.mark.parametrize("mistake", MISTAKES)
+def test_mistake_changes_the_copy(tmp_path, mistake):
+    folder = copy_example(tmp_path, mistake).parent
+    name = MISTAKES[mistake][0]
+
+    assert (folder / name).read_text() != (EXAMPLE / name).read_text()
+    manifest = yaml.safe_load_all((folder / "raft.yaml").read_text())
+    assert [item["kind"] for item in manifest] == ["Service", "StatefulSet", "Pod"]
+
+
+def test_lab_client_is_the_template():
+    template = EXAMPLE.parents[1] / "raftlab/foreign/templates/go-rpc/lab-client.go"
+    assert (EXAMPLE / "lab-client.go").read_text() == template.read_text()
+
+
+@pytest.mark.go
+@pytest.mark.parametrize("mistake", ["", "broken_rule"])
+def test_build_commands_make_what_the_dockerfiles_copy(tmp_path, mistake):
+    server = msgspec.yaml.decode(copy_example(tmp_path, mistake).read_text(), type=RunningServer)
+
+    assert len(server.images) == 2
+    for image in server.images.values():
+        subprocess.run(["sh", "-c", image.build], cwd=tmp_path, check=True)
+        directory = tmp_path / image.directory
+        assert f"COPY {directory.name} " in (directory / "Dockerfile").read_text()
+        assert (directory / directory.name).is_file()
