@@ -10,6 +10,7 @@ import re
 import shlex
 import time
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 
 import click
@@ -35,6 +36,9 @@ SHOW_S = 5.0  # after this time, report what is not working yet
 READ_S = 5.0  # time for a node that serves stale reads to catch up
 LINES = 8  # from both the start and the end of a program's output; some print the reason first
 REASON = re.compile(r"\b(?:error|fatal|panic|panicked|assertion)\b|\wException\b", re.IGNORECASE)
+GO_PANIC = re.compile(r"panic: |fatal error: ")
+GO_PLACE = re.compile(r"\s+\S.*\.(?:go|s):\d+")  # the second line of a frame
+GO_LIBRARY = re.compile(r"(?:created by )?(?:panic\(|(?:runtime|reflect|sync|net|internal|encoding|log|time|os)[./])")
 TENTATIVE_S = 15.0  # for the first start in network namespaces, if the proxy is an alternative
 NOT_IN_NAMESPACES = (
     "the nodes failed or were slow to start in network namespaces. Add `network: namespaces` to server.yaml to see "
@@ -304,7 +308,25 @@ def some_lines(path: Path) -> list[str]:
     if not path.exists():
         return []
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
+    lines = [line.partition(" ")[2] if path.suffix == OUTPUT else line for line in lines]
+    lines, panic = _split_go_panic(lines)
     if len(lines) > 2 * LINES:
         errors = [line for line in lines[LINES:-LINES] if REASON.search(line)][-LINES:]  # a stack dump may follow them
-        lines[LINES:-LINES] = [" …", *errors, " …"] if errors else [" …"]
-    return [line.partition(" ")[2] if path.suffix == OUTPUT else line for line in lines]
+        lines[LINES:-LINES] = ["…", *errors, "…"] if errors else ["…"]
+    return lines + panic
+
+
+def _split_go_panic(lines: list[str]) -> tuple[list[str], list[str]]:
+    """The lines before the last Go panic, and its message with the first frames outside Go's own library."""
+    starts = [index for index, line in enumerate(lines) if GO_PANIC.match(line)]
+    if not starts:
+        return lines, []
+
+    start = starts[-1]
+    frames = [pair for pair in pairwise(lines[start:]) if GO_PLACE.match(pair[1])]
+    own = [line for call, place in frames if not GO_LIBRARY.match(call) for line in (call, place)]
+    if not own:
+        return lines, []
+
+    end = max(index for index, line in enumerate(lines) if GO_PLACE.match(line)) + 1
+    return lines[:start], [lines[start], *own[:LINES], *lines[end:][-LINES:]]  # the node may have started again
