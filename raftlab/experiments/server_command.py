@@ -1,6 +1,7 @@
 """The `raftlab server` command."""
 
 import random
+import re
 import shlex
 import shutil
 import tempfile
@@ -13,6 +14,7 @@ import click
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import read_text
 from raftlab import foreign
 from raftlab.experiments.describe import Expectations, Experiment, Step
 from raftlab.experiments.described_server import ServerProcesses
@@ -20,6 +22,7 @@ from raftlab.experiments.foreign import ServerPlatform
 from raftlab.experiments.run import warm_up
 from raftlab.experiments.situations import SITUATIONS, proof
 from raftlab.experiments.steps import play
+from raftlab.foreign._folder import Draft, describe_folder
 from raftlab.foreign.file import describes_pods
 from raftlab.foreign.sources import SOURCES
 from raftlab.foreign.trial import begin
@@ -29,6 +32,7 @@ TEMPLATES = Path(foreign.__file__).with_name("templates")
 FILE = "server.yaml"
 OWN = "own"  # directory of the generic template; the others are for specific servers
 KINDS = sorted(folder.name for folder in TEMPLATES.iterdir() if folder.name != OWN)
+GO_CLIENT = TEMPLATES / "go-rpc" / "lab-client.go"
 NODES = 3
 RESTART_S = 10.0  # allowed after killing all nodes, in addition to the initial startup time
 FAILOVER = Experiment(
@@ -58,9 +62,16 @@ def server() -> None:
 def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     """Write a commented FILE (default: server.yaml) and any helper programs that the template needs.
 
+    If FILE's directory has Kubernetes manifests with a StatefulSet, FILE describes how to build and deploy them.
+    A directory as FILE means server.yaml in it.
+
     PATH is your solution for `--like mit`, and your node's executable for `--like maelstrom`.
     """
     source, file = _split(paths, like)
+    if not like and not workflow and (draft := describe_folder(file.parent)):
+        _write_draft(draft, file)
+        return
+
     templates = {
         file if template.name == FILE else file.with_name(template.name): template.read_text(encoding="utf-8")
         for template in sorted((TEMPLATES / (like or OWN)).iterdir())
@@ -72,6 +83,17 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     texts = {} if workflow and file.exists() and not like else templates
     if workflow:
         texts |= workflow_for(file)
+    _write(texts)
+
+    if workflow:
+        click.echo("Add the steps that build your server to the workflow.")
+        if any(ADDRESS in text for text in texts.values()):
+            click.echo(f"In the workflow, replace {ADDRESS} with the clone URL of the lab's repository.")
+    quoted = shlex.quote(str(file))
+    click.echo(f"Read the comments in {quoted}, then run: raftlab server check {quoted}")
+
+
+def _write(texts: dict[Path, str]) -> None:
     if existing := [path for path in texts if path.exists()]:
         raise SettingsError(f"{existing[0]} already exists. Choose another name, or delete it.")
 
@@ -80,12 +102,25 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
         path.write_text(text, encoding="utf-8")
         click.echo(f"Wrote {path}.")
 
-    if workflow:
-        click.echo("Add the steps that build your server to the workflow.")
-        if any(ADDRESS in text for text in texts.values()):
-            click.echo(f"In the workflow, replace {ADDRESS} with the clone URL of the lab's repository.")
-    quoted = shlex.quote(str(file))
-    click.echo(f"Read the comments in {quoted}, then run: raftlab server check {quoted}")
+
+def _write_draft(draft: Draft, file: Path) -> None:
+    texts = {file: draft.text}
+    client = file.with_name(GO_CLIENT.name)
+    if draft.uses_go_rpc and not client.exists():  # the user may have adapted it
+        texts[client] = GO_CLIENT.read_text(encoding="utf-8")
+    _write(texts)
+
+    _show([], draft.doubts)
+    if draft.uses_go_rpc:
+        click.echo(f"Check that the method and type names in {client} match your server's.")
+    click.echo(f"Next, in the lab's directory: {_lab_command(file)}")
+
+
+def _lab_command(file: Path) -> str:
+    """The command that deploys and tests the server. It runs beside the lab's Makefile, which may be elsewhere."""
+    path, here = file.resolve(), Path.cwd()
+    is_in_lab = path.is_relative_to(here) and (here / "raftlab").is_dir()
+    return f"make lab SERVER={shlex.quote(str(path.relative_to(here) if is_in_lab else path))}"
 
 
 def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path]:
@@ -98,7 +133,7 @@ def _split(paths: tuple[Path, ...], like: str | None) -> tuple[Path | None, Path
     if len(files) > 1:
         raise click.UsageError(f"Got unexpected extra argument ({files[1]})")
     if files and files[0].is_dir():
-        raise click.UsageError(f"{files[0]} is a directory. Specify the file to write, such as {files[0] / FILE}.")
+        return source, files[0] / FILE
     return source, files[0] if files else Path(FILE)
 
 
@@ -110,6 +145,8 @@ def check(file: Path) -> None:
     Lines that start with ! are warnings: the server works, but server.yaml is incomplete.
     """
     if describes_pods(file):
+        if re.search(r"^manifests\s*:", read_text(file), re.MULTILINE):
+            raise SettingsError(f"This server runs in the lab's kind cluster. Run: {_lab_command(file)}")
         raise SettingsError(
             f"This server is already running. Run: raftlab experiment run leader-restarted --server {file}"
         )
