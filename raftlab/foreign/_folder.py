@@ -169,9 +169,7 @@ def _add_client(draft: Draft, files: Sequence[Path]) -> None:
         draft.section("The lab compiles lab-client.go. Its method and type names must match your server's.")
         draft.add("client: ./lab-client")
         return
-    draft.section(
-        "A program that writes and reads, or the HTTP requests for put and get: see docs/test-your-server.md."
-    )
+    draft.section("A client program, or HTTP requests. For an example: raftlab server new --like http example.yaml")
     draft.doubt("Edit `client`: the code does not use Go's net/rpc, so the lab does not know its protocol.")
     draft.add("client: ./EDIT-ME")
 
