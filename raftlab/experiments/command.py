@@ -14,6 +14,7 @@ from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
 from raftlab.checker.gather import gather
 from raftlab.experiments import catalog
+from raftlab.experiments._deployed.run import DeploymentRun
 from raftlab.experiments.bug_report import ISSUE, write_bug_report
 from raftlab.experiments.catalog import random_experiment
 from raftlab.experiments.describe import Experiment, seconds
@@ -26,7 +27,7 @@ from raftlab.experiments.selection import Selection, select
 from raftlab.experiments.show import Coverage, Row, coverage, exit_code, json_output, overall, show_coverage, show_table
 from raftlab.experiments.simulator import BUG_NAMES
 from raftlab.experiments.streams import drawn
-from raftlab.foreign.file import describes_pods
+from raftlab.foreign.file import describes_pods, read_running
 from raftlab.learning.lessons.child import check_file
 from raftlab.remote.release import _release_name_option, release_options
 
@@ -151,6 +152,10 @@ def _run(
         raise click.UsageError("--jobs needs --on local.")
     if options["raft"]:
         check_file(options["raft"])
+
+    if is_running and name == "all" and not duration and read_running(options["server"]).manifests:
+        DeploymentRun(options["server"], options["context"], results.rows, results.untested).run(seed or 1, time_limit)
+        return
 
     options = {option: value for option, value in options.items() if value and option in options_of(kind)}
     platform = kind(**options)

@@ -24,17 +24,18 @@ RUNS = Path("artifacts") / "experiments"
 RECORD_FILE = "observed.json"
 
 
-def create(name: str, repeat: str) -> Path:
+def create(name: str, repeat: str, parent: Path | None = None) -> Path:
     """Create the directory for a new run of the experiment. `repeat` is the command that reruns it.
 
     Raises SettingsError if the current directory is not writable.
     """
     run_id = datetime.datetime.now(datetime.UTC).strftime("%Y%m%dT%H%M%SZ")
-    folder = RUNS / f"{run_id}-{name}"
+    parent = parent or RUNS
+    folder = parent / f"{run_id}-{name}"
     number = 1
     while folder.exists():  # a second run in the same second
         number += 1
-        folder = RUNS / f"{run_id}-{name}-{number}"
+        folder = parent / f"{run_id}-{name}-{number}"
     try:
         folder.mkdir(parents=True)
         (folder / REPEAT_FILE).write_text(f"{repeat}\n", encoding="utf-8")

@@ -40,10 +40,16 @@ JOBS_MAX = 4  # the clusters share one disk
 
 
 class Runner:
-    """Runs experiments on one platform until the time limit is reached."""
+    """Runs experiments on one platform until the time limit is reached.
 
-    def __init__(self, platform: Platform, seed: int, limit_s: float, rows: list[Row]) -> None:
+    With `parent`, they are parts of a larger run, whose directory and report contain theirs.
+    """
+
+    def __init__(
+        self, platform: Platform, seed: int, limit_s: float, rows: list[Row], parent: Path | None = None
+    ) -> None:
         self._platform = platform
+        self._parent = parent
         self._seed = seed
         self.rows = rows
         self._console = new_console(soft_wrap=True)
@@ -119,7 +125,7 @@ class Runner:
         """Run one experiment, and explain what went wrong."""
         console = self._console
         platform = self._platform
-        folder = run_folder.create(experiment.name, repeat)
+        folder = run_folder.create(experiment.name, repeat, self._parent)
         title = experiment.name
         if platform.is_raft:
             title = wrapped(f"{experiment.name}: ", experiment.lesson, indent=2)
@@ -149,7 +155,8 @@ class Runner:
                 console.print(Text(remark))
 
         console.print(Text(f"{status.upper()}  {experiment.name}", RESULT_STYLES[status]))
-        console.print(f"Report: {folder}/report.html")
+        if not self._parent:
+            console.print(f"Report: {folder}/report.html")
         if status == "failed" and files.outputs and platform.starts_nodes:  # only for a server under test
             console.print(f"To write a bug report: raftlab experiment bug-report {folder}")
         console.print()

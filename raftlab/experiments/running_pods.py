@@ -17,13 +17,16 @@ from raftlab.checker.words import counted, listed
 from raftlab.experiments import recovery
 from raftlab.experiments.deployment import DATA, Deployment, Pace
 from raftlab.experiments.describe import SHAPES, Experiment, Step, seconds
-from raftlab.experiments.described_server import lacked, not_tested
+from raftlab.experiments.described_server import IN_MEMORY, lacked, not_tested
 from raftlab.experiments.platform import Injector
 from raftlab.experiments.targets import Effect, Fault
 from raftlab.foreign import policies
+from raftlab.foreign._client_files import add_client_files
+from raftlab.foreign._own_cluster import own_release
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.file import read_running
 from raftlab.foreign.guests import Guests, Object
+from raftlab.foreign.image import find_registry
 from raftlab.foreign.manifest import namespace as lab_namespace
 from raftlab.foreign.running import Means, RunningCluster, database_of, find_pods, owners_of, volumes_of
 from raftlab.foreign.trial import Trial
@@ -136,15 +139,15 @@ class RunningDatabase(Deployment):
     def __init__(self, file: Path, release: Release, is_agreed: bool) -> None:
         self._file = read_running(file)
         self._database = database_of(self._file)
-        self._release = release
-        self._is_agreed = is_agreed
+        self._release = own_release(file, self._file, release.context) if self._file.manifests else release
+        self._is_agreed = is_agreed or bool(self._file.manifests)
         self._damage = ""  # left by an earlier experiment
 
         self._pods = find_pods(self._release, self._file.pods)
         if waiting := [name for name, pod in self._pods.items() if not pod["status"].get("podIP")]:
             raise RaftLabError(
-                f"Not all pods have started: {listed(waiting)}. Wait until `kubectl get pods -n {release.namespace}` "
-                "shows that they are ready."
+                f"Not all pods have started: {listed(waiting)}. Wait until `kubectl get pods -n "
+                f"{self._release.namespace}` shows that they are ready."
             )
         if self._file.service:
             self._release.kubectl("get", "service", self._file.service.partition(":")[0])
@@ -156,14 +159,21 @@ class RunningDatabase(Deployment):
         self.primary = None if self.is_raft else Primary(self._file.asynchronous)
 
         like = next(iter(self._pods.values()))
-        modules = self._database.installed if self._database else ()
-        self._guests = Guests(self._release, like, self._file.image, modules)
+        self._guests = self._plan_guests(file.parent, like)
         no_privileges = self._guests.find_place_for_faults(like["spec"].get("nodeName", ""))
 
         self._impossible = find_impossible(self._release, self._pods.values(), no_privileges)
         self.actions = PodFaults.actions - self._impossible.keys()
         cuts: Means = "policies" if "partition" in self.actions else "none"
         self._means: Means = cuts if no_privileges else "machines"
+
+    def _plan_guests(self, home: Path, like: Object) -> Guests:
+        modules = self._database.installed if self._database else ()
+        if not self._file.manifests:
+            return Guests(self._release, like, self._file.image, modules)
+
+        image = self._file.image or find_registry(self._release.context, "").lab_image  # theirs may have no shell
+        return Guests(self._release, like, image, modules, partial(add_client_files, self._file, home))
 
     def lacks(self, action: str) -> str:
         if action in self._impossible:
@@ -178,6 +188,8 @@ class RunningDatabase(Deployment):
             return "Pods can only be fully isolated; partial partitions are not supported."
         if step.kind.cuts_links and not self.is_raft and step.target in ("all", "majority"):
             return "A primary-replica database does not need a quorum."
+        if self._file.in_memory and step.kind.ends_process and step.target in ("all", "majority", "random_majority"):
+            return IN_MEMORY
         if step.target == "minority" and 0 < self.nodes < 3:
             return "A minority requires at least three pods."
         if step.action == "kill" and step.target == "majority":
@@ -261,4 +273,4 @@ class RunningDatabase(Deployment):
 
     def check_recovery(self, seen: recovery.Responses) -> recovery.Recovery:
         self._damage = recovery.damage(seen)
-        return recovery.of_pods(seen)
+        return recovery.of_processes(seen) if seen.exit_codes else recovery.of_pods(seen)

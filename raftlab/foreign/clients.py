@@ -14,6 +14,7 @@ import contextlib
 import os
 import random
 import shlex
+import socket
 import subprocess
 import threading
 import time
@@ -118,6 +119,13 @@ class Clients:
         """Send an operation to one node without recording it."""
         self._written.add(key)
         return msgspec.structs.asdict(self._driver.ask(self._setup.nodes[node], op, key, value, timeout_s, expected))
+
+    def listens(self, node: str) -> bool:
+        """Whether the node accepts a connection. Nothing is sent."""
+        host, _, port = self._setup.nodes[node].rpartition(":")
+        with contextlib.suppress(OSError), socket.create_connection((host, int(port)), AWAY_S):
+            return True
+        return False
 
     def check(self, name: str, node: str) -> str:
         """Run `ready` or `leader` of server.yaml for the node. Returns why it fails; "" if it succeeds."""

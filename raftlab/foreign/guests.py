@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import IO, Any, Self
 
@@ -44,9 +44,20 @@ COPY_S = 300.0
 
 
 class Guests:
-    """The helper pods for one command. `like` is one of the server's pods; `modules` are extra modules to copy."""
+    """The helper pods for one command. `like` is one of the server's pods; `modules` are extra modules to copy.
 
-    def __init__(self, release: Release, like: Object, image: str, modules: Sequence[str]) -> None:
+    `add_files` puts more files into the directory that becomes their working directory.
+    """
+
+    def __init__(
+        self,
+        release: Release,
+        like: Object,
+        image: str,
+        modules: Sequence[str],
+        add_files: Callable[[Path], None] | None = None,
+    ) -> None:
+        self._add_files = add_files
         self._release, self._like, self._modules = release, like, modules
         self._image = image or like["spec"]["containers"][0]["image"]
         self._labels = {**LABELS, INSTANCE: release.namespace}
@@ -59,8 +70,7 @@ class Guests:
         self._folder = Path()
 
     def __enter__(self) -> Self:
-        if sys.platform != "linux":
-            raise SettingsError("The lab copies its own Python into pods, so it must run on Linux.")
+        _require_linux()
         self._release.kubectl(*self._delete)  # left over from an interrupted run
         self._folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
         guard = ["sh", "-c", GUARD, "sh", str(self._folder), *self._release.command, *self._delete, "--wait=false"]
@@ -96,6 +106,8 @@ class Guests:
         if strip := shutil.which("strip"):  # debug symbols can make up half of a library
             libraries = [str(path) for path in copy.rglob("*.so*") if not path.is_symlink()]
             subprocess.run([strip, "--strip-unneeded", *libraries], check=True)
+        if self._add_files:
+            self._add_files(copy)
         with (
             self._archive.open("wb") as file,
             subprocess.Popen(["gzip", "-1"], stdin=subprocess.PIPE, stdout=file) as gzip,
@@ -221,6 +233,11 @@ class Guests:
                 "volumes": [{"name": CONTAINER, "emptyDir": {"medium": "Memory"}}],
             },
         }
+
+
+def _require_linux() -> None:
+    if sys.platform != "linux":
+        raise SettingsError("The lab copies its own Python into pods, so it must run on Linux.")
 
 
 def _as_pod(template: Object) -> Object:

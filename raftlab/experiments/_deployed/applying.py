@@ -1,0 +1,101 @@
+"""Apply a user's manifests: first the nodes and what they need, and later the user's clients."""
+
+import json
+from collections.abc import Iterator, Sequence
+from functools import partial
+from pathlib import Path
+
+from raft_zmq.errors import RaftLabError
+from raft_zmq.waiting import wait
+from raftlab.foreign._manifests import Object
+from raftlab.remote._diagnosis.objects import Objects, is_ready, name_of, statuses_of
+from raftlab.remote._diagnosis.reading import read_objects
+from raftlab.remote._diagnosis.watching import watch
+from raftlab.remote._pod_logs import read_log
+from raftlab.remote.pod_states import POLL_S, START_S, _get
+from raftlab.remote.release import Release
+
+CLIENT_KINDS = ("Pod", "Job")
+KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass")  # they hold data
+RECORD = "raftlab-applied"  # a ConfigMap with the objects that the next run deletes
+THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
+
+
+class Applied:
+    """The objects of the manifests, as kubectl reads them."""
+
+    def __init__(self, release: Release, files: Sequence[Path]) -> None:
+        self.release = release
+        options = [f"--filename={file.resolve()}" for file in files]
+        objects = list(_decode(self._kubectl("create", "--dry-run=client", "--validate=false", "-ojson", *options)))
+        self.clients = [found for found in objects if found["kind"] in CLIENT_KINDS]
+        self._rest = [found for found in objects if found["kind"] not in CLIENT_KINDS]
+
+    def start_nodes(self, selector: str, count: int) -> None:
+        """Replace the objects of the previous run, and wait for the nodes. Raises RaftLabError."""
+        self._replace_record()
+        self._apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.release.namespace}}])
+        self._apply(self._rest)
+
+        def are_ready() -> bool:
+            return sum(map(is_ready, _get(self.release, f"--selector={selector}"))) == count
+
+        watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), START_S, verifies=True)
+
+    def start_clients(self) -> None:
+        self._apply(self.clients)
+
+    def read(self) -> Objects:
+        return read_objects(self.release, THEIRS)
+
+    def save_logs(self, folder: Path, left_out: Sequence[str] = ()) -> None:
+        """Write POD.log for each pod, with every container's log and that of its previous run."""
+        folder.mkdir(exist_ok=True)
+        for pod in _get(self.release, THEIRS):
+            if name_of(pod) not in left_out:
+                (folder / f"{name_of(pod)}.log").write_text("".join(self._logs_of(pod)), encoding="utf-8")
+
+    def _logs_of(self, pod: Object) -> Iterator[str]:
+        for status in statuses_of(pod):
+            runs = {", previous run": ["--previous"], "": []} if status["restartCount"] else {"": []}
+            for title, options in runs.items():
+                text, error = read_log(self.release, name_of(pod), status["name"], "--timestamps", *options)
+                yield f"==> container {status['name']}{title} <==\n{text or error}\n"
+
+    def _replace_record(self) -> None:
+        """Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects."""
+        system = Release(self.release.context, "kube-system")
+        if previous := system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}"):
+            record = json.loads(previous)
+            how = ("--now", "--ignore-not-found", "--cascade=foreground")
+            Release(self.release.context, record["namespace"]).kubectl("delete", *how, *record["objects"].split())
+
+        deleted = [found for found in (*self._rest, *self.clients) if found["kind"] not in KEPT_KINDS]
+        names = [f"{found['kind']}/{name}" for found in deleted if (name := found.get("metadata", {}).get("name"))]
+        data = {"namespace": self.release.namespace, "objects": " ".join(names)}
+        record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": RECORD}, "data": data}
+        system.kubectl("apply", "--filename=-", text=json.dumps(record))
+
+    def _apply(self, objects: Sequence[Object]) -> None:
+        if objects:
+            self._kubectl("apply", "--filename=-", text="\n".join(map(json.dumps, objects)))
+
+    def _kubectl(self, *arguments: str, text: str | None = None) -> str:
+        try:
+            return self.release.kubectl(*arguments, text=text)
+        except RaftLabError as error:
+            reason = str(error).replace('error when creating "STDIN": ', "")
+            raise RejectedManifestError(f"Kubernetes rejects a manifest: {reason}") from None
+
+
+class RejectedManifestError(RaftLabError):
+    """kubectl cannot read or apply an object."""
+
+
+def _decode(text: str) -> Iterator[Object]:
+    """kubectl prints one JSON document after another."""
+    decoder = json.JSONDecoder()
+    while text := text.lstrip():
+        found, end = decoder.raw_decode(text)
+        yield from found["items"] if found["kind"] == "List" else [found]
+        text = text[end:]

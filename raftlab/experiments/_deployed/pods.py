@@ -1,0 +1,137 @@
+"""What the platform for running pods does in addition when the lab has deployed them itself."""
+
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from raft_zmq.errors import RaftLabError
+from raft_zmq.waiting import wait
+from raftlab.checker.findings import LostWrite
+from raftlab.experiments._deployed.applying import Applied
+from raftlab.experiments._deployed.stages import ALL_DELETED, THROUGH_SERVICE
+from raftlab.experiments.describe import Experiment
+from raftlab.experiments.foreign import RunningPods
+from raftlab.experiments.recovery import Recovery
+from raftlab.experiments.show import Row
+from raftlab.foreign._manifests import Object
+from raftlab.foreign.contract import RunningServer
+from raftlab.foreign.running import RunningCluster, find_pods, volumes_of
+from raftlab.history import SERVICE
+from raftlab.remote._diagnosis import diagnose
+from raftlab.remote._diagnosis.objects import containers_of
+from raftlab.remote._diagnosis.watching import PodsError, watch
+
+SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
+POLL_S = 0.5
+
+
+class DeployedPods(RunningPods):
+    """Also proves that the Service works, and notices a container that crashes."""
+
+    def __init__(self, file: Path, server: RunningServer, applied: Applied) -> None:
+        super().__init__(server=file, context=applied.release.context)
+        self._server, self._applied = server, applied
+        self.pod_names = list(self._pods())
+        self._restarts: dict[tuple[str, str], int] = {}  # by pod UID and container
+
+    def wait_until_listening(self) -> None:
+        """Without a readiness probe, a pod is ready even if its program is about to exit. Raises RaftLabError."""
+        cluster = self._running_cluster(THROUGH_SERVICE)
+
+        def closed() -> list[str]:
+            return [name for name in cluster.names if not cluster.clients.listens(name)]
+
+        is_done = partial(wait, lambda: not closed(), pause_s=POLL_S)
+        try:
+            watch(self._applied.release, self._applied.read, is_done, self._server.start_timeout_s)
+        except PodsError:
+            if diagnose(self._applied.read()):
+                raise
+            raise RaftLabError(
+                f"After {self._server.start_timeout_s:g} s, port {self._server.port} is still closed on "
+                f"{', '.join(closed())}. Check `port` and `start_timeout_s` in the server file, and that the program "
+                "listens on the pod's address instead of localhost."
+            ) from None
+
+    def _running_cluster(self, stage: Experiment) -> RunningCluster:
+        """The lab cannot replace these nodes, so all stages share one cluster."""
+        self._cluster = self._cluster or self._provide_cluster(replace(stage, nodes=self.nodes))
+        assert isinstance(self._cluster, RunningCluster)
+        return self._cluster
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        if experiment.name == ALL_DELETED.name and self._server.in_memory:
+            cluster = self._running_cluster(experiment)
+            cluster.delete(cluster.names, with_volumes=False)
+            if problem := cluster.wait_for(cluster.names):
+                raise RaftLabError(problem)
+
+        super().prepare(experiment, seed, folder)
+        self._restarts = {key: status["restartCount"] for _, key, status in self._containers()}
+
+    def _pods(self) -> dict[str, Object]:
+        return find_pods(self._applied.release, self._server.pods)
+
+    def _containers(self) -> Iterator[tuple[str, tuple[str, str], Object]]:
+        for name, pod in self._pods().items():
+            for status in pod["status"].get("containerStatuses", ()):
+                yield name, (pod["metadata"]["uid"], status["name"]), status
+
+    def _exit_codes(self) -> dict[str, int]:
+        """The nodes that worked when the stage began, and have exited since. A new pod may exit until DNS knows it."""
+        codes = {}
+        for name, key, status in self._containers():
+            has_restarted = status["restartCount"] > self._restarts.get(key, status["restartCount"])
+            end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
+            if end and key in self._restarts:
+                codes[name] = end["exitCode"]
+        return codes
+
+    def stop_clients(self) -> None:
+        needs_service = self.experiment.name == THROUGH_SERVICE.name and self._server.service
+        has_used_service = not needs_service or wait(self._has_used_service, SERVICE_S, POLL_S)
+
+        super().stop_clients()
+        if crashes := self._exit_codes():
+            self._crashes = crashes
+            self._recovery = self._deployment.check_recovery(self._responses())
+        elif not has_used_service and self._recovery.status == "passed":
+            self._recovery = Recovery(
+                "inconclusive",
+                f"the pods work, but no write and read succeeded through the Service {self._server.service}. Check "
+                "`service` in the server file, and that the client program connects again after a rejection",
+            )
+
+    def _has_used_service(self) -> bool:
+        operations = self.seen().operations
+        return {op.op for op in operations if op.result == "ok" and op.node.startswith(SERVICE)} >= {"put", "get"}
+
+    def causes(self, row: Row) -> list[str]:
+        """What Kubernetes knows about a stage that did not pass."""
+        names = {f"pod/{name}" for name in self._pods()}
+        findings = diagnose(self._applied.read())
+        causes = [found.sentence() for found in findings if found.target in names or "pod/" not in found.target][:1]
+
+        has_lost_writes = any(isinstance(finding, LostWrite) for finding in row.findings)
+        if has_lost_writes and row.name == ALL_DELETED.name and not self._server.in_memory:
+            causes.append(about_volumes(next(iter(self._pods().values()))))
+        return causes
+
+
+def about_volumes(pod: Object) -> str:
+    """Why the data may have gone with this pod."""
+    persistent = {volume["name"] for volume in pod["spec"].get("volumes", ()) if "persistentVolumeClaim" in volume}
+    mounts = [mount for container in containers_of(pod) for mount in container.get("volumeMounts", ())]
+    if paths := [mount["mountPath"] for mount in mounts if mount["name"] in persistent]:
+        return (
+            f"Only files in {' and '.join(paths)} outlive a pod. Check that the program saves its term, vote and log "
+            "there before it replies, and loads them when it starts."
+        )
+
+    fix = "Mount its claim" if volumes_of(pod) else "Add volumeClaimTemplates to the StatefulSet, and mount the claim"
+    return (
+        f"The nodes mount no persistent volume, so a deleted pod loses its data. {fix} where the program keeps its "
+        "files. If it keeps nothing on disk by design, add `in_memory: true` to the server file."
+    )

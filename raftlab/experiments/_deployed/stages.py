@@ -1,0 +1,57 @@
+"""The experiments that judge a deployment, in order. Each assumes that the earlier ones have passed."""
+
+from msgspec.structs import replace
+
+from raftlab.experiments.describe import Expectations, Experiment, Step
+
+_SAFE = Expectations(lost_writes=0, linearizable=True)
+
+THROUGH_SERVICE = Experiment(
+    name="through-service",
+    lesson="Clients write and read through the Service, and at each pod.",
+    steps=(),
+    reach=("read_after_write",),
+    expect=_SAFE,
+)
+FOLLOWER_DELETED = Experiment(
+    name="follower-deleted",
+    lesson="A deleted follower catches up, so the leader can commit without the other follower.",
+    steps=(
+        Step(action="restart", target="follower"),
+        Step(action="partition", target="other_follower", until="write_during_fault"),
+    ),
+    expect=_SAFE,
+)
+LEADER_DELETED = Experiment(
+    name="leader-deleted",
+    lesson="Deleting the leader's pod loses no acknowledged write.",
+    steps=(Step(action="restart", target="leader"),),
+    reach=("write_after_fault",),
+    expect=_SAFE,
+)
+LEADER_ISOLATED = Experiment(
+    name="leader-isolated",
+    lesson="An isolated leader commits nothing, and the others elect a new one.",
+    steps=(Step(action="partition", target="leader", duration="5s", until="failover"),),
+    expect=_SAFE,
+)
+ALL_DELETED = Experiment(
+    name="all-deleted",
+    lesson="Acknowledged writes survive the deletion of all pods.",
+    steps=(Step(action="restart", target="all"),),
+    reach=("write_after_fault",),
+    expect=_SAFE,
+)
+# The pods are deleted before the clients start, so the history does not contain the writes that may be lost.
+ALL_DELETED_IN_MEMORY = replace(
+    ALL_DELETED,
+    lesson="After all pods are deleted, the cluster works again. Its data is in memory, so it starts empty.",
+    steps=(),
+    reach=("read_after_write",),
+)
+
+
+def stages(nodes: int, in_memory: bool) -> list[Experiment]:
+    last = ALL_DELETED_IN_MEMORY if in_memory else ALL_DELETED
+    in_order = (THROUGH_SERVICE, FOLLOWER_DELETED, LEADER_DELETED, LEADER_ISOLATED, last)
+    return [replace(stage, nodes=nodes) for stage in in_order]

@@ -1,0 +1,56 @@
+"""Run the user's own client pods. The lab cannot know what they expect, so an error is not a proof."""
+
+from collections.abc import Iterator
+
+from raft_zmq.waiting import wait
+from raftlab.experiments._deployed.applying import THEIRS, Applied
+from raftlab.experiments.show import Row
+from raftlab.foreign._manifests import Object
+from raftlab.remote._diagnosis import diagnose
+from raftlab.remote._diagnosis.finding import target_of
+from raftlab.remote._diagnosis.objects import labels_of, name_of
+from raftlab.remote.pod_states import _get
+
+STEP = "your-client"
+CLIENT_S = 30.0
+POLL_S = 1.0
+
+
+def run_client(applied: Applied) -> Row | str:
+    """The result, or why there is none."""
+    if not applied.clients:
+        return "your client: the manifests have no Pod or Job"
+
+    applied.start_clients()
+    wait(lambda: all(_has_ended(pods) for pods in _pods_by_client(applied)), CLIENT_S, POLL_S)
+
+    groups = list(_pods_by_client(applied))
+    names = ", ".join(map(target_of, applied.clients))
+    unfinished = [pods for pods in groups if "Succeeded" not in _phases(pods)]
+    if not unfinished:
+        return Row(STEP, "passed", f"{names} exited with code 0.")
+
+    targets = {target_of(pod) for pods in unfinished for pod in pods}
+    problems = [found.sentence() for found in diagnose(applied.read()) if found.target in targets]
+    if problems or any("Failed" in _phases(pods) for pods in unfinished):
+        return Row(STEP, "inconclusive", problems[0] if problems else f"{names} failed. Read its log.")
+    return f"your client: {names} had not finished after {CLIENT_S:g} s, so only its log is saved"
+
+
+def _pods_by_client(applied: Applied) -> Iterator[list[Object]]:
+    pods = _get(applied.release, THEIRS)
+    for client in applied.clients:
+        if client["kind"] == "Job":
+            yield [pod for pod in pods if labels_of(pod).get("job-name") == name_of(client)]
+        else:
+            yield [pod for pod in pods if name_of(pod) == name_of(client)]
+
+
+def _phases(pods: list[Object]) -> set[str]:
+    return {pod["status"].get("phase", "") for pod in pods}
+
+
+def _has_ended(pods: list[Object]) -> bool:
+    """A Job replaces a pod that has failed."""
+    is_final = any(not pod["metadata"].get("ownerReferences") for pod in pods)
+    return "Succeeded" in _phases(pods) or (is_final and "Failed" in _phases(pods))
