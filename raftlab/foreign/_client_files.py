@@ -9,20 +9,34 @@ from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.image import _go_target, _run
 
 
+def client_files(server: RunningServer, home: Path) -> list[str]:
+    """The words of the commands that name a file in `home`, or a program with Go source. Raises SettingsError."""
+    files = []
+    for setting, command in {"client": server.client, **server.checks}.items():
+        for word in _words(setting, command) if isinstance(command, str) else ():
+            if Path(word).is_absolute() or ".." in Path(word).parts or "." not in word:
+                continue
+
+            if (home / f"{word}.go").is_file() or (home / word).is_file():
+                files.append(word)
+            elif word.startswith("./"):
+                raise SettingsError(f"{setting}: neither {home / word} nor its Go source exists. Correct the path.")
+    return list(dict.fromkeys(files))
+
+
+def _words(setting: str, command: str) -> list[str]:
+    try:
+        return shlex.split(command)
+    except ValueError as error:
+        raise SettingsError(f"{setting}: {error} in {command!r}. Correct the command.") from None
+
+
 def add_client_files(server: RunningServer, home: Path, folder: Path) -> None:
     """Put the files that the commands name into the clients' working directory. Raises RaftLabError."""
-    commands = [command for command in (server.client, *server.checks.values()) if isinstance(command, str)]
-    for word in dict.fromkeys(word for command in commands for word in shlex.split(command)):
-        is_inside = not Path(word).is_absolute() and ".." not in Path(word).parts
-        if is_inside and (word.startswith("./") or "." in word):
-            _add(word, home, folder / word)
-
-
-def _add(word: str, home: Path, target: Path) -> None:
-    if (home / f"{word}.go").is_file():
-        _run(["go", "build", "-o", str(target), f"{word}.go"], home, _go_target(""))
-    elif (home / word).is_file():
-        target.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(home / word, target)
-    elif word.startswith("./"):
-        raise SettingsError(f"client: neither {home / word} nor its Go source exists. Correct the path.")
+    for word in client_files(server, home):
+        target = folder / word
+        if (home / f"{word}.go").is_file():
+            _run(["go", "build", "-o", str(target), f"{word}.go"], home, _go_target(""))
+        else:
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(home / word, target)

@@ -120,6 +120,12 @@ def test_error_of_docker_is_quoted(play: Run, tmp_path: Path, platform: str) -> 
     assert '`docker version` failed: "permission denied for {{.Server.Arch}}"' in " ".join(done.output.split())
 
 
+def test_manifests_need_docker(play: Run) -> None:
+    done = play(PREFLIGHT, lab_platform="local", lab_server=str(ROOT / "examples" / "assignment" / "server.yaml"))
+    assert done.returncode == 2
+    assert "has manifests. This needs Docker" in done.error()
+
+
 def test_kubernetes_needs_a_context_and_a_registry(play: Run) -> None:
     done = play(PREFLIGHT, lab_platform="kubernetes", lab_kube_context="prod")
     assert done.returncode == 2

@@ -1,13 +1,14 @@
 """Apply a user's manifests: first the nodes and what they need, and later the user's clients."""
 
 import json
+import re
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.foreign._manifests import Object
+from raftlab.foreign._manifests import Object, field_of
 from raftlab.remote._diagnosis.objects import Objects, is_ready, name_of, statuses_of
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import watch
@@ -16,8 +17,12 @@ from raftlab.remote.pod_states import POLL_S, START_S, _get
 from raftlab.remote.release import Release
 
 CLIENT_KINDS = ("Pod", "Job")
-KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass")  # they hold data
+# They hold data.
+KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass", "CustomResourceDefinition")
+NAME = re.compile(r"[\w.:-]+")  # kubectl would refuse to delete some other names, in every later run
 RECORD = "raftlab-applied"  # a ConfigMap with the objects that the next run deletes
+SIGNS_OF_OVERLOAD = ("No response within", "timed out", "Timeout", "Unable to connect", "was refused", "InternalError")
+SIGNS_OF_KEPT_OBJECT = ("immutable", "error when patching", "can not be less than", "updates to")
 THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
 
 
@@ -28,6 +33,10 @@ class Applied:
         self.release = release
         options = [f"--filename={file.resolve()}" for file in files]
         objects = list(_decode(self._kubectl("create", "--dry-run=client", "--validate=false", "-ojson", *options)))
+        for metadata in (found.setdefault("metadata", {}) for found in objects):
+            if "generateName" in metadata:  # `apply` needs a name, and so does the next run's deletion
+                metadata.setdefault("name", f"{metadata['generateName']}lab")
+
         self.clients = [found for found in objects if found["kind"] in CLIENT_KINDS]
         self._rest = [found for found in objects if found["kind"] not in CLIENT_KINDS]
 
@@ -65,13 +74,16 @@ class Applied:
     def _replace_record(self) -> None:
         """Pods must be recreated to run a rebuilt image, and the manifests may no longer have some of the objects."""
         system = Release(self.release.context, "kube-system")
-        if previous := system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}"):
-            record = json.loads(previous)
+        record = json.loads(
+            system.kubectl("get", "configmap", RECORD, "--ignore-not-found", "-ojsonpath={.data}") or "{}"
+        )
+        if record.get("objects"):
             how = ("--now", "--ignore-not-found", "--cascade=foreground")
             Release(self.release.context, record["namespace"]).kubectl("delete", *how, *record["objects"].split())
 
         deleted = [found for found in (*self._rest, *self.clients) if found["kind"] not in KEPT_KINDS]
-        names = [f"{found['kind']}/{name}" for found in deleted if (name := found.get("metadata", {}).get("name"))]
+        named = [(found["kind"], str(field_of(found, "metadata", "name") or "")) for found in deleted]
+        names = [f"{kind}/{name}" for kind, name in named if NAME.fullmatch(name)]
         data = {"namespace": self.release.namespace, "objects": " ".join(names)}
         record = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": RECORD}, "data": data}
         system.kubectl("apply", "--filename=-", text=json.dumps(record))
@@ -85,7 +97,13 @@ class Applied:
             return self.release.kubectl(*arguments, text=text)
         except RaftLabError as error:
             reason = str(error).replace('error when creating "STDIN": ', "")
-            raise RejectedManifestError(f"Kubernetes rejects a manifest: {reason}") from None
+
+        self.release.kubectl("get", "--raw=/readyz")  # raises if the cluster is at fault
+        if any(sign in reason for sign in SIGNS_OF_OVERLOAD):
+            raise RaftLabError(f"Kubernetes did not apply the manifests: {reason}")
+        if any(sign in reason for sign in SIGNS_OF_KEPT_OBJECT):
+            raise RaftLabError(f"{reason}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
+        raise RejectedManifestError(f"Kubernetes rejects a manifest: {reason}")
 
 
 class RejectedManifestError(RaftLabError):

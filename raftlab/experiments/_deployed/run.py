@@ -19,6 +19,7 @@ from raftlab.experiments.describe import Experiment
 from raftlab.experiments.described_server import not_tested
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, overall
+from raftlab.foreign._client_files import client_files
 from raftlab.foreign._manifests import field_of, find_nodes, read_manifests
 from raftlab.foreign._own_cluster import own_release, parse_reference, provide_image
 from raftlab.foreign.file import read_running
@@ -42,6 +43,7 @@ class DeploymentRun:
         self._count = self._count_nodes()
         for name in self._server.images:
             parse_reference(name)
+        client_files(self._server, file.parent)
         _require_linux()
 
         self._release = own_release(file, self._server, context)
@@ -54,10 +56,11 @@ class DeploymentRun:
     def _count_nodes(self) -> int:
         nodes = find_nodes(read_manifests(self._manifests), self._server.pods)
         count = field_of(nodes, "spec", "replicas")
+        count = 1 if count is None else count  # Kubernetes' default
         if count not in NODES:
             raise SettingsError(
-                f"spec.replicas of the StatefulSet: expected {NODES[0]} to {NODES[-1]}, found {count}. The lab deletes "
-                "a node, and the others must still be a majority."
+                f"spec.replicas of the StatefulSet: expected {NODES[0]} to {NODES[-1]}, found {count!r}. The lab "
+                "deletes a node, and the others must still be a majority."
             )
         return int(count)
 
@@ -82,19 +85,19 @@ class DeploymentRun:
         click.echo(f"VERDICT: {overall(self._rows)}")
 
     @contextmanager
-    def _step(self, name: str, on_error: str = "inconclusive") -> Iterator[None]:
+    def _step(self, name: str) -> Iterator[None]:
         """Turn an error into the step's row. It is a failure only if it is certain to be in the user's files."""
         try:
             yield
         except RaftLabError as error:
             is_final = isinstance(error, DeploymentError) and not error.findings[0].may_heal
             is_proven = is_final or isinstance(error, RejectedManifestError)
-            self._rows.append(Row(name, "failed" if is_proven else on_error, str(error)))
+            self._rows.append(Row(name, "failed" if is_proven else "inconclusive", str(error)))
             raise _StoppedError from None
 
     def _build(self) -> None:
         said = []
-        with self._step("images", on_error="failed"):
+        with self._step("images"):  # the cause may be a missing compiler, the network or Docker
             for name, image in self._server.images.items():
                 click.echo(f"Building {name} …")
                 has_changed = provide_image(name, image, self._file.parent, self._release.context)

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from raft_zmq.waiting import wait
 from raftlab.experiments._deployed.applying import THEIRS, Applied
 from raftlab.experiments.show import Row
-from raftlab.foreign._manifests import Object
+from raftlab.foreign._manifests import Object, field_of
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.finding import target_of
 from raftlab.remote._diagnosis.objects import labels_of, name_of
@@ -22,11 +22,11 @@ def run_client(applied: Applied) -> Row | str:
         return "your client: the manifests have no Pod or Job"
 
     applied.start_clients()
-    wait(lambda: all(_has_ended(pods) for pods in _pods_by_client(applied)), CLIENT_S, POLL_S)
+    wait(lambda: all(_has_ended(*group) for group in _pods_by_client(applied)), CLIENT_S, POLL_S)
 
     groups = list(_pods_by_client(applied))
     names = ", ".join(map(target_of, applied.clients))
-    unfinished = [pods for pods in groups if "Succeeded" not in _phases(pods)]
+    unfinished = [pods for client, pods in groups if not _has_succeeded(client, pods)]
     if not unfinished:
         return Row(STEP, "passed", f"{names} exited with code 0.")
 
@@ -37,20 +37,34 @@ def run_client(applied: Applied) -> Row | str:
     return f"your client: {names} had not finished after {CLIENT_S:g} s, so only its log is saved"
 
 
-def _pods_by_client(applied: Applied) -> Iterator[list[Object]]:
+def _pods_by_client(applied: Applied) -> Iterator[tuple[Object, list[Object]]]:
     pods = _get(applied.release, THEIRS)
     for client in applied.clients:
         if client["kind"] == "Job":
-            yield [pod for pod in pods if labels_of(pod).get("job-name") == name_of(client)]
+            yield client, [pod for pod in pods if labels_of(pod).get("job-name") == name_of(client)]
         else:
-            yield [pod for pod in pods if name_of(pod) == name_of(client)]
+            yield client, [pod for pod in pods if name_of(pod) == name_of(client)]
 
 
 def _phases(pods: list[Object]) -> set[str]:
     return {pod["status"].get("phase", "") for pod in pods}
 
 
-def _has_ended(pods: list[Object]) -> bool:
+def _has_succeeded(client: Object, pods: list[Object]) -> bool:
+    needed = field_of(client, "spec", "completions") or field_of(client, "spec", "parallelism") or 1
+    return sum(map(_has_exited_with_0, pods)) >= needed
+
+
+def _has_exited_with_0(pod: Object) -> bool:
+    """With the default restartPolicy, a pod never reaches the phase Succeeded."""
+    ends = [
+        field_of(status, "state", "terminated") or field_of(status, "lastState", "terminated")
+        for status in pod["status"].get("containerStatuses", ())
+    ]
+    return pod["status"].get("phase") == "Succeeded" or {field_of(end, "exitCode") for end in ends} == {0}
+
+
+def _has_ended(client: Object, pods: list[Object]) -> bool:
     """A Job replaces a pod that has failed."""
     is_final = any(not pod["metadata"].get("ownerReferences") for pod in pods)
-    return "Succeeded" in _phases(pods) or (is_final and "Failed" in _phases(pods))
+    return _has_succeeded(client, pods) or (is_final and "Failed" in _phases(pods))

@@ -1,0 +1,253 @@
+"""A user's own images and manifests, with stand-ins for kubectl, docker and the stages."""
+
+import json
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from raft_zmq.errors import RaftLabError, SettingsError
+from raftlab.experiments._deployed import run, their_client
+from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
+from raftlab.experiments._deployed.pods import about_volumes
+from raftlab.experiments._deployed.summary import write_summary
+from raftlab.experiments.command import run_named
+from raftlab.experiments.show import NOT_RUN, Row
+from raftlab.foreign import _own_cluster
+from raftlab.foreign._own_cluster import parse_reference
+from raftlab.remote.release import Release
+
+LAB = "kind-lab"
+SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: ./client\nimages: {server: {directory: .}}\n"
+STAGES = ["through-service", "follower-deleted", "leader-deleted", "leader-isolated", "all-deleted"]
+
+
+def made(kind, name, **spec):
+    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, "spec": spec}
+
+
+def nodes(replicas=3):
+    return made("StatefulSet", "raft", replicas=replicas, template={"metadata": {"labels": {"app": "raft"}}})
+
+
+class Kubectl:
+    """It remembers what is applied and deleted. `errors` are keyed by the verb."""
+
+    def __init__(self):
+        self.manifests, self.pods, self.changes, self.errors, self.record = [], [], [], {}, ""
+
+    def __call__(self, release, verb, *arguments, text=None, **_):
+        assert release.context == LAB
+        if release.namespace == "kube-system":
+            self.record = json.dumps(json.loads(text)["data"]) if text else self.record
+            return self.record
+        if verb in self.errors:
+            raise RaftLabError(self.errors[verb])
+
+        if verb == "create":
+            return "\n".join(map(json.dumps, self.manifests))
+        if verb == "apply":
+            objects = map(json.loads, text.splitlines())
+            self.changes += [f"apply {found['kind']}/{found['metadata']['name']}" for found in objects]
+        if verb == "delete":
+            self.changes += [f"delete {word}" for word in arguments if not word.startswith("--")]
+        return json.dumps({"items": self.pods if arguments[0] == "pods" else []})
+
+    def deploy(self, *manifests):
+        self.manifests, self.changes = manifests, []
+        applied = Applied(Release(LAB, "default"), [])
+        applied.start_nodes("app=raft", 0)
+        return applied
+
+
+@pytest.fixture
+def kubectl(monkeypatch):
+    fake = Kubectl()
+    monkeypatch.setattr(Release, "kubectl", lambda *arguments, **options: fake(*arguments, **options))
+    monkeypatch.setattr(their_client, "CLIENT_S", 0)
+    return fake
+
+
+@pytest.mark.parametrize(
+    ("name", "full"),
+    [
+        ("server", "docker.io/library/server:latest"),
+        ("ana/server:v1", "docker.io/ana/server:v1"),
+        ("localhost/server", "localhost/server:latest"),
+        ("localhost:5000/a/server:1.0", "localhost:5000/a/server:1.0"),
+    ],
+)
+def test_image_name_is_completed_as_docker_does(name, full):
+    assert str(parse_reference(name)) == full
+
+
+@pytest.mark.parametrize("name", ["Server", "server:", "server@sha256:ab", "../server", "-server", "a b"])
+def test_invalid_image_name_is_refused(name):
+    with pytest.raises(SettingsError, match="images: expected a lowercase name"):
+        parse_reference(name)
+
+
+def test_namespace_comes_first_and_clients_last(kubectl):
+    applied = kubectl.deploy(made("Pod", "client"), made("Service", "raft"), nodes())
+    assert kubectl.changes == ["apply Namespace/default", "apply Service/raft", "apply StatefulSet/raft"]
+
+    applied.start_clients()
+    assert kubectl.changes[3:] == ["apply Pod/client"]
+
+
+def test_second_run_first_deletes_the_previous_objects_but_no_data(kubectl):
+    kept = [made(kind, "data") for kind in ("PersistentVolumeClaim", "Namespace", "CustomResourceDefinition")]
+    generated = {**made("Pod", ""), "metadata": {"generateName": "client-"}}
+    kubectl.deploy(*kept, made("Service", "old"), made("Service", "not valid"), nodes(), generated)
+
+    kubectl.deploy(nodes())
+
+    deleted = ["delete Service/old", "delete StatefulSet/raft", "delete Pod/client-lab"]
+    assert kubectl.changes == [*deleted, "apply Namespace/default", "apply StatefulSet/raft"]
+
+
+@pytest.mark.parametrize(
+    ("errors", "is_proven"),
+    [
+        ({"apply": 'unknown field "spec.replica"'}, True),
+        ({"apply": "EOF", "get": "EOF"}, False),
+        ({"apply": "No response within 60 s: kubectl apply"}, False),
+        ({"apply": "spec is immutable after creation"}, False),
+    ],
+)
+def test_only_a_working_cluster_can_reject_a_manifest(kubectl, errors, is_proven):
+    kubectl.errors = errors
+    with pytest.raises(RaftLabError, match=errors["apply"]) as raised:
+        kubectl.deploy(nodes())
+    assert isinstance(raised.value, RejectedManifestError) == is_proven
+
+
+def client_pod(phase, **status):
+    metadata = {"name": "client", "labels": {"job-name": "client"}}
+    return {"kind": "Pod", "metadata": metadata, "status": {"phase": phase, "containerStatuses": [status]}}
+
+
+@pytest.mark.parametrize(
+    ("client", "pods", "expected"),
+    [
+        (made("Pod", "client"), [client_pod("Succeeded")], "passed"),
+        (made("Pod", "client"), [client_pod("Running", lastState={"terminated": {"exitCode": 0}})], "passed"),
+        (made("Pod", "client"), [client_pod("Failed")], "inconclusive"),
+        (made("Pod", "client"), [client_pod("Running")], "had not finished"),
+        (made("Job", "client"), [], "had not finished"),
+        (made("Job", "client", completions=2), [client_pod("Succeeded"), client_pod("Failed")], "inconclusive"),
+    ],
+)
+def test_their_client_passes_only_with_exit_code_0(kubectl, monkeypatch, client, pods, expected):
+    applied = kubectl.deploy(client)
+    kubectl.pods = pods
+    monkeypatch.setattr(their_client, "diagnose", lambda _: [])
+
+    result = their_client.run_client(applied)
+
+    assert expected in (result.status if isinstance(result, Row) else result)
+
+
+@pytest.fixture
+def docker(tmp_path, monkeypatch):
+    """A valid folder in the current directory, and the stand-in for every program that builds its image."""
+    monkeypatch.chdir(tmp_path)
+    files = {"server.yaml": SERVER, "raft.yaml": yaml.safe_dump(nodes()), "client": "", "Dockerfile": ""}
+    for name, text in files.items():
+        Path(name).write_text(text, encoding="utf-8")
+
+    programs = MagicMock(return_value="")
+    monkeypatch.setattr(_own_cluster, "_run", programs)
+    monkeypatch.setattr(_own_cluster, "lab_context", lambda: LAB)
+    monkeypatch.setattr(_own_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
+    monkeypatch.setattr(run, "_require_linux", lambda: None)
+    return programs
+
+
+def judge(context=LAB):
+    done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={context}", "--json"])
+    return done.exit_code, json.loads(done.stdout)
+
+
+@pytest.mark.parametrize(
+    ("context", "file", "text", "error"),
+    [
+        ("production", "client", "", "production is another cluster"),
+        ("", "client", "", "needs Docker, and this directory has none"),
+        (LAB, "server.yaml", SERVER.replace("directory", "folder"), "unknown field `folder`"),
+        (LAB, "server.yaml", SERVER.replace("./client", "./missing"), "client: neither missing nor its Go source"),
+        (LAB, "server.yaml", SERVER.replace("./client", "./client 'a"), "client: No closing quotation"),
+        (LAB, "raft.yaml", yaml.safe_dump(nodes(1)), "expected 3 to 9, found 1."),
+        (LAB, "raft.yaml", yaml.safe_dump(nodes(None)), "expected 3 to 9, found 1."),
+    ],
+)
+def test_mistake_is_refused_before_any_change(docker, kubectl, context, file, text, error):
+    Path(file).write_text(text, encoding="utf-8")
+
+    code, result = judge(context)
+
+    assert error in result["error"]
+    assert code != 0
+    assert (docker.called, kubectl.changes, kubectl.record) == (False, [], "")
+
+
+def test_error_of_docker_is_no_failure_of_the_server(docker, kubectl):
+    docker.side_effect = RaftLabError("Cannot connect to the Docker daemon")
+    code, result = judge()
+    assert (code, result["result"], kubectl.changes) == (1, "inconclusive", [])
+
+
+@pytest.mark.parametrize(
+    ("third", "statuses", "verdict"),
+    [
+        ("passed", ["passed"] * 3, "passed"),
+        ("failed", ["failed", NOT_RUN, NOT_RUN], "failed"),
+        ("inconclusive", ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
+        (NOT_RUN, ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
+        (KeyboardInterrupt, [], "inconclusive"),
+    ],
+)
+@pytest.mark.usefixtures("docker")
+def test_first_stage_that_does_not_pass_decides(monkeypatch, third, statuses, verdict):
+    def run_all(runner, experiments):
+        (stage,) = experiments.values()
+        status = third if stage.name == STAGES[2] else "passed"
+        if status is KeyboardInterrupt:
+            raise KeyboardInterrupt
+        runner.rows.append(Row(stage.name, status))
+
+    platform = MagicMock(all_s=60)
+    platform.__enter__.return_value = platform
+    monkeypatch.setattr(run, "Applied", lambda *_: MagicMock(clients=[]))
+    monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
+    monkeypatch.setattr(run.Runner, "run_all", run_all)
+
+    code, result = judge()
+
+    expected = list(zip(["images", "nodes", *STAGES], ["passed"] * 4 + statuses, strict=False))
+    assert [(row["name"], row["status"]) for row in result["experiments"]] == expected
+    assert (result["result"], code == 0) == (verdict, verdict == "passed")
+
+
+@pytest.mark.parametrize(
+    ("volume", "mounts", "hint"),
+    [
+        ({"emptyDir": {}}, [{"name": "data", "mountPath": "/data"}], "Add volumeClaimTemplates"),
+        ({"persistentVolumeClaim": {"claimName": "data-raft-0"}}, [], "Mount its claim"),
+        ({"persistentVolumeClaim": {"claimName": "c"}}, [{"name": "data", "mountPath": "/d"}], "Only files in /d "),
+    ],
+)
+def test_hint_says_where_data_would_survive(volume, mounts, hint):
+    spec = {"volumes": [{"name": "data", **volume}], "containers": [{"volumeMounts": mounts}]}
+    assert hint in about_volumes({"metadata": {"name": "raft-0"}, "spec": spec})
+
+
+def test_page_escapes_the_users_text(tmp_path):
+    text = "<img src=x> `<img src=x>`"
+    write_summary(tmp_path, [Row("nodes", "failed", text, evidence=text)], [text], text)
+
+    html = (tmp_path / "report.html").read_text()
+    assert "<img" not in html
+    assert html.count("&lt;img") == 8
