@@ -13,7 +13,7 @@ from raft_zmq.storage.errors import CorruptionError
 from raftlab.node_simulator.disk import File, FileDamage, os_error
 from raftlab.node_simulator.node import SimulatedNode
 from tests.sampling import slow
-from tests.simulation.nodes.test_slow_apply import slow_down, start_import
+from tests.simulation.nodes.slow_apply import slow_down, start_import
 
 KEYS = [b"key/%d" % number for number in range(6)]
 VALUE = bytes(range(256)) * 8

@@ -1,33 +1,10 @@
 """Applying yields to heartbeats and to other clients, and a backlog slows its writer."""
 
-import asyncio
-
 import pytest
 
 from raft_zmq import events
 from raftlab.node_simulator.workloads import RandomOperations, Writes
-from tests.simulation.nodes.programs import Async
-
-APPLY_S = 0.01
-
-
-def slow_down(node, apply_s=APPLY_S):
-    execute, host = node.state_machine.execute, node.host
-
-    def slowly(operation):
-        host.sleep(apply_s)
-        return execute(operation)
-
-    node.state_machine.execute = slowly
-
-
-def start_import(cluster, writes, value=b"v"):
-    program = Async(cluster, timeout_s=120)
-
-    async def run():
-        return await asyncio.gather(*(program.client.append(b"imported", value) for _ in range(writes)))
-
-    return program.start(run)
+from tests.simulation.nodes.slow_apply import APPLY_S, slow_down, start_import
 
 
 def backlog(node):
