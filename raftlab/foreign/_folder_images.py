@@ -12,6 +12,7 @@ from raftlab.foreign._folder_scripts import Command
 DOCKERFILE = "Dockerfile"
 LOCAL_REGISTRY = re.compile(r"(?:localhost|127\.0\.0\.1|kind-registry)[:/]")
 COPY = re.compile(r"^\s*(?:COPY|ADD)\s+(?!.*--from)(.+)", re.IGNORECASE | re.MULTILINE)
+COMMENT = re.compile(r"^[ \t]*#.*\n?", re.MULTILINE)
 STATIC = "CGO_ENABLED=0"  # scratch and alpine lack the C library of this machine
 
 
@@ -72,7 +73,7 @@ class Builds:
     def _steps(self, context: Path, names: set[str], doubts: list[str]) -> Iterator[str]:
         """The commands that make the files that the Dockerfile copies."""
         dockerfile = relative(context / DOCKERFILE, self._root)
-        compiles = re.search(r"\bgo (?:build|install)\b", text_of(context / DOCKERFILE))
+        compiles = re.search(r"\bgo (?:build|install)\b", _instructions(context))
         for source, target in _copies(context):
             path = join(context, source)
             if not compiles and (commands := self._go_builds(path)):
@@ -138,9 +139,14 @@ def _context_of(build: Command) -> Path | None:
     return context if context and named in ([], [context / DOCKERFILE]) else None
 
 
+def _instructions(context: Path) -> str:
+    """The Dockerfile with one instruction in each line, and without comments, which often quote commands."""
+    return COMMENT.sub("", text_of(context / DOCKERFILE)).replace("\\\n", " ")
+
+
 def _copies(context: Path) -> Iterator[tuple[str, str]]:
     """The source and target of each file that the Dockerfile copies by its exact name."""
-    for arguments in COPY.findall(text_of(context / DOCKERFILE).replace("\\\n", " ")):
+    for arguments in COPY.findall(_instructions(context)):
         words = re.findall(r'"([^"]*)"', arguments) or [word for word in arguments.split() if not word.startswith("--")]
         yield from ((source, words[-1]) for source in words[:-1] if not re.search(r"[*?$]|://|<<", source))
 

@@ -2,6 +2,7 @@
 
 import json
 import shlex
+import shutil
 from pathlib import Path
 
 import pytest
@@ -97,6 +98,21 @@ def test_volume_means_that_data_must_survive():
 def test_dockerfile_that_compiles_needs_no_command():
     dockerfile = "FROM golang\nCOPY . .\nRUN go build -o /srv\nFROM scratch\nCOPY --from=0 /srv /bin/node\n"
     assert described({"kv/Dockerfile": dockerfile}).images[IMAGE].build == ""
+
+
+@pytest.mark.parametrize("comment", ["# First: go build -o srv", "  # go install ./cmd/srv \\"])
+def test_comment_in_a_dockerfile_compiles_nothing(comment):
+    server = described({"docker/a/Dockerfile": f"FROM scratch\n{comment}\nCOPY srv /bin/node\n"})
+    assert server.images[IMAGE].build.endswith("go build -o ../docker/a/srv ./cmd/srv")
+
+
+def test_example_needs_no_edit():
+    example = Path(__file__).parents[3] / "examples" / "assignment"
+    shutil.copytree(example, ".", ignore=shutil.ignore_patterns("server.yaml"), dirs_exist_ok=True)
+
+    draft = describe_folder(Path())
+    assert draft.doubts == []
+    assert yaml.safe_load(draft.text) == yaml.safe_load((example / "server.yaml").read_bytes())
 
 
 @pytest.mark.parametrize("name", ["a: b #c", "$(x); 'y'", "yes", "1.0", "ñ\nz"])
