@@ -33,7 +33,6 @@ REMOVED = {
         "raft_zmq.storage.damage:Damage.checks",
         "raft_zmq.storage.damage:Damage.identity",
         "raft_zmq.storage.damage:Damage.repair.awaited_index",
-        "raft_zmq.storage.damage:Damage.repair.commit_index",
         "raft_zmq.storage.damage:Damage.repair.identity",
         "raft_zmq.storage.damage:Damage.repair.log",
         "raftlab.node_simulator.disk:FileDamage.distort.length",
