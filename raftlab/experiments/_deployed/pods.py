@@ -17,7 +17,7 @@ from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import Row
 from raftlab.foreign._manifests import Object
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.running import RunningCluster, find_pods, volumes_of
+from raftlab.foreign.running import RunningCluster, find_pods, owners_of, volumes_of
 from raftlab.history import SERVICE
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.objects import containers_of
@@ -72,7 +72,9 @@ class DeployedPods(RunningPods):
         self._restarts = {key: status["restartCount"] for _, key, status in self._containers()}
 
     def _pods(self) -> dict[str, Object]:
-        return find_pods(self._applied.release, self._server.pods)
+        """The nodes. A client may have the same labels."""
+        found = find_pods(self._applied.release, self._server.pods)
+        return {name: pod for name, pod in found.items() if "StatefulSet" in owners_of([pod])}
 
     def _containers(self) -> Iterator[tuple[str, tuple[str, str], Object]]:
         for name, pod in self._pods().items():
@@ -116,7 +118,7 @@ class DeployedPods(RunningPods):
 
         has_lost_writes = any(isinstance(finding, LostWrite) for finding in row.findings)
         if has_lost_writes and row.name == ALL_DELETED.name and not self._server.in_memory:
-            causes.append(about_volumes(next(iter(self._pods().values()))))
+            causes += [about_volumes(pod) for pod in self._pods().values()][:1]
         return causes
 
 

@@ -11,7 +11,7 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments._deployed import run, their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
-from raftlab.experiments._deployed.pods import about_volumes
+from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
 from raftlab.experiments._deployed.summary import write_summary
 from raftlab.experiments.command import run_named
 from raftlab.experiments.show import NOT_RUN, Row
@@ -251,3 +251,17 @@ def test_page_escapes_the_users_text(tmp_path):
     html = (tmp_path / "report.html").read_text()
     assert "<img" not in html
     assert html.count("&lt;img") == 8
+
+
+def test_client_with_the_labels_of_the_nodes_is_no_crashed_node(kubectl):
+    def exited(name, owner):
+        status = {"name": "main", "restartCount": 0, "state": {"terminated": {"exitCode": 2}}}
+        metadata = {"name": name, "uid": name, "ownerReferences": [{"kind": owner}]}
+        return {"metadata": metadata, "status": {"containerStatuses": [status]}}
+
+    platform = object.__new__(DeployedPods)
+    platform._applied, platform._server = kubectl.deploy(), MagicMock(pods="app=raft")
+    platform._restarts = {("client", "main"): 0, ("raft-0", "main"): 0}
+    kubectl.pods = [exited("client", "Job"), exited("raft-0", "StatefulSet")]
+
+    assert platform._exit_codes() == {"raft-0": 2}
