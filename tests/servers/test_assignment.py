@@ -1,0 +1,56 @@
+"""The lab deploys examples/assignment in its kind cluster. It passes, and each mistake fails with its cause."""
+
+import contextlib
+import subprocess
+
+import pytest
+
+from tests.conftest import LAB_CONTEXT
+from tests.infra.conftest import run
+from tests.servers.assignment import copy_example
+from tests.servers.foreign import raftlab
+
+pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900)]
+
+KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
+
+
+@pytest.fixture
+def judge(tmp_path):
+    def judge(mistake=""):
+        copy_example(tmp_path, mistake)
+        return raftlab(tmp_path, "experiment", "run", "all", "--server=server.yaml")
+
+    yield judge
+    with contextlib.suppress(subprocess.TimeoutExpired):
+        run(*KUBECTL, "delete", f"--filename={tmp_path / 'raft.yaml'}", "--now", "--ignore-not-found")
+        run(*KUBECTL, "delete", "persistentvolumeclaims", "--selector=app=raft")
+
+
+def test_example_passes_and_keeps_running(judge, tmp_path):
+    code, output = judge()
+
+    assert (code, output.endswith("VERDICT: passed")) == (0, True), output
+    assert "pod/client exited with code 0" in output
+    (folder,) = tmp_path.glob("artifacts/experiments/*")
+    assert sorted(log.stem for log in folder.glob("logs/*")) == ["client", "raft-0", "raft-1", "raft-2"]
+    assert len(list(folder.glob("*/report.html"))) == 5
+    phases = run(*KUBECTL, "get", "pods", "--selector=app=raft", "--output=jsonpath={.items[*].status.phase}")
+    assert phases.split() == ["Running"] * 3
+
+
+@pytest.mark.parametrize(
+    ("mistake", "evidence"),
+    [
+        ("wrong_selector", ["failed nodes", "service/raft-service Field spec.selector", "app=rafts"]),
+        ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
+        ("broken_rule", ["acknowledged", "not run all-deleted"]),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_mistake_fails_with_its_cause(judge, mistake, evidence):
+    code, output = judge(mistake)
+
+    assert (code, output.endswith("VERDICT: failed")) == (1, True), output
+    summary = output.rpartition("passed images")[2]
+    assert [text for text in evidence if text not in summary] == [], output
