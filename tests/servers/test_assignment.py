@@ -1,13 +1,10 @@
 """The lab deploys examples/assignment in its kind cluster. It passes, and each mistake fails with its cause."""
 
-import contextlib
-import subprocess
-
 import pytest
 
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run
-from tests.servers.assignment import copy_example
+from tests.servers.assignment import MISTAKES, copy_example
 from tests.servers.foreign import raftlab
 
 pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900)]
@@ -17,14 +14,14 @@ KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
 
 @pytest.fixture
 def judge(tmp_path):
-    def judge(mistake=""):
-        copy_example(tmp_path, mistake)
+    def judge(mistake="", settings=""):
+        file = copy_example(tmp_path, mistake)
+        file.write_text(file.read_text() + settings)
         return raftlab(tmp_path, "experiment", "run", "all", "--server=server.yaml")
 
     yield judge
-    with contextlib.suppress(subprocess.TimeoutExpired):
-        run(*KUBECTL, "delete", f"--filename={tmp_path / 'raft.yaml'}", "--now", "--ignore-not-found")
-        run(*KUBECTL, "delete", "persistentvolumeclaims", "--selector=app=raft")
+    run(*KUBECTL, "delete", f"--filename={tmp_path / 'raft.yaml'}", "--now", "--ignore-not-found")
+    run(*KUBECTL, "delete", "persistentvolumeclaims", "--selector=app=raft")
 
 
 def test_example_passes_and_keeps_running(judge, tmp_path):
@@ -39,6 +36,13 @@ def test_example_passes_and_keeps_running(judge, tmp_path):
     assert phases.split() == ["Running"] * 3
 
 
+def test_example_without_a_volume_passes_if_it_is_declared_in_memory(judge):
+    code, output = judge("no_volume", "in_memory: true\n")
+
+    assert (code, output.endswith("VERDICT: passed")) == (0, True), output
+    assert "so it starts empty" in output
+
+
 @pytest.mark.parametrize(
     ("mistake", "evidence"),
     [
@@ -46,7 +50,7 @@ def test_example_passes_and_keeps_running(judge, tmp_path):
         ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
         ("broken_rule", ["acknowledged", "not run all-deleted"]),
     ],
-    ids=lambda value: value if isinstance(value, str) else "",
+    ids=MISTAKES,
 )
 def test_mistake_fails_with_its_cause(judge, mistake, evidence):
     code, output = judge(mistake)

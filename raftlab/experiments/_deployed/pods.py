@@ -57,7 +57,10 @@ class DeployedPods(RunningPods):
 
     def _running_cluster(self, stage: Experiment) -> RunningCluster:
         """The lab cannot replace these nodes, so all stages share one cluster."""
-        self._cluster = self._cluster or self._provide_cluster(replace(stage, nodes=self.nodes))
+        try:
+            self._cluster = self._cluster or self._provide_cluster(replace(stage, nodes=self.nodes))
+        except PodsError as error:  # which says nothing about the user's pods
+            raise RaftLabError(f"The lab's own pods cannot start. `make lab` builds their image.\n{error}") from None
         assert isinstance(self._cluster, RunningCluster)
         return self._cluster
 

@@ -12,11 +12,14 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments._deployed import run, their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
 from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
+from raftlab.experiments._deployed.stages import THROUGH_SERVICE
 from raftlab.experiments._deployed.summary import write_summary
 from raftlab.experiments.command import run_named
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.foreign import _own_cluster
 from raftlab.foreign._own_cluster import parse_reference
+from raftlab.remote._diagnosis.finding import Finding
+from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote.release import Release
 
 LAB = "kind-lab"
@@ -265,3 +268,13 @@ def test_client_with_the_labels_of_the_nodes_is_no_crashed_node(kubectl):
     kubectl.pods = [exited("client", "Job"), exited("raft-0", "StatefulSet")]
 
     assert platform._exit_codes() == {"raft-0": 2}
+
+
+def test_lab_pod_that_cannot_start_is_no_failure_of_the_server():
+    finding = Finding(problem="An image cannot be pulled.", target="pod/raftlab-clients", field="", evidence="", fix="")
+    platform = MagicMock(_cluster=None, nodes=3)
+    platform._provide_cluster.side_effect = DeploymentError(Release(LAB), [finding])
+
+    with pytest.raises(RaftLabError, match="The lab's own pods cannot start") as raised:
+        DeployedPods._running_cluster(platform, THROUGH_SERVICE)
+    assert not isinstance(raised.value, DeploymentError)
