@@ -8,7 +8,8 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.checker.findings import LostWrite
+from raftlab.checker.findings import LostWrite, NodeCrashed
+from raftlab.checker.gather import OUTPUT
 from raftlab.experiments._deployed.applying import Applied
 from raftlab.experiments._deployed.stages import ALL_DELETED, THROUGH_SERVICE
 from raftlab.experiments.describe import Experiment
@@ -18,6 +19,7 @@ from raftlab.experiments.show import Row
 from raftlab.foreign._manifests import Object
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.running import RunningCluster, find_pods, owners_of, volumes_of
+from raftlab.foreign.trial import ServerFailedError, some_lines
 from raftlab.history import SERVICE
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.objects import containers_of
@@ -65,14 +67,30 @@ class DeployedPods(RunningPods):
         return self._cluster
 
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        self._note_running_containers()
         if experiment.name == ALL_DELETED.name and self._server.in_memory:
             cluster = self._running_cluster(experiment)
             cluster.delete(cluster.names, with_volumes=False)
             if problem := cluster.wait_for(cluster.names):
                 raise RaftLabError(problem)
 
-        super().prepare(experiment, seed, folder)
-        self._restarts = {key: status["restartCount"] for _, key, status in self._containers()}
+        try:
+            super().prepare(experiment, seed, folder)
+        except RaftLabError as error:
+            self._raise_crash(folder, error)
+            raise
+        self._note_running_containers()
+
+    def _note_running_containers(self) -> None:
+        running = [(key, status) for _, key, status in self._containers() if "running" in status["state"]]
+        self._restarts = {key: status["restartCount"] for key, status in running}
+
+    def _raise_crash(self, folder: Path, error: RaftLabError) -> None:
+        """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
+        for name, code in self._exit_codes().items():
+            if code and not isinstance(error, ServerFailedError):
+                output = some_lines(folder / f"{name}{OUTPUT}")
+                raise ServerFailedError(NodeCrashed(name, code, tuple(output)), f"Besides: {error}") from None
 
     def _pods(self) -> dict[str, Object]:
         """The nodes. A client may have the same labels."""

@@ -80,7 +80,9 @@ class DeploymentRun:
         write_summary(self._folder, self._rows, self._untested, self._repeat)
         show_summary(self._rows, self._untested)
         if (self._folder / LOGS).exists():
-            click.echo(f"The pods keep running: {shlex.join([*self._release.command, 'get', 'pods'])}")
+            click.echo(
+                f"The pods keep running.\n  List the pods  {shlex.join([*self._release.command, 'get', 'pods'])}"
+            )
         click.echo(f"Report: {self._folder / REPORT_FILE}")
         click.echo(f"VERDICT: {overall(self._rows)}")
 

@@ -57,8 +57,7 @@
         Get the commands  {{ experiment_path_command }}
       {% endif %}
         Remove the lab    {{ experiment_destroy_command }}
-        Run one experiment:
-          raftlab experiment run leader-killed {{ experiment_selected }}
+        Repeat one fault  raftlab experiment run leader-killed {{ experiment_selected }}
   vars:
     experiment_selected: >-
       --server {{ experiment_server | quote }}{{ '' if experiment_platform == 'local' else ' --on kubernetes' }}

@@ -15,9 +15,11 @@ from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
 from raftlab.experiments._deployed.stages import THROUGH_SERVICE
 from raftlab.experiments._deployed.summary import write_summary
 from raftlab.experiments.command import run_named
+from raftlab.experiments.foreign import ServerPlatform
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.foreign import _own_cluster
 from raftlab.foreign._own_cluster import parse_reference
+from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote.release import Release
@@ -278,3 +280,23 @@ def test_lab_pod_that_cannot_start_is_no_failure_of_the_server():
     with pytest.raises(RaftLabError, match="The lab's own pods cannot start") as raised:
         DeployedPods._running_cluster(platform, THROUGH_SERVICE)
     assert not isinstance(raised.value, DeploymentError)
+
+
+@pytest.mark.parametrize("crashes", [True, False])
+def test_failed_smoke_test_is_a_failure_only_if_a_node_crashed(kubectl, monkeypatch, tmp_path, crashes):
+    status = {"name": "main", "restartCount": 0, "state": {"running": {}}}
+    metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet"}]}
+
+    def smoke_test(*_):
+        if crashes:
+            status.update(restartCount=1, lastState={"terminated": {"exitCode": 2}})
+        raise RaftLabError("Reads return no value.")
+
+    platform = object.__new__(DeployedPods)
+    platform._applied, platform._server = kubectl.deploy(), MagicMock(pods="app=raft")
+    kubectl.pods = [{"metadata": metadata, "status": {"containerStatuses": [status]}}]
+    monkeypatch.setattr(ServerPlatform, "prepare", smoke_test)
+
+    with pytest.raises(RaftLabError, match="Reads return no value") as raised:
+        platform.prepare(THROUGH_SERVICE, 1, tmp_path)
+    assert isinstance(raised.value, ServerFailedError) == crashes
