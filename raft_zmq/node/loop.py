@@ -101,6 +101,7 @@ class Node:
         self._stopping = ""  # why the node is stopping
         self._maintained_s = self._started_s
         self._unfinished = False  # the turn ran out of time while there was still work
+        self._awaits_mailbox = False  # for a newer snapshot, without which the core keeps asking for the replaced one
         self._chunks_s = 0.0  # time spent storing snapshot chunks, which the next round reports as a sync
         self._send_error = ""  # why the last snapshot chunk could not be read
         self._stuck = False  # waiting for disk space for the next record
@@ -472,8 +473,9 @@ class Node:
         """
         until_s = self._now_s() + TURN_S
         self._backlog.begin_turn()
+        self._awaits_mailbox = False
         self._unfinished = self._raft.has_ready()
-        while self._unfinished and self._now_s() < until_s:
+        while self._unfinished and not self._awaits_mailbox and self._now_s() < until_s:
             until_s += self._run_round()
             self._unfinished = self._raft.has_ready()
 
@@ -552,6 +554,7 @@ class Node:
         self._send_error = ""
         if filled is None:
             self._step(inputs.SnapshotGone(to))
+            self._awaits_mailbox = True
         elif filled.data:
             self._network.to_peers([(to, filled)])
 

@@ -453,3 +453,24 @@ def test_snapshot_that_cannot_be_deleted_does_not_prevent_a_start(simulate):
     cluster.start("n1")
 
     assert cluster.client().get(b"key") == b"new"
+
+
+def test_leader_does_not_spin_until_it_hears_of_its_new_snapshot(simulate):
+    """The snapshot thread replaces the file first, and tells the loop afterward."""
+    cluster = simulate(**SMALL_LOG)
+    leader, follower = cluster[cluster.leader()].node, cluster.followers()[0]
+    cluster.wipe(follower)
+    fill_log(cluster)
+    cluster.run_for(2.0)
+    attempts = []
+
+    def replaced(*_):
+        attempts.append(cluster.now_s)
+        assert len(attempts) < 10
+        leader._mailbox.post(lambda: vars(leader._storage).pop("fill_chunk", None))
+
+    leader._storage.fill_chunk = replaced
+    cluster.start(follower)
+    cluster.wait_for_voters(within_s=20)
+
+    assert len(attempts) == 1
