@@ -15,7 +15,7 @@ APPLY_S: Final = 0.01  # per turn, plus the entry that exceeds it
 FULL_S: Final = 1.0  # of work; a follower that becomes leader responds to nothing before it has done this
 
 
-class Applied(NamedTuple):
+class AppliedBatch(NamedTuple):
     """Entries with their results, and the time at which they were committed."""
 
     entries: Sequence[Entry]
@@ -46,7 +46,7 @@ class Backlog:
     def begin_turn(self) -> None:
         self._left_s = APPLY_S
 
-    def apply_next(self) -> Applied | None:
+    def apply_next(self) -> AppliedBatch | None:
         """Apply the oldest batch, or as much of it as this turn has time for. None if nothing was applied."""
         while self.batches and self._left_s > 0:
             entries, committed_s = self.batches[0]
@@ -57,11 +57,11 @@ class Backlog:
             results = self._apply(entries) if entries else []
             if len(results) < len(entries):
                 self.batches[0] = entries[len(results) :], committed_s
-                return Applied(entries[: len(results)], results, committed_s)
+                return AppliedBatch(entries[: len(results)], results, committed_s)
 
             self.batches.popleft()
             if results:
-                return Applied(entries, results, committed_s)
+                return AppliedBatch(entries, results, committed_s)
         return None
 
     def _apply(self, entries: Sequence[Entry]) -> list[bytes | None]:

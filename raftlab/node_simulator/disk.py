@@ -16,6 +16,7 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple, Protocol
 
+from raft_zmq.errors import InvariantError
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.record import SECTOR_BYTES
 from raftlab.node_simulator.processes import Process, Scheduler
@@ -83,6 +84,10 @@ class File:
         for start, end in self._synced:
             _write_at(self._durable, memoryview(self.cached)[start:end], start)
         self._synced.clear()
+
+
+def _raise(error: Exception) -> None:
+    raise error
 
 
 def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
@@ -278,7 +283,7 @@ class Mount(Disk):
         self._transfer(sum(end - start for start, end in file.dirty), latency_s)
         file.sync()
         if self._disk.auditor and path.suffix == ".log":
-            self._disk.auditor.read_on()
+            self._audit(self._disk.auditor.read_on)
 
     def lose_unsynced(self) -> int:
         raise NotImplementedError("use SimulatedNode.cut_power")
@@ -302,7 +307,7 @@ class Mount(Disk):
     def unlink(self, path: Path) -> None:
         disk = self._begin("unlink", path)
         if disk.auditor:
-            disk.auditor.before_unlink(path)
+            self._audit(disk.auditor.before_unlink, path)
         if disk.files.pop(path, None):
             disk.journal.append(disk.files.copy())
 
@@ -316,13 +321,21 @@ class Mount(Disk):
 
         disk.journal.append(disk.files.copy())
         if disk.auditor:
-            disk.auditor.renamed(target)
+            self._audit(disk.auditor.renamed, target)
 
     def sync_directory(self, directory: Path) -> None:
         disk = self._begin("sync_directory", directory)
         disk.replace_files(disk.files)
         if disk.auditor:
-            disk.auditor.read_on()
+            self._audit(disk.auditor.read_on)
+
+    def _audit(self, check: Callable[..., None], *paths: Path) -> None:
+        """A node survives any error of a snapshot or a backup, so a violation must also end the run by itself."""
+        try:
+            check(*paths)
+        except InvariantError as error:
+            self._process.scheduler.at(0.0, _raise, error)
+            raise
 
     def _alive(self) -> SimulatedDisk:
         self._process.check_alive()
