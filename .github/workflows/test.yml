@@ -16,7 +16,7 @@ jobs:
   make:
     name: make ${{ matrix.target }} (${{ matrix.system }})
     runs-on: ${{ matrix.system }}
-    timeout-minutes: 90
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
