@@ -171,7 +171,7 @@ test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
 test-slow: $(DEV) helm ## run the tests that are marked slow
 	pytest -n 3 --dist worksteal -m "slow and not kind and not $(NEEDS_ROOT)" --ignore tests/drills --ignore tests/servers
 
-test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (some hours on two cores)
+test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (hours)
 	pytest -m kind tests/infra tests/ansible tests/drills tests/servers tests/machines
 
 test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
