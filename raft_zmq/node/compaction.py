@@ -44,6 +44,7 @@ ENTRY_BYTES: Final = 32  # overhead per entry
 CHANGES_RATIO: Final = 64  # a snapshot keeps 1/CHANGES_RATIO of the watch history, or of the log if that is smaller
 UNRESTORABLE_RETRY_S: Final = 60.0  # the longest delay after a failed snapshot
 _FIRST_RETRY_S: Final = 10.0  # doubles with each failure
+_TIGHT_RETRY_S: Final = 1.0  # when memory is almost full, because only a snapshot frees the log
 
 
 class _ReplacedError(Exception):
@@ -81,6 +82,7 @@ class Compaction(msgspec.Struct, eq=False):
     kept_log: KeptLog
     _retry_at_s: float = 0.0
     _retry_after_s: float = 0.0  # 0 unless the last snapshot has failed
+    _failed_at_s: float = 0.0
     _cannot_trim: bool = False
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
@@ -96,7 +98,8 @@ class Compaction(msgspec.Struct, eq=False):
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
         self._log_bytes_before = max(0, self._log_bytes_before - self._trim())
-        if now_s >= self._retry_at_s and self._is_due() and self.disk.may_snapshot(now_s):
+        is_urgent = self.memory.tight and now_s >= self._failed_at_s + _TIGHT_RETRY_S
+        if (now_s >= self._retry_at_s or is_urgent) and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
 
     def end_backoff(self) -> None:
@@ -220,7 +223,7 @@ class Compaction(msgspec.Struct, eq=False):
             self.responses.reject(self._requests.pop(), "not_ready", reason)
 
     def _back_off(self, error: Exception) -> None:
-        now_s = self.host.now_s()
+        self._failed_at_s = now_s = self.host.now_s()
         if isinstance(error, DiskFullError):  # the delay does not grow, because a snapshot frees space
             self.disk.snapshot_found_no_space(now_s)
             self._retry_after_s = _FIRST_RETRY_S

@@ -18,6 +18,7 @@ from raft_zmq.cli.backup_files import save
 from raft_zmq.cli.context import Control
 from raft_zmq.core.membership import Member
 from raft_zmq.errors import NotDoneError, RaftLabError
+from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.storage.disk import storage_error
 from raft_zmq.wire import client_messages as wire
@@ -474,3 +475,17 @@ def test_leader_does_not_spin_until_it_hears_of_its_new_snapshot(simulate):
     cluster.wait_for_voters(within_s=20)
 
     assert len(attempts) == 1
+
+
+def test_snapshot_is_retried_sooner_when_memory_is_short(simulate, monkeypatch):
+    """Only a snapshot frees the log in memory."""
+    cluster = simulate(1)
+    cluster.put(b"key", b"value")
+    break_machines(cluster, raises_at_the_call)
+    assert cluster.raftctl("snapshot", "n1").failed(1, "TypeError")
+
+    del cluster["n1"].state_machine.snapshot
+    monkeypatch.setattr(MemoryWatch, "tight", True)
+    cluster.run_for(1.5)
+
+    assert cluster["n1"].logged(events.SnapshotTaken)
