@@ -119,7 +119,7 @@ def renew(lock: Lock, store: Store) -> Steps[None]:
 def release(lock: Lock, store: Store, timeout_s: float) -> Steps[bool]:
     """Give up the lock or the place in its queue. Returns whether to try again, because of an outage.
 
-    Cluster time stands still in an outage, so the claim would block others for its whole TTL afterward.
+    Cluster time does not advance in an outage, so the claim would block other clients for its whole TTL afterward.
     """
     lock.lose()
     call = store.engine.write(_release_command(lock), min(timeout_s, lock.ttl_s))

@@ -151,7 +151,7 @@ class AsyncClaim:
 
 
 class _AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
-    """Acquires the lock anew for each `async with` block, or each call of the function that it decorates."""
+    """Acquires the lock once for each `async with` block, or each call of the function that it decorates."""
 
     def __init__(self, hold: Callable[[], AbstractAsyncContextManager[Lock]]) -> None:
         self._hold = hold

@@ -175,7 +175,7 @@ class _Releases(_Job):
 
 
 class LockBlock(AbstractContextManager[Lock]):
-    """Acquires the lock anew for each `with` block, or each call of the function that it decorates."""
+    """Acquires the lock once for each `with` block, or each call of the function that it decorates."""
 
     def __init__(
         self, hold: Callable[[], AbstractContextManager[Lock]], thread_id: Callable[[], int] = threading.get_ident

@@ -209,7 +209,7 @@ def _failed_snapshots(statuses: Sequence[NodeStatus]) -> Iterator[str]:
         if status.snapshot_failed:
             yield (
                 f"{status.node_id}: its last snapshot failed, so its Raft log keeps growing. See the node's log for "
-                f"the error. It tries again when a snapshot is due, or on `raftctl snapshot {status.node_id}`."
+                f"the error. The node retries by itself; to retry now, run `raftctl snapshot {status.node_id}`."
             )
 
 

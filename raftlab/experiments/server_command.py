@@ -110,7 +110,7 @@ def _write_draft(draft: Draft, file: Path) -> None:
         texts[client] = GO_CLIENT.read_text(encoding="utf-8")
     _write(texts)
 
-    _show([], draft.doubts)
+    _show([], draft.warnings)
     if draft.uses_go_rpc:
         click.echo(f"Check that the method and type names in {client} match your server's.")
     click.echo(f"Next, in the lab's directory: {_lab_command(file)}")

@@ -17,13 +17,13 @@ PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")
 
 
 class Draft:
-    """The text of server.yaml. Each of the `doubts` is also a comment in it."""
+    """The text of server.yaml. Each of the `warnings` is also a comment in it."""
 
     def __init__(self) -> None:
         self.text = (
             "# The lab builds the images, applies the manifests unchanged in its kind cluster, and tests the pods.\n"
         )
-        self.doubts: list[str] = []
+        self.warnings: list[str] = []
         self.uses_go_rpc = False
 
     def section(self, comment: str) -> None:
@@ -32,15 +32,15 @@ class Draft:
     def add(self, line: str) -> None:
         self.text += f"{line}\n"
 
-    def doubt(self, text: str, indent: str = "") -> None:
-        self.doubts.append("".join(char if char.isprintable() else "?" for char in text))
-        self.add(f"{indent}# {self.doubts[-1]}")
+    def warn(self, text: str, indent: str = "") -> None:
+        self.warnings.append("".join(char if char.isprintable() else "?" for char in text))
+        self.add(f"{indent}# {self.warnings[-1]}")
 
 
 def describe_folder(folder: Path) -> Draft | None:
     """None if the folder is not a project with a StatefulSet. Raises SettingsError for an invalid manifest."""
     root = folder.resolve()
-    manifests, doubts = ([], []) if root == Path.home().resolve() else choose_manifests(root)
+    manifests, warnings = ([], []) if root == Path.home().resolve() else choose_manifests(root)
     objects = read_manifests(manifests)
     sets = [found for found in objects if found["kind"] == "StatefulSet"]
     if not sets:
@@ -48,8 +48,8 @@ def describe_folder(folder: Path) -> Draft | None:
 
     draft = Draft()
     draft.section("In the order of applying. All paths are relative to this file.")
-    for doubt in doubts:
-        draft.doubt(doubt)
+    for warning in warnings:
+        draft.warn(warning)
     draft.add(f"manifests: [{', '.join(_scalar(relative(file, root)) for file in manifests)}]")
 
     files = list_files(root)
@@ -66,9 +66,9 @@ def _add_pods(draft: Draft, sets: Sequence[Object]) -> None:
     labels = ",".join(map("=".join, pod_labels(sets[0]).items()))
     draft.section("The labels of the StatefulSet's pods.")
     if len(sets) > 1:
-        draft.doubt(f"Check `pods`: there are {len(sets)} StatefulSets, and this is the first, {_name(sets[0])}.")
+        draft.warn(f"Check `pods`: there are {len(sets)} StatefulSets, and this is the first, {_name(sets[0])}.")
     if not labels:
-        draft.doubt("Add labels to the StatefulSet's pod template, and put them in `pods`, such as app=raft.")
+        draft.warn("Add labels to the StatefulSet's pod template, and put them in `pods`, such as app=raft.")
     draft.add(f"pods: {_scalar(labels)}")
 
 
@@ -112,17 +112,17 @@ def _add_addresses(draft: Draft, nodes: Object, services: Sequence[Object]) -> N
 
     draft.section("The port on which each pod accepts clients.")
     if len(ports) > 1:
-        draft.doubt(f"Check `port`: it is the first of {', '.join(map(str, ports))}.")
+        draft.warn(f"Check `port`: it is the first of {', '.join(map(str, ports))}.")
     if not ports:
-        draft.doubt("Add `port`: the manifests do not name one.")
+        draft.warn("Add `port`: the manifests do not name one.")
     draft.add(f"port: {ports[0]}" if ports else "# port: 6000")
 
     draft.section("The lab also writes and reads through this Service: NAME or NAME:PORT.")
     if not services:
-        draft.doubt("The manifests have no Service for the nodes. If you add one, name it in `service`.")
+        draft.warn("The manifests have no Service for the nodes. If you add one, name it in `service`.")
         return
     if len(services) > 1 and _is_headless(services[0]) == _is_headless(services[1]):
-        draft.doubt(f"Check `service`: it could also be {_name(services[1])}.")
+        draft.warn(f"Check `service`: it could also be {_name(services[1])}.")
     port = next(iter(ports), None)
     exposed = targets.get(port) or next(iter(targets.values()), None) or port
     draft.add(f"service: {_scalar(_name(services[0]) + ('' if exposed == port else f':{exposed}'))}")
@@ -152,14 +152,14 @@ def _add_images(draft: Draft, objects: Sequence[Object], builds: Builds) -> None
     for image, recipe in recipes.items():
         if recipe:
             draft.add(f"  {_scalar(image)}:")
-            for doubt in recipe.doubts:
-                draft.doubt(doubt, indent="    ")
+            for warning in recipe.warnings:
+                draft.warn(warning, indent="    ")
             draft.add(f"    directory: {_scalar(recipe.directory)}")
             if recipe.build:
                 draft.add(f"    build: {_scalar(recipe.build)}")
     if pulled := [image for image, recipe in recipes.items() if not recipe]:
         note = f"Pulled from a registry, because no Dockerfile matches: {', '.join(map(_scalar, pulled))}."
-        draft.doubt(f"{note} If you build one, add it to `images`.")
+        draft.warn(f"{note} If you build one, add it to `images`.")
 
 
 def _add_client(draft: Draft, files: Sequence[Path]) -> None:
@@ -170,7 +170,7 @@ def _add_client(draft: Draft, files: Sequence[Path]) -> None:
         draft.add("client: ./lab-client")
         return
     draft.section("A client program, or HTTP requests. For an example: raftlab server new --like http example.yaml")
-    draft.doubt("Edit `client`: the code does not use Go's net/rpc, so the lab does not know its protocol.")
+    draft.warn("Edit `client`: the code does not use Go's net/rpc, so the lab does not know its protocol.")
     draft.add("client: ./EDIT-ME")
 
 

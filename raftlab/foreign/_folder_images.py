@@ -18,11 +18,11 @@ STATIC = "CGO_ENABLED=0"  # scratch and alpine lack the C library of this machin
 
 @dataclass
 class Recipe:
-    """How to build an image. `doubts` are for the user to resolve."""
+    """How to build an image. `warnings` are for the user to resolve."""
 
     directory: str = ""
     build: str = ""
-    doubts: list[str] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
 
 
 class Builds:
@@ -49,13 +49,15 @@ class Builds:
                 return None
             if not context and len(self._contexts) == 1:
                 context = self._contexts[0]
-                recipe.doubts.append(f"Check `directory` of {image}: it is only a guess, as there is one Dockerfile.")
+                recipe.warnings.append(f"Check `directory` of {image}: it is only a guess, as there is one Dockerfile.")
         if not context:
-            recipe.doubts.append(f"Add `directory` for {image}: the build context, which must contain the Dockerfile.")
+            recipe.warnings.append(
+                f"Add `directory` for {image}: the build context, which must contain the Dockerfile."
+            )
             return recipe
 
         recipe.directory = relative(context, self._root)
-        steps = list(dict.fromkeys(self._steps(context, {name, *programs}, recipe.doubts)))
+        steps = list(dict.fromkeys(self._steps(context, {name, *programs}, recipe.warnings)))
         recipe.build = " && ".join(f"({step})" if len(steps) > 1 else step for step in steps)
         return recipe
 
@@ -70,7 +72,7 @@ class Builds:
         names = {context: {context.name, *_copied_names(context)} for context in self._contexts}
         return _best({context: 2 * (name in found) + len(programs & found) for context, found in names.items()})
 
-    def _steps(self, context: Path, names: set[str], doubts: list[str]) -> Iterator[str]:
+    def _steps(self, context: Path, names: set[str], warnings: list[str]) -> Iterator[str]:
         """The commands that make the files that the Dockerfile copies."""
         dockerfile = relative(context / DOCKERFILE, self._root)
         compiles = re.search(r"\bgo (?:build|install)\b", _instructions(context))
@@ -83,9 +85,13 @@ class Builds:
             elif not compiles and (program := self._program(context, path.name, {*names, Path(target).name})):
                 yield self._shell(self._go_build(program, path))
             elif not Path(path).exists():
-                doubts.append(f"Add the command that makes {source} to `build`: {dockerfile} copies this missing file.")
+                warnings.append(
+                    f"Add the command that makes {source} to `build`: {dockerfile} copies this missing file."
+                )
             else:
-                doubts.append(f"If {source} is compiled, add its command to `build`: {dockerfile} copies it as it is.")
+                warnings.append(
+                    f"If {source} is compiled, add its command to `build`: {dockerfile} copies it as it is."
+                )
 
     def _go_builds(self, path: Path) -> list[Command]:
         """The scripts' first command for each output at or below this path."""

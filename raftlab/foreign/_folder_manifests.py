@@ -16,7 +16,7 @@ ORDER = {"Namespace": 0, "StatefulSet": 2, "Deployment": 3, "Job": 3, "Pod": 3} 
 
 
 def choose_manifests(root: Path) -> tuple[list[Path], list[str]]:
-    """The files in the order of applying, and the doubts about them. No files if there is no StatefulSet.
+    """The files in the order of applying, and the warnings about them. No files if there is no StatefulSet.
 
     Other directories count only if a script names them: they may be separate projects. Raises SettingsError.
     """
@@ -32,13 +32,13 @@ def choose_manifests(root: Path) -> tuple[list[Path], list[str]]:
 
     candidates = list(dict.fromkeys(applied if _has_nodes(applied) else [*found, *applied]))
     chosen = _without_repeats(candidates)
-    doubts = [
+    warnings = [
         f"Check `manifests`: {relative(file, root)} is left out, because "
         + ("it repeats an object of another file." if file in candidates else "no script applies it.")
         for file in dict.fromkeys([*found, *applied])
         if file not in chosen
     ]
-    return chosen, doubts
+    return chosen, warnings
 
 
 def _kinds(file: Path) -> list[str]:

@@ -13,19 +13,19 @@ KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
 
 
 @pytest.fixture
-def judge(tmp_path):
-    def judge(mistake="", settings=""):
+def deploy_and_test(tmp_path):
+    def deploy_and_test(mistake="", settings=""):
         file = copy_example(tmp_path, mistake)
         file.write_text(file.read_text() + settings)
         return raftlab(tmp_path, "experiment", "run", "all", "--server=server.yaml")
 
-    yield judge
+    yield deploy_and_test
     run(*KUBECTL, "delete", f"--filename={tmp_path / 'raft.yaml'}", "--now", "--ignore-not-found")
     run(*KUBECTL, "delete", "persistentvolumeclaims", "--selector=app=raft")
 
 
-def test_example_passes_and_keeps_running(judge, tmp_path):
-    code, output = judge()
+def test_example_passes_and_keeps_running(deploy_and_test, tmp_path):
+    code, output = deploy_and_test()
 
     assert (code, output.endswith("VERDICT: passed")) == (0, True), output
     assert "pod/client exited with code 0" in output
@@ -36,8 +36,8 @@ def test_example_passes_and_keeps_running(judge, tmp_path):
     assert phases.split() == ["Running"] * 3
 
 
-def test_example_without_a_volume_passes_if_it_is_declared_in_memory(judge):
-    code, output = judge("no_volume", "in_memory: true\n")
+def test_example_without_a_volume_passes_if_it_is_declared_in_memory(deploy_and_test):
+    code, output = deploy_and_test("no_volume", "in_memory: true\n")
 
     assert (code, output.endswith("VERDICT: passed")) == (0, True), output
     assert "so it starts empty" in output
@@ -52,8 +52,8 @@ def test_example_without_a_volume_passes_if_it_is_declared_in_memory(judge):
     ],
     ids=MISTAKES,
 )
-def test_mistake_fails_with_its_cause(judge, mistake, evidence):
-    code, output = judge(mistake)
+def test_mistake_fails_with_its_cause(deploy_and_test, mistake, evidence):
+    code, output = deploy_and_test(mistake)
 
     assert (code, output.endswith("VERDICT: failed")) == (1, True), output
     summary = output.rpartition("passed images")[2]

@@ -1,1 +1,1 @@
-"""Build, deploy and judge a server that brings its own images and manifests."""
+"""Build, deploy and test a server that brings its own images and manifests."""

@@ -17,7 +17,7 @@ from raftlab.remote.pod_states import POLL_S, START_S, _get
 from raftlab.remote.release import Release
 
 CLIENT_KINDS = ("Pod", "Job")
-# They hold data.
+# A second run does not delete these objects, because they hold data.
 KEPT_KINDS = ("Namespace", "PersistentVolume", "PersistentVolumeClaim", "StorageClass", "CustomResourceDefinition")
 NAME = re.compile(r"[\w.:-]+")  # kubectl would refuse to delete some other names, in every later run
 RECORD = "raftlab-applied"  # a ConfigMap with the objects that the next run deletes

@@ -1,4 +1,4 @@
-"""The experiments that judge a deployment, in order. Each assumes that the earlier ones have passed."""
+"""The experiments that test a deployment, in order. Each assumes that the earlier ones have passed."""
 
 from msgspec.structs import replace
 

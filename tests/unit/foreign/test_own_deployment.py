@@ -171,7 +171,7 @@ def docker(tmp_path, monkeypatch):
     return programs
 
 
-def judge(context=LAB):
+def deploy_and_test(context=LAB):
     done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={context}", "--json"])
     return done.exit_code, json.loads(done.stdout)
 
@@ -191,7 +191,7 @@ def judge(context=LAB):
 def test_mistake_is_refused_before_any_change(docker, kubectl, context, file, text, error):
     Path(file).write_text(text, encoding="utf-8")
 
-    code, result = judge(context)
+    code, result = deploy_and_test(context)
 
     assert error in result["error"]
     assert code != 0
@@ -200,7 +200,7 @@ def test_mistake_is_refused_before_any_change(docker, kubectl, context, file, te
 
 def test_error_of_docker_is_no_failure_of_the_server(docker, kubectl):
     docker.side_effect = RaftLabError("Cannot connect to the Docker daemon")
-    code, result = judge()
+    code, result = deploy_and_test()
     assert (code, result["result"], kubectl.changes) == (1, "inconclusive", [])
 
 
@@ -229,7 +229,7 @@ def test_first_stage_that_does_not_pass_decides(monkeypatch, third, statuses, ve
     monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
     monkeypatch.setattr(run.Runner, "run_all", run_all)
 
-    code, result = judge()
+    code, result = deploy_and_test()
 
     expected = list(zip(["images", "nodes", *STAGES], ["passed"] * 4 + statuses, strict=False))
     assert [(row["name"], row["status"]) for row in result["experiments"]] == expected

@@ -111,7 +111,7 @@ def test_example_needs_no_edit():
     shutil.copytree(example, ".", ignore=shutil.ignore_patterns("server.yaml"), dirs_exist_ok=True)
 
     draft = describe_folder(Path())
-    assert draft.doubts == []
+    assert draft.warnings == []
     assert yaml.safe_load(draft.text) == yaml.safe_load((example / "server.yaml").read_bytes())
 
 
@@ -124,7 +124,7 @@ def test_names_stay_text(name):
 
 
 @pytest.mark.parametrize(
-    ("changes", "doubt"),
+    ("changes", "warning"),
     [
         ({"docker/a/Dockerfile": "FROM scratch"}, f"Add `directory` for {IMAGE}"),
         ({"code/cmd/srv/main.go": ""}, "Add the command that makes srv"),
@@ -132,19 +132,19 @@ def test_names_stay_text(name):
         ({"code/cmd/srv/main.go": "package main", "code/cmd/clt/main.go": ""}, "Edit `client`"),
     ],
 )
-def test_doubts_are_in_the_file_and_on_the_terminal(changes, doubt):
+def test_warnings_are_in_the_file_and_on_the_terminal(changes, warning):
     write(PROJECT | changes)
-    assert doubt in run("server", "new")
-    assert doubt in Path("server.yaml").read_text(encoding="utf-8")
+    assert warning in run("server", "new")
+    assert warning in Path("server.yaml").read_text(encoding="utf-8")
 
 
 def test_new_and_check_name_the_next_command(tmp_path):
-    write(PROJECT | {"lab-client.go": "mine"}, "work")
-    command = f"make lab SERVER={tmp_path.resolve()}/work/server.yaml"
-    assert run("server", "new", "work").endswith(f"{command}\n")
-    assert Path("work/lab-client.go").read_text(encoding="utf-8") == "mine"
+    write(PROJECT | {"lab-client.go": "mine"}, "project")
+    command = f"make lab SERVER={tmp_path.resolve() / 'project' / 'server.yaml'}"
+    assert run("server", "new", "project").endswith(f"{command}\n")
+    assert Path("project/lab-client.go").read_text(encoding="utf-8") == "mine"
     with pytest.raises(SettingsError, match=command):
-        run("server", "check", "work/server.yaml")
+        run("server", "check", "project/server.yaml")
 
 
 @pytest.mark.parametrize(
