@@ -33,6 +33,7 @@ from raft_zmq.local.ports import HOST, free_ports
 from raft_zmq.storage.record import CHECKED_FROM, HEADER, read_frame
 from raft_zmq.storage.snapshot_file import CHUNK, END, META, SnapshotReader, encode_block, encode_end
 from raft_zmq.wire.commands import Get
+from tests.waiting import TIMEOUT_S
 
 HERE = Path(__file__).parent
 CLUSTERS = ("ec09934-cluster", "ec09934-large-values", "ea85944-cluster", "23e9ff46-cluster")
@@ -55,9 +56,13 @@ class OldVersion:
         return subprocess.Popen(command, cwd=self._directory, env=environment, **options)
 
     def run(self, *arguments: str) -> None:
-        """Run a command that must succeed. It has its own time limits, after which it cleans up and names the cause."""
+        """Run a command that must succeed. A failure or a timeout shows its output."""
         with self.start(*arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as process:
-            output, _ = process.communicate()
+            try:
+                output, _ = process.communicate(timeout=TIMEOUT_S)
+            except subprocess.TimeoutExpired as error:
+                process.kill()
+                raise AssertionError(f"No exit within {TIMEOUT_S} s: {error.output!r}") from None
         assert process.returncode == 0, output.decode(errors="replace")
 
 

@@ -129,7 +129,7 @@ def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_pa
     assert first.what in " ".join(replay.stdout.split())
 
 
-@pytest.mark.parametrize("name", sample(ENGINE_BUGS, first=8))
+@pytest.mark.parametrize("name", ENGINE_BUGS)
 def test_bug_in_the_core_fails_at_its_root_cause(name):
     with INJECT[name]():
         assert first_violation().rule_id == ENGINE_BUGS[name].id

@@ -74,9 +74,9 @@ def test_mistake_fails_the_check_in_the_situation_that_claims_to_test_it(
     [
         ("commits alone", rules.ACKNOWLEDGED_BY_A_MAJORITY),
         ("longer log wins", rules.LEADER_COMPLETENESS),
-        pytest.param("last term alone wins", rules.LEADER_COMPLETENESS, marks=pytest.mark.slow),
-        pytest.param("reads without a quorum", rules.LINEARIZABILITY, marks=pytest.mark.slow),
-        pytest.param("votes twice", rules.ONE_VOTE_PER_TERM, marks=pytest.mark.slow),
+        ("last term alone wins", rules.LEADER_COMPLETENESS),
+        ("reads without a quorum", rules.LINEARIZABILITY),
+        ("votes twice", rules.ONE_VOTE_PER_TERM),
     ],
 )
 def test_verdict_names_the_cause_before_its_consequences(tmp_path, capsys, mistake, rule):

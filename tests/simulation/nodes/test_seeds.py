@@ -27,10 +27,8 @@ print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 LONG_SEARCHES = {
     "backup_uses_an_older_snapshot",
-    "damage_is_not_repaired",
     "lock_expires_early",
     "log_is_not_kept",
-    "memory_is_never_full",
     "pending_writes_are_acknowledged",
     "timeout_counts_as_failure",
     "unknown_write_is_repeated",
