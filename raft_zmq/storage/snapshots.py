@@ -86,9 +86,9 @@ class SnapshotStore:
     def remove_leftovers(self) -> None:
         """Delete files left by a crash: temporary files and older snapshots."""
         for path in self.disk.files(self.directory):
-            old = SNAPSHOT_NAME.fullmatch(path.name) and path != self.path_of(self.newest)
-            if old or TEMPORARY_NAME.fullmatch(path.name):
+            if TEMPORARY_NAME.fullmatch(path.name):
                 _delete_unused(self.disk, path)
+        self._delete_older_files()
 
     def path_of(self, meta: SnapshotMeta) -> Path:
         return self.directory / f"snapshot-{meta.index}-{meta.term}.snap"
@@ -119,7 +119,8 @@ class SnapshotStore:
         """An open reader can continue to read its file."""
         with contextlib.suppress(OSError):
             for path in self.disk.files(self.directory):
-                if (name := SNAPSHOT_NAME.fullmatch(path.name)) and int(name[1]) < self.newest.index:
+                name = SNAPSHOT_NAME.fullmatch(path.name)
+                if name and (int(name[1]), int(name[2])) < (self.newest.index, self.newest.term):
                     _delete_unused(self.disk, path)
 
     def mark_damaged(self, path: Path) -> None:

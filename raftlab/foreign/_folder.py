@@ -10,7 +10,7 @@ from raftlab.foreign._folder_files import list_files, relative, text_of
 from raftlab.foreign._folder_images import Builds
 from raftlab.foreign._folder_manifests import choose_manifests
 from raftlab.foreign._folder_scripts import is_script, read_script
-from raftlab.foreign._manifests import Object, field_of, pod_labels, read_manifests
+from raftlab.foreign._manifests import Object, field_of, mapping_at, pod_labels, read_manifests
 
 PLAIN = re.compile(r"[\w.][\w ./=&:@-]*(?<![ :])", re.ASCII)
 PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")
@@ -75,7 +75,7 @@ def _add_pods(draft: Draft, sets: Sequence[Object]) -> None:
 def _services(objects: Sequence[Object], nodes: Object) -> list[Object]:
     """The Services that may be meant for the nodes, those for clients first. Even with a wrong selector."""
     others = [
-        pod_labels(found) or _mapping(found, "metadata", "labels") for found in objects if _is_other(found, nodes)
+        pod_labels(found) or mapping_at(found, "metadata", "labels") for found in objects if _is_other(found, nodes)
     ]
     services = [
         found
@@ -95,7 +95,7 @@ def _is_headless(service: Object) -> bool:
 
 
 def _selects(service: Object, labels: dict[str, str]) -> bool:
-    selector = _mapping(service, "spec", "selector")
+    selector = mapping_at(service, "spec", "selector")
     return bool(selector) and selector.items() <= labels.items()
 
 
@@ -182,11 +182,6 @@ def _containers(found: Object) -> list[Object]:
 def _items(found: object, *path: str) -> Sequence[Object]:
     items = field_of(found, *path)
     return [item for item in items if isinstance(item, dict)] if isinstance(items, list) else []
-
-
-def _mapping(found: object, *path: str) -> dict[str, str]:
-    mapping = field_of(found, *path)
-    return {str(name): str(value) for name, value in mapping.items()} if isinstance(mapping, dict) else {}
 
 
 def _name(found: Object) -> str:

@@ -51,9 +51,14 @@ def namespace_of(objects: Sequence[Object]) -> str:
     return names[0] if names else DEFAULT_NAMESPACE
 
 
+def mapping_at(found: object, *path: str) -> dict[str, str]:
+    """A nested mapping of strings, such as labels; empty if it is missing."""
+    mapping = field_of(found, *path)
+    return {str(name): str(value) for name, value in mapping.items()} if isinstance(mapping, dict) else {}
+
+
 def pod_labels(workload: Object) -> dict[str, str]:
-    labels = field_of(workload, "spec", "template", "metadata", "labels")
-    return {str(name): str(value) for name, value in labels.items()} if isinstance(labels, dict) else {}
+    return mapping_at(workload, "spec", "template", "metadata", "labels")
 
 
 def find_nodes(objects: Sequence[Object], selector: str) -> Object:
