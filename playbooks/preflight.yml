@@ -25,6 +25,18 @@
     - name: Freeze the environment  # it depends on the platform
       ansible.builtin.import_tasks: tasks/freeze_environment.yml
 
+    - name: Check that the lab has its own cluster for your manifests
+      ansible.builtin.assert:
+        that: lab_platform_used == "kind"
+        fail_msg: >-
+          SERVER: {{ lab_server }} has manifests. This needs Docker, because the lab applies them only in its own kind
+          cluster, but {{ lab_platform_engine_error | default('lab_platform is ' ~ lab_platform) }}. Start Docker, and
+          use LAB_PLATFORM=kind.
+        quiet: true
+      when:
+        - lab_server != ""
+        - lookup('ansible.builtin.file', lab_server | realpath) is search('(?m)^manifests\s*:')
+
     - name: Check that the log directory is unused
       ansible.builtin.import_role:
         name: ../../roles/logs

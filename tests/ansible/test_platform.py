@@ -203,3 +203,9 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
     assert re.findall(r"Would (\w+)", said) == ["delete", "create", "build", "push", "install", "run", "copy", "check"]
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
+
+
+def test_manifests_do_not_affect_the_choice_of_the_platform(play: Run) -> None:
+    """Every playbook selects the platform, including the one that removes the lab."""
+    server = str(ROOT / "examples" / "assignment" / "server.yaml")
+    assert play(ROOT / "playbooks" / "cluster.yml", lab_platform="local", lab_server=server).returncode == 0

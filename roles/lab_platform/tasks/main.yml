@@ -115,18 +115,6 @@
     quiet: true
   when: lab_platform_server != ""
 
-- name: Check that the lab has its own cluster for your manifests
-  ansible.builtin.assert:
-    that: lab_platform_used == "kind"
-    fail_msg: >-
-      SERVER: {{ lab_platform_server }} has manifests. This needs Docker, because the lab applies them only in its own
-      kind cluster, but {{ lab_platform_engine_error | default('lab_platform is ' ~ lab_platform_asked) }}.
-      Start Docker, and use LAB_PLATFORM=kind.
-    quiet: true
-  when:
-    - lab_platform_server != ""
-    - lookup('ansible.builtin.file', lab_platform_server | realpath) is search('(?m)^manifests\s*:')
-
 # Each checkout has its own lab. The first one on a machine has the plain name, the second one the suffix -2, and so on.
 # Each registry has its own port. Labels on its container store the checkout and the port.
 - name: List the labs and kind clusters on this machine
