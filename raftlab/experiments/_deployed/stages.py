@@ -13,15 +13,6 @@ THROUGH_SERVICE = Experiment(
     reach=("read_after_write",),
     expect=_SAFE,
 )
-FOLLOWER_DELETED = Experiment(
-    name="follower-deleted",
-    lesson="A deleted follower catches up, so the leader can commit without the other follower.",
-    steps=(
-        Step(action="restart", target="follower"),
-        Step(action="partition", target="other_follower", until="write_during_fault"),
-    ),
-    expect=_SAFE,
-)
 LEADER_DELETED = Experiment(
     name="leader-deleted",
     lesson="Deleting the leader's pod loses no acknowledged write.",
@@ -51,7 +42,25 @@ ALL_DELETED_IN_MEMORY = replace(
 )
 
 
+def _follower_deleted(nodes: int) -> Experiment:
+    """Isolate so many other followers that every quorum includes the new pod."""
+    last = Step(action="partition", target="other_follower", until="write_during_fault")
+    meanwhile = Step(action="partition", target="other_follower", at="2s", duration="3s")
+    isolations = [meanwhile] * ((nodes - 1) // 2 - 1)
+
+    return Experiment(
+        name="follower-deleted",
+        lesson="A deleted follower catches up, so the leader can commit with a quorum that needs it.",
+        steps=(
+            Step(action="restart", target="follower", duration="2s"),
+            *isolations,
+            replace(last, at=meanwhile.at) if isolations else last,
+        ),
+        expect=_SAFE,
+    )
+
+
 def stages(nodes: int, in_memory: bool) -> list[Experiment]:
     last = ALL_DELETED_IN_MEMORY if in_memory else ALL_DELETED
-    in_order = (THROUGH_SERVICE, FOLLOWER_DELETED, LEADER_DELETED, LEADER_ISOLATED, last)
+    in_order = (THROUGH_SERVICE, _follower_deleted(nodes), LEADER_DELETED, LEADER_ISOLATED, last)
     return [replace(stage, nodes=nodes) for stage in in_order]

@@ -12,9 +12,10 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments._deployed import run, their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
 from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
-from raftlab.experiments._deployed.stages import THROUGH_SERVICE
+from raftlab.experiments._deployed.stages import THROUGH_SERVICE, stages
 from raftlab.experiments._deployed.summary import write_summary
 from raftlab.experiments.command import run_named
+from raftlab.experiments.describe import schedule
 from raftlab.experiments.foreign import ServerPlatform
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.foreign import _own_cluster
@@ -300,3 +301,16 @@ def test_failed_smoke_test_is_a_failure_only_if_a_node_crashed(kubectl, monkeypa
     with pytest.raises(RaftLabError, match="Reads return no value") as raised:
         platform.prepare(THROUGH_SERVICE, 1, tmp_path)
     assert isinstance(raised.value, ServerFailedError) == crashes
+
+
+@pytest.mark.parametrize("count", range(3, 10))
+def test_deleted_follower_is_needed_for_the_write_that_proves_its_return(count):
+    steps = stages(count, in_memory=False)[1].steps
+    moments = [(moment.begins, moment.number) for moment in schedule(steps)]
+    awaited = next(number for number, step in enumerate(steps) if step.until)
+    begin = moments.index((True, awaited))
+
+    active = {number for begins, number in moments[: begin + 1] if begins and (False, number) not in moments[:begin]}
+    assert {steps[number].target for number in active} == {"other_follower"}
+    assert count - len(active) == count // 2 + 1
+    assert moments[begin + 1] == (False, awaited)
