@@ -209,3 +209,14 @@ def test_manifests_do_not_affect_the_choice_of_the_platform(play: Run) -> None:
     """Every playbook selects the platform, including the one that removes the lab."""
     server = str(ROOT / "examples" / "assignment" / "server.yaml")
     assert play(ROOT / "playbooks" / "cluster.yml", lab_platform="local", lab_server=server).returncode == 0
+
+
+def test_invalid_server_file_is_rejected_before_the_cluster_is_deleted(play: Run, tmp_path: Path) -> None:
+    (tmp_path / "server.yaml").write_text("manifests: [lost.yaml]\npods: app=raft\nport: 6000\nclient: ./client\n")
+    environment = fake_docker(tmp_path, 'if [ "$1" = version ]; then echo amd64; fi')
+    settings = {"lab_platform": "kind", "lab_tools_needed": "false", "lab_server": str(tmp_path / "server.yaml")}
+
+    done = play(PREFLIGHT, environment=environment, **settings)
+
+    assert done.returncode == 2
+    assert "lost.yaml is not a file. Correct the path." in done.error()

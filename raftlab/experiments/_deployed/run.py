@@ -7,11 +7,12 @@ from pathlib import Path
 
 import click
 
-from raft_zmq.errors import RaftLabError, SettingsError
+from raft_zmq.errors import RaftLabError
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.experiments import run_folder
 from raftlab.experiments._deployed import their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
+from raftlab.experiments._deployed.files import read_deployment
 from raftlab.experiments._deployed.pods import DeployedPods
 from raftlab.experiments._deployed.stages import stages
 from raftlab.experiments._deployed.summary import LOGS, show_summary, write_summary
@@ -19,14 +20,8 @@ from raftlab.experiments.describe import Experiment
 from raftlab.experiments.described_server import not_tested
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, overall
-from raftlab.foreign._client_files import client_files
-from raftlab.foreign._manifests import field_of, find_nodes, read_manifests
-from raftlab.foreign._own_cluster import own_release, parse_reference, provide_image
-from raftlab.foreign.file import read_running
-from raftlab.foreign.guests import _require_linux
+from raftlab.foreign._own_cluster import own_release, provide_image
 from raftlab.remote._diagnosis.watching import DeploymentError
-
-NODES = range(3, 10)  # fewer cannot lose one
 
 
 class _StoppedError(Exception):
@@ -38,31 +33,13 @@ class DeploymentRun:
 
     def __init__(self, file: Path, context: str, rows: list[Row], untested: list[str]) -> None:
         self._file, self._rows, self._untested = file, rows, untested
-        self._server = read_running(file)
-        self._manifests = [file.parent / name for name in self._server.manifests]
-        self._count = self._count_nodes()
-        for name in self._server.images:
-            parse_reference(name)
-        client_files(self._server, file.parent)
-        _require_linux()
-
+        self._server, self._manifests, self._count = read_deployment(file)
         self._release = own_release(file, self._server, context)
         self._stages = stages(self._count, self._server.in_memory)
         self._repeat = shlex.join(["raftlab", "experiment", "run", "all", "--server", str(file)])
         self._untested += not_tested(self._server)
         if not self._server.service:
             self._untested.append("the Service: the server file names none")
-
-    def _count_nodes(self) -> int:
-        nodes = find_nodes(read_manifests(self._manifests), self._server.pods)
-        count = field_of(nodes, "spec", "replicas")
-        count = 1 if count is None else count  # Kubernetes' default
-        if count not in NODES:
-            raise SettingsError(
-                f"spec.replicas of the StatefulSet: expected {NODES[0]} to {NODES[-1]}, found {count!r}. The lab "
-                "deletes a node, and the others must still be a majority."
-            )
-        return int(count)
 
     def run(self, seed: int, limit_s: float | None) -> None:
         """Add a row for each step, and report them all. The pods keep running."""

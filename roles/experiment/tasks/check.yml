@@ -1,0 +1,14 @@
+---
+- name: Read the file that describes your server
+  ansible.builtin.command:
+    argv: ["{{ ansible_playbook_python }}", -m, raftlab.experiments._check_server, "{{ experiment_server | realpath }}"]
+  register: experiment_server_check
+  changed_when: false
+  failed_when: false
+  check_mode: false
+
+- name: Check that the file is valid
+  ansible.builtin.assert:
+    that: experiment_server_check.rc == 0
+    fail_msg: "{{ experiment_server_check.stderr }}"
+    quiet: true
