@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftlab.foreign.guests import SELECTOR
-from tests.conftest import LAB_CONTEXT
-from tests.infra.conftest import QUOTA, newest_image, run
+from tests.conftest import LAB_CONTEXT, LAB_NAMESPACE
+from tests.infra.conftest import QUOTA, Lab, run
 from tests.servers.foreign import HTTP, SERVERS, raftlab
 from tests.waiting import wait_until
 
@@ -66,7 +66,8 @@ def objects(name: str, mistake: str, image: str) -> list[dict[str, object]]:
 @pytest.fixture(scope="module")
 def namespace() -> Iterator[None]:
     """Start both servers in a namespace that forbids pods with special rights."""
-    image = newest_image("client").name  # it has Python, a shell and tar
+    node = Lab(LAB_CONTEXT, LAB_NAMESPACE).get("pod", "raft-0")
+    image = node["spec"]["containers"][0]["image"]  # it has Python, a shell and tar, and this cluster can pull it
     items = [item for name, mistake in MISTAKES.items() for item in objects(name, mistake, image)]
     metadata = {"name": NAMESPACE, "labels": FORBIDS_PRIVILEGED}
     run(
