@@ -66,6 +66,21 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
+@pytest.mark.smoke
+def test_failed_backup_keeps_the_previous_one(play, tmp_path):
+    (tmp_path / "kubectl").write_text(KUBECTL)
+    (tmp_path / "kubectl").chmod(0o755)
+    backup = tmp_path / "backup"
+    backup.write_text("previous")
+    options = {**ELSEWHERE, "lab_tools_dir": str(tmp_path), "backup": str(backup)}
+
+    done = play("playbooks/backup.yml", environment={"CLUSTER": str(tmp_path / "missing.yaml")}, **options)
+
+    assert done.returncode != 0
+    assert "missing.yaml" in done.output
+    assert [file.read_text() for file in tmp_path.glob("backup*")] == ["previous"]
+
+
 @pytest.mark.slow
 def test_backup_is_restored(play, tmp_path):
     (tmp_path / "kubectl").write_text(KUBECTL)

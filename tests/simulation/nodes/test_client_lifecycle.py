@@ -13,6 +13,9 @@ import pytest
 from examples.on_change import on_change
 from raft_zmq import AsyncClient, Holder, LockLostError, NotDoneError, RejectedError, Values
 from raft_zmq.client.lock import LEAVE_S, VALID_SHARE
+from raft_zmq.client.store import Store
+from raft_zmq.state_machine import kv
+from raft_zmq.wire.commands import Put
 from tests.simulation.nodes.programs import CANCELLED, ENDED, PROMPT_S, Async, Blocking, restore
 
 
@@ -60,6 +63,25 @@ def test_prefix_read_guards_only_the_keys_it_found(cluster):
     assert client.transact(expect=values)
     client.delete(b"a/1")
     assert not client.transact(expect=values)
+
+
+def test_prefix_read_of_several_pages_shows_one_revision(cluster, monkeypatch):
+    """All keys change after each of the three pages."""
+    keys, generations = [b"a/%d" % number for number in range(5)], iter([b"1", b"2", b"3"])
+    client, query = cluster.client(), Store.query
+    client.transact(put=dict.fromkeys(keys, b"0"))
+
+    def query_and_change(store, request, timeout_s):
+        page = yield from query(store, request, timeout_s)
+        value = next(generations)
+        for key in keys:
+            yield from store.write(Put(key, value), timeout_s)
+        return page
+
+    monkeypatch.setattr(kv, "PAGE_PAIRS_MAX", 2)
+    monkeypatch.setattr(Store, "query", query_and_change)
+
+    assert client.get_prefix(b"a/") == dict.fromkeys(keys, b"2")
 
 
 def test_holder(program):

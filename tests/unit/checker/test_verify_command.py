@@ -100,6 +100,12 @@ def swap_applied_events(sample: Sample) -> None:
     lines[first], lines[second] = lines[second], lines[first]
 
 
+def vote_again_after_the_restart(sample: Sample) -> None:
+    lines = sample.logs["raft-0"]
+    restart = max(number for number, line in enumerate(lines) if line["event"] == "node_started")
+    lines.insert(restart + 1, {**lines[restart], "event": "vote_granted", "candidate_id": "raft-2"})
+
+
 def add_lost_operation(sample: Sample, op: str, values: tuple[Any, ...], outputs: tuple[Any, ...], read: Any) -> None:
     """Add acknowledged writes of a new key, and a later read that returns `read`."""
     end = 10**12
@@ -129,6 +135,11 @@ MANIPULATED: dict[str, tuple[Callable[[Sample], None], set[str], str]] = {
         lambda sample: sample.change("raft-2", "vote_granted", {"term": 2}, term=1, candidate_id="raft-1"),
         {"One vote per term"},
         "raft-2 voted for raft-0 and raft-1 in term 1.",
+    ),
+    "vote forgotten in a restart": (
+        vote_again_after_the_restart,
+        {"One vote per term"},
+        "raft-0 restarted between the votes",
     ),
     "vote for another candidate": (
         lambda sample: sample.change("raft-2", "vote_granted", {"term": 2}, candidate_id="raft-0"),

@@ -1,5 +1,6 @@
 """Snapshots on disk: written aside, whole or not there, and checked to the last byte (§7; rules 20, 26, 28)."""
 
+import errno
 import itertools
 import os
 import zlib
@@ -16,7 +17,7 @@ from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import CorruptionError, DiskFullError
 from raft_zmq.storage.snapshot_file import CHUNK, END, encode_block, encode_end, verify
 from raft_zmq.storage.storage import Storage
-from tests.unit.storage_disks import MEMBERS, FailingDisk, FullDisk, TracingDisk, log, opened, overwrite, put
+from tests.unit.storage_disks import MEMBERS, FailingDisk, FullDisk, QuickDisk, TracingDisk, log, opened, overwrite, put
 
 CHUNKS = [b"first", b"", b"\0" * 700, bytes(range(256)) * 3]
 
@@ -132,6 +133,32 @@ def test_a_failing_sync_never_lets_a_snapshot_count(tmp_path):
         assert not isinstance(failed.value, DiskFullError)
         assert storage.snapshots.newest.index == 0
     assert names(tmp_path) == ["LOCK", "identity.json"]
+
+
+class FailingRenameDisk(QuickDisk):
+    """Once it is broken, a snapshot gets its name, but the call fails."""
+
+    is_broken = False
+
+    def rename(self, source: Path, target: Path) -> None:
+        super().rename(source, target)
+        if target.suffix == ".snap" and self.is_broken:
+            raise OSError(errno.EIO, "Input/output error")
+
+
+@pytest.mark.parametrize("index", [7, 9], ids=["rewritten", "newer"])
+def test_failed_rename_leaves_only_the_previous_snapshot(tmp_path, index):
+    disk = FailingRenameDisk()
+    with opened(tmp_path, disk=disk) as storage:
+        put(storage, entries=log(1, 9))
+        take(storage, 7)
+        storage.snapshots.mark_damaged(tmp_path / "snapshot-7-1.snap")
+        disk.is_broken = True
+
+        with pytest.raises(StorageError):
+            take(storage, index)
+
+    assert names(tmp_path) == ["LOCK", "identity.json", "snapshot-7-1.snap"]
 
 
 def test_snapshot_damage_is_detected(tmp_path):
