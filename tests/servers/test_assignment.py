@@ -1,5 +1,7 @@
 """The lab deploys examples/assignment in its kind cluster. It passes, and each mistake fails with its cause."""
 
+import re
+
 import pytest
 
 from tests.conftest import LAB_CONTEXT
@@ -10,6 +12,8 @@ from tests.servers.foreign import raftlab
 pytestmark = [pytest.mark.kind, pytest.mark.go, pytest.mark.timeout(900)]
 
 KUBECTL = ("kubectl", f"--context={LAB_CONTEXT}", "--namespace=default")
+# The symptom depends on whether the leader is deleted before it has replicated a write, and on what a client does next.
+UNREPLICATED_WRITE = "without a quorum|is lost|missed the newer write"
 
 
 @pytest.fixture
@@ -48,7 +52,7 @@ def test_example_without_a_volume_passes_if_it_is_declared_in_memory(deploy_and_
     [
         ("wrong_selector", ["failed nodes", "service/raft-service Field spec.selector", "app=rafts"]),
         ("no_volume", ["failed all-deleted", "The nodes mount no persistent volume"]),
-        ("broken_rule", ["acknowledged", "not run all-deleted"]),
+        ("broken_rule", [f"failed leader-(deleted|isolated) .*({UNREPLICATED_WRITE}).* not run all-deleted"]),
     ],
     ids=MISTAKES,
 )
@@ -57,4 +61,4 @@ def test_mistake_fails_with_its_cause(deploy_and_test, mistake, evidence):
 
     assert (code, output.endswith("VERDICT: failed")) == (1, True), output
     summary = output.rpartition("passed images")[2]
-    assert [text for text in evidence if text not in summary] == [], output
+    assert [text for text in evidence if not re.search(text, summary)] == [], output
