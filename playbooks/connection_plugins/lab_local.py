@@ -2,9 +2,11 @@
 
 Ansible sends each module as a zip file with the source of its libraries, which Python compiles again for every task. On
 the controller, the same libraries are installed, with byte code. They are used if `ansible` is already imported.
+The zip file is then left out, because with PYTHONUNBUFFERED set, Python reads its input one byte at a time.
 """
 
 import gc
+import re
 
 from ansible.plugins.connection.local import Connection as LocalConnection
 from ansible.plugins.loader import filter_loader, lookup_loader, test_loader
@@ -18,6 +20,7 @@ extends_documentation_fragment: [connection_pipelining]
 
 MODULE_WRAPPER = b"\ndef _ansiballz_main("
 BUILTIN_MODULE = b"module_fqn='ansible.modules."  # other modules exist only in the zip file
+_ZIP_FILE = re.compile(rb"^zip_data='.*',$", re.MULTILINE)
 
 # Ansible imports this file before it forks a process for each task. Otherwise, each would load these plugins again.
 filter_loader.get("default")
@@ -28,10 +31,11 @@ gc.set_threshold(50_000)
 
 
 class Connection(LocalConnection):
-    """Adds one import to each built-in module that Ansible pipes to Python."""
+    """Replaces the zip file with one import in each built-in module that Ansible pipes to Python."""
 
     def exec_command(self, cmd: str, in_data: bytes | None = None, sudoable: bool = True) -> tuple[int, bytes, bytes]:
         """Run a command. Any other input stays unchanged."""
         if in_data and BUILTIN_MODULE in in_data:
             in_data = in_data.replace(MODULE_WRAPPER, b"\nimport ansible" + MODULE_WRAPPER, 1)
+            in_data = _ZIP_FILE.sub(b"zip_data='',", in_data)
         return super().exec_command(cmd, in_data, sudoable)
