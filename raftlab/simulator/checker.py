@@ -37,7 +37,10 @@ class CheckedServer(Protocol):
 
 def view_of(server: CheckedServer) -> View:
     """Return the part of a server's state that the invariants check."""
-    status = server.core.status()
+    return _view(server, server.core.status())
+
+
+def _view(server: CheckedServer, status: Status) -> View:
     return View(
         server.node_id,
         status.role.value,
@@ -81,10 +84,11 @@ class InvariantChecker:
         self._term_at_start[after.node_id] = after.term
         self.memberships[after.node_id] = stored.memberships()
 
-    def stepped(self, server: CheckedServer, item: CoreInput, before: Status) -> None:
-        """Called after each input. `before` is the server's status before the input."""
+    def stepped(self, server: CheckedServer, item: CoreInput, before: Status | None) -> None:
+        """Called after each input. `before` is the server's status before it, which only a VoteRequest needs."""
         message = item.message if isinstance(item, Received) else None
         if isinstance(message, VoteRequest) and message.pre_vote:
+            assert before is not None
             votes = [(status.term, status.voted_for) for status in (before, server.core.status())]
             self._check(invariants.pre_vote_changes_nothing, server.node_id, *votes)
         granted = isinstance(message, VoteReply) and message.granted and not message.pre_vote
@@ -113,7 +117,8 @@ class InvariantChecker:
 
     def round(self, server: CheckedServer, ready: Ready) -> None:
         """Called after `ready()`, before the server acts on the result."""
-        after = view_of(server)
+        status = server.core.status()
+        after = _view(server, status)
         seen = self.seen
         before = self._views[after.node_id]
         memory = server.core.log
@@ -127,11 +132,10 @@ class InvariantChecker:
             stable = memory.stable_index
             synced = disk.log.term_at(stable)
             self._check(invariants.counts_only_what_is_synced, after.node_id, stable, memory.term_at(stable), synced)
-        used = self._check_membership(server, after, ready)
+        used = self._check_membership(server, after, status.membership, ready)
         for event in ready.events:
             if isinstance(event, BecameLeader):
-                membership = server.core.status().membership
-                self._check(invariants.won_by_a_majority, after.node_id, event.term, membership, event.votes)
+                self._check(invariants.won_by_a_majority, after.node_id, event.term, status.membership, event.votes)
         if after.commit_index > before.commit_index:
             self._check_commit(server, before, after, used)
         if after.role == LEADER and (before.role, before.term) != (LEADER, after.term):
@@ -151,7 +155,9 @@ class InvariantChecker:
             self._check(invariants.committed_entries_stay, before, entries)
         self._check(invariants.leader_append_only, before, after, entries)
 
-    def _check_membership(self, server: CheckedServer, after: View, ready: Ready) -> list[Membership]:
+    def _check_membership(
+        self, server: CheckedServer, after: View, in_use: Membership, ready: Ready
+    ) -> list[Membership]:
         """Returns the configurations that the server has used since the last round."""
         memberships = self.memberships[after.node_id]
         used = [memberships[-1][1]]
@@ -171,7 +177,7 @@ class InvariantChecker:
                 used.append(new)
         latest = memberships[-1][1]
         if after.last_index or latest.voters:  # the creator of a cluster is a candidate before it has a log
-            self._check(invariants.latest_membership_counts, after, server.core.status().membership, latest)
+            self._check(invariants.latest_membership_counts, after, in_use, latest)
         return used
 
     def _check_commit(self, server: CheckedServer, before: View, after: View, used: Sequence[Membership]) -> None:

@@ -2,7 +2,7 @@
 
 import math
 import random
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 import msgspec
@@ -24,7 +24,7 @@ from raft_zmq.core.inputs import (
 )
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.core.membership import Member, Membership, decode
-from raft_zmq.core.messages import InstallSnapshot, PeerMessage
+from raft_zmq.core.messages import InstallSnapshot, PeerMessage, VoteRequest
 from raft_zmq.core.ready import Ready
 from raft_zmq.errors import InvariantError, StorageError
 from raft_zmq.state_machine.kv import KeyValueStore
@@ -203,9 +203,10 @@ class Server:
         inbox, self._inbox = self._inbox, []
         now_s, world = self.now_s, self.world
         for item in inbox:
-            before = self.core.status()
+            kind = type(item.message if isinstance(item, Received) else item)
+            before = self.core.status() if kind is VoteRequest else None  # a status is costly
             world.counts["core_step"] += 1
-            world.counts[type(item.message if isinstance(item, Received) else item).__name__] += 1
+            world.counts[kind.__name__] += 1
             self.core.step(now_s, item)
             world.checker.stepped(self, item, before)
 
@@ -268,8 +269,7 @@ class Server:
             self._log_events(ready)  # these events explain the violation
             raise
         yield "ready"
-        for to, message in ready.messages:
-            self._send(to, message)
+        self._send(ready.messages)
         self._send_chunks(ready)
         self._read_log(ready)
         yield "sent"
@@ -281,10 +281,11 @@ class Server:
         self._log_events(ready)  # after the sync, as a real node does, so that a crash cannot undo a logged term
         checker.synced(self, ready)
         yield "synced"
-        for position, (to, message) in enumerate(ready.messages_after_sync, start=1):
-            self._send(to, message)
-            if position == (len(ready.messages_after_sync) + 1) // 2:
-                yield "half_promised"
+        if promises := ready.messages_after_sync:
+            half = (len(promises) + 1) // 2
+            self._send(promises[:half])
+            yield "half_promised"
+            self._send(promises[half:])
         yield "promised"
         self.service.take(ready)
         self.world.counts["transfer_done"] += len(ready.transfers)
@@ -297,10 +298,14 @@ class Server:
         self.core.advance(self._synced_s)
         yield "advanced"
 
-    def _send(self, to: str, message: PeerMessage) -> None:
-        self.world.checker.sent(self.node_id, to, message, self.disk)
+    def _send(self, messages: Sequence[tuple[str, PeerMessage]]) -> None:
+        if not messages:
+            return
+
         bootstrap_id = self.core.status().bootstrap_id
-        self.world.network.send(to, Received(self.node_id, self.disk.incarnation, message, bootstrap_id))
+        for to, message in messages:
+            self.world.checker.sent(self.node_id, to, message, self.disk)
+            self.world.network.send(to, Received(self.node_id, self.disk.incarnation, message, bootstrap_id))
 
     def _apply(self, ready: Ready) -> None:
         if ready.committed:
@@ -382,7 +387,7 @@ class Server:
             filled = msgspec.structs.replace(
                 message, data=data, done=end == len(snapshot.data), total_bytes=len(snapshot.data)
             )
-            self._send(to, filled)
+            self._send([(to, filled)])
 
     def _receive_chunks(self, ready: Ready) -> bool:
         """Write received chunks. Returns whether the last one has arrived."""
