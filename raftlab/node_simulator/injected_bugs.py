@@ -52,10 +52,10 @@ class Bug(msgspec.Struct, frozen=True):
     def plan(self, seed: int) -> Plan:
         return msgspec.structs.replace(draw(seed, self.load), nodes=3, faults=self.faults)
 
-    def find(self) -> tuple[int, str]:
-        """The first seed that fails with this bug, and its failure; (0, "") if there is none."""
+    def find(self, likely_seed: int = 1) -> tuple[int, str]:
+        """A seed that fails with this bug, and its failure; (0, "") if there is none. The likely one is tried first."""
         with self.injected():
-            for seed in range(1, SEEDS_MAX + 1):
+            for seed in sorted(range(1, SEEDS_MAX + 1), key=lambda seed: seed != likely_seed):
                 if failure := run_plan(self.plan(seed))[0].failure:
                     return seed, failure
         return 0, ""

@@ -116,10 +116,10 @@ def known_bug(replaces: str, **fields: Any) -> Callable[[Callable[..., Any]], No
     return add
 
 
-def find(bug: Bug) -> tuple[int, str]:
-    """Inject the bug and try seeds in order. Returns the first failing seed and its failure."""
+def find(bug: Bug, likely_seed: int = 1) -> tuple[int, str]:
+    """Inject the bug and try its seeds in order, but the likely one first. Returns the failing seed and its failure."""
     with bug.planted():
-        for seed in range(1, bug.seeds + 1):
+        for seed in sorted(range(1, bug.seeds + 1), key=lambda seed: seed != likely_seed):
             if failure := bug.run(seed):
                 return seed, failure
     raise LookupError(f"{bug.name}: not found within {bug.seeds} seeds")

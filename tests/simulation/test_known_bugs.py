@@ -3,23 +3,22 @@
 import pytest
 
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
-from tests.sampling import slow
 
 LIVENESS_RULES = {15, 30, 32, 33, 34, 37}  # breaking them loses nothing: the cluster stands still
 NO_PROGRESS = "TooSlowError: "
-RARE = {  # the search takes many seeds
-    "an_empty_disk_founds_a_cluster",
-    "counts_votes_by_message",
-    "membership_outlives_its_entry",
-    "short_timeouts_on_slow_disks",
-    "snapshot_keeps_a_log_that_differs",
+LIKELY_SEEDS = {  # they only shorten the search, which continues with the other seeds
+    "an_empty_disk_founds_a_cluster": 5,
+    "counts_votes_by_message": 24,
+    "membership_outlives_its_entry": 9,
+    "short_timeouts_on_slow_disks": 7,
+    "snapshot_keeps_a_log_that_differs": 6,
 }
 RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32, 33, 34, 36, 37, 38}
 
 
-@pytest.mark.parametrize("bug", [slow(bug) if bug.name in RARE else bug for bug in BUGS], ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
 def test_an_injected_bug_is_caught(bug):
-    seed, failure = find(bug)
+    seed, failure = find(bug, LIKELY_SEEDS.get(bug.name, 1))
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT
     assert failure.startswith(expected), "the bug broke more than its rule"
     assert bug.run(seed) == "", "the same seed fails without the bug"

@@ -25,6 +25,7 @@ from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
+LIKELY_SEEDS = {"log_is_not_kept": 9}  # they only shorten the search, which continues with the other seeds
 LONG_SEARCHES = {
     "backup_uses_an_older_snapshot",
     "lock_expires_early",
@@ -56,7 +57,7 @@ def failure_without_bug(encoded_plan):
     "bug", [slow(bug) if bug.name in LONG_SEARCHES else bug for bug in BUGS], ids=lambda bug: bug.name
 )
 def test_injected_bug_is_found(bug):
-    seed, failure = bug.find()
+    seed, failure = bug.find(LIKELY_SEEDS.get(bug.name, 1))
     print(f"seed {seed}: {failure}")
     assert failure.startswith(("InvariantError", "TooSlowError")), "a check must find it, not a crash of the bug itself"
     assert failure_without_bug(msgspec.json.encode(bug.plan(seed))) == "", "the seed fails without the bug too"
