@@ -87,7 +87,7 @@ def interrupt(step, action, bystander, key, fate):
     return step in interrupter.steps
 
 
-def main(config_file, name, action_name, fate, stride):
+def main(config_file, name, action_name, fate):
     action = {"write": write, "lock": lock, "watch": watch}[action_name]
     key = name.encode()
     bystander = RaftClient(config_file, timeout_s=TIMEOUT_S)
@@ -95,7 +95,7 @@ def main(config_file, name, action_name, fate, stride):
 
     recorder = Interrupter()
     recorder.run(action, RaftClient(config_file, timeout_s=TIMEOUT_S), key)
-    steps = list(recorder.steps)[:: int(stride)]
+    steps = list(recorder.steps)
     gc.freeze()  # makes the collections cheap
 
     reached = 0

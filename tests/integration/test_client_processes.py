@@ -329,10 +329,10 @@ def test_dropped_clients_leave_no_sockets(run):
     """)
 
 
-@pytest.mark.parametrize("stride", [11, pytest.param(1, marks=pytest.mark.slow)])
+@pytest.mark.slow
 @pytest.mark.parametrize("fate", ["reused", "dropped"])
 @pytest.mark.parametrize("action", ["write", "lock", "watch"])
-def test_interruption_harms_no_other_call(shared_node, name, action, fate, stride):
+def test_interruption_harms_no_other_call(shared_node, name, action, fate):
     """In its own process, because a failure can block all connections of the process."""
     program = [sys.executable, "-m", "tests.integration.interruptions"]
-    subprocess.run([*program, shared_node.config_file, name, action, fate, str(stride)], check=True, timeout=280)
+    subprocess.run([*program, shared_node.config_file, name, action, fate], check=True, timeout=280)

@@ -432,7 +432,9 @@ def test_later_clusters_break_no_further_rule(school):
 
 
 def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
-    short = msgspec.structs.replace(LESSON, functions=LESSON.functions[:4])
+    short = msgspec.structs.replace(
+        LESSON, functions=LESSON.functions[5:6]
+    )  # a short one: each server is a new process
     monkeypatch.setattr("raftlab.learning.lessons.grade.SEEDS", 0)
     monkeypatch.setattr("raftlab.learning.command.read_course", lambda _: Course([short]))
     monkeypatch.setattr("raftlab.learning.command.cores", lambda: 1)
