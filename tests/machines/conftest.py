@@ -1,15 +1,21 @@
 """What differs between users' machines: the Python, the kernel, the user, and their own settings."""
 
+import json
 import os
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+import uv
+
+from tests.ansible.processes import processes_in
 from tests.conftest import succeeds
 from tests.infra.named_tests import ROOT, tracked
 
 PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")  # all supported versions
+SYSTEM_PYTHON = "/usr/bin/python3"
 LIKE_MACOS = {"PYTHONPATH": str(Path(__file__).with_name("like_macos"))} if sys.platform == "linux" else {}
 OWN_SETTINGS = {
     "ANSIBLE_INVENTORY": "/etc/ansible/hosts",
@@ -25,6 +31,19 @@ def installed_pythons() -> list[str]:
     """The supported Pythons on PATH, oldest first."""
     names = [f"python{version}" for version in PYTHONS]
     return [str(shutil.which(name)) for name in names if succeeds(name, "--version")] or [sys.executable]
+
+
+def has_system_python() -> bool:
+    return succeeds(SYSTEM_PYTHON, "-c", "import ensurepip, sys; assert sys.version_info >= (3, 11)")
+
+
+@pytest.fixture(scope="session")
+def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """A wheel from the source distribution, so that this is complete too."""
+    folder = tmp_path_factory.mktemp("dist")
+    subprocess.run([uv.find_uv_bin(), "build", "--out-dir", folder], cwd=ROOT, check=True)
+    (wheel,) = folder.glob("*.whl")
+    return wheel
 
 
 def clone(folder: Path) -> Path:
@@ -52,3 +71,14 @@ def shell(script: str, folder: Path, user: int | None = None, **variables: str) 
     )
     assert done.returncode == 0, done.stdout[-6000:]
     return done.stdout
+
+
+def check_passed_run(checkout: Path) -> None:
+    gathered = checkout / "artifacts" / "latest"
+    assert {path.name for path in gathered.iterdir()} >= {
+        *(f"{name}.log" for name in ("raft-0", "raft-1", "raft-2", "client")),
+        *("history.jsonl", "verdict.json", "report.html", "cluster"),
+    }
+    assert all(path.stat().st_size > 0 for path in gathered.iterdir() if path.is_file())
+    assert json.loads((gathered / "verdict.json").read_text())["ok"]
+    assert processes_in(checkout / "build") == []

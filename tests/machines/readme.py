@@ -128,8 +128,8 @@ def section(title: str) -> list[str]:
 class Terminal:
     """A shell that keeps its variables between commands. Its own files and the local cluster are in `scratch`."""
 
-    def __init__(self, folder: Path, scratch: Path, **variables: str) -> None:
-        self._folder, self._variables = folder, variables
+    def __init__(self, folder: Path, scratch: Path, user: int | None = None, **variables: str) -> None:
+        self._folder, self._user, self._variables = folder, user, variables
         self._saved, self.cluster = shlex.quote(str(scratch / "variables.sh")), scratch / "raft"
 
     def run(self, command: str, exit_code: int = 0) -> str:
@@ -141,7 +141,7 @@ class Terminal:
             echo "exit code $code"
         """
         output = without_stall(
-            lambda _: shell(script, self._folder, **self._variables),
+            lambda _: shell(script, self._folder, self._user, **self._variables),
             lambda output: stall_in_output(" ".join(output.split())),
         )
         printed, _, code = output.rpartition("exit code ")

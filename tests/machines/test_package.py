@@ -48,15 +48,6 @@ def files(wheel: Path) -> set[str]:
     return set(zipfile.ZipFile(wheel).namelist())
 
 
-@pytest.fixture(scope="module")
-def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A wheel from the source distribution, so that this is complete too."""
-    folder = tmp_path_factory.mktemp("dist")
-    run(uv.find_uv_bin(), "build", "--out-dir", folder)
-    (wheel,) = folder.glob("*.whl")
-    return wheel
-
-
 def install_newest_with_pip(wheel: Path, folder: Path) -> None:
     """Unlike uv, pip compiles the package's Python files, including templates. uv is faster for the dependencies."""
     run(uv.find_uv_bin(), "venv", "--python", installed_pythons()[-1], folder)
@@ -105,20 +96,3 @@ def test_wheel_contains_the_whole_lab(wheel: Path, tmp_path: Path) -> None:
     written = {path.relative_to(lab) for path in lab.rglob("*") if path.is_file()}
     assert {path.relative_to(ROOT) for path in expected} <= written
     assert [name for name in written if (lab / name).read_bytes() != (ROOT / name).read_bytes()] == []
-
-
-@pytest.mark.slow
-@pytest.mark.timeout(900)
-def test_lab_from_a_wheel_passes_with_the_code_in_its_directory(wheel: Path, tmp_path: Path) -> None:
-    installed = tmp_path / "installed"
-    run(uv.find_uv_bin(), "venv", "--python", sys.executable, installed)
-    run(uv.find_uv_bin(), "pip", "install", "--python", installed, f"{wheel}[lab]")
-    terminal = Terminal(tmp_path, tmp_path, PATH=f"{installed / 'bin'}:{os.defpath}", LAB_PLATFORM="local")
-    assert "  cd lab\n  ansible-playbook site.yml" in terminal.run("raftlab init lab")
-
-    terminal.run("echo '# edited' >> lab/raft_zmq/core/raft.py")
-    edited_version = terminal.run("cd lab && python -m raft_zmq.cli.node --version").split()[-1]
-
-    assert "VERDICT: passed" in terminal.run("cd lab && ansible-playbook site.yml")
-    logs = (tmp_path / "lab" / "artifacts" / "latest").glob("*.log")
-    assert any(edited_version in log.read_text() for log in logs)

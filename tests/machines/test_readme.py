@@ -1,20 +1,29 @@
 """Every command of the README and the tutorial works, in order, in a fresh clone."""
 
+import os
 import re
 import shutil
 import sys
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.machines.conftest import clone
+from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, has_system_python, shell
 from tests.machines.readme import README, STEPS, TUTORIAL, Terminal, commands
 
 pytestmark = pytest.mark.timeout(1800)
 
 COMMANDS = commands(README.read_text())
 TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
+
+READER = 65534 if os.geteuid() == 0 else None  # nobody, or else the user who runs the tests
+ODD_SETTINGS = {**OWN_SETTINGS, "PIP_TARGET": "/proc/none", "LANG": "xx_XX.UTF-8", "HOME": "/proc/none"}
+OFFLINE = {
+    **dict.fromkeys(("http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"), "http://127.0.0.1:9"),
+    **dict.fromkeys(("no_proxy", "NO_PROXY"), ""),
+}
 
 
 def test_every_command_has_an_expected_output() -> None:
@@ -41,6 +50,8 @@ def programs(tmp_path: Path) -> Path:
     folder = tmp_path / "bin"
     folder.mkdir()
     (folder / "python3").symlink_to(Path(sys.executable).resolve())
+    for name in ("docker", "kind", "helm", "kubectl"):
+        (folder / name).symlink_to(str(shutil.which(name)))
     return folder
 
 
@@ -54,31 +65,81 @@ def terminal(tmp_path: Path, programs: Path) -> Iterator[Terminal]:
     terminal.stop_cluster()
 
 
+@pytest.fixture
+def home() -> Iterator[Path]:
+    """The folder of an unprivileged reader, who cannot enter `tmp_path`. In its `bin`, Docker does not work."""
+    with tempfile.TemporaryDirectory(prefix="raft-machine-") as place:
+        programs = Path(place, "bin")
+        programs.mkdir()
+        (programs / "docker").symlink_to(str(shutil.which("false")))
+        if not has_system_python():
+            (programs / "python3").symlink_to(Path(sys.executable).resolve())
+        yield Path(place)
+
+
+@pytest.fixture
+def odd_checkout(home: Path) -> Path:
+    """A world-writable folder with an odd name, as under WSL."""
+    checkout = clone(home / "it's an odd place, here")
+    checkout.chmod(0o777)
+    if READER:
+        for path in (home, checkout, *checkout.rglob("*")):
+            shutil.chown(path, READER, READER)
+    return checkout
+
+
 @pytest.mark.slow
-def test_readme_and_tutorial_without_docker(terminal: Terminal, programs: Path) -> None:
-    (programs / "docker").symlink_to(str(shutil.which("false")))
+def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path) -> None:
+    """With the system's Python. Both pages start with `make lab`, which is the only command that needs the network."""
+    assert COMMANDS[0] == TUTORIAL_COMMANDS[0] == "make lab"
+    path = f"{home}/bin:/usr/bin:/bin"
 
-    # Both pages start with `make lab`, so the tutorial takes over the lab once the README is done with it.
-    assert TUTORIAL_COMMANDS[0] == COMMANDS[0]
+    shown = shell("umask 077; make lab", odd_checkout, READER, PATH=path, **ODD_SETTINGS)
+    check_passed_run(odd_checkout)
+    check_first_output(shown)
+    check_installation(odd_checkout)
+
+    odd_checkout.chmod(0o755)  # outside of make, Ansible would ignore ansible.cfg
+    follow_both_pages(Terminal(odd_checkout, home, READER, PATH=path, HOME=str(home), LC_ALL="C.UTF-8", **OFFLINE))
+
+
+def check_first_output(shown: str) -> None:
+    assert re.search(STEPS["make lab"].prints, shown, re.DOTALL), shown
+    assert "The lab uses local processes" in shown
+    assert re.search(r"1: find the leader +[0-9.]+ m?s", shown)
+    assert "RESULT: passed" not in shown, "the whole log of the client is in its file"
+    assert "source .venv/bin/activate" in shown
+    assert "raftctl local up" in shown
+    assert "helm" not in shown
+    assert [line for line in shown.splitlines() if len(line) > 80] == []
+
+
+def check_installation(checkout: Path) -> None:
+    assert not (checkout / ".venv" / "bin" / "ruff").exists()
+
+    if LIKE_MACOS:  # only Linux copies its Python into pods
+        python = "../copy/loader --library-path ../copy/lib ../copy/bin/python -I"
+        show_module = f"{python} -c 'import raftlab; print(raftlab.__file__)'"
+        shown = shell(f".venv/bin/python -m raftlab.foreign.portable ../copy; {show_module}", checkout, READER)
+        assert Path(shown.strip()).resolve().is_relative_to(checkout.with_name("copy"))
+
+
+def follow_both_pages(terminal: Terminal) -> None:
+    """The tutorial takes over the lab once the README is done with it."""
     handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml") + 1
-    both = [*COMMANDS[:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]
-    printed = {command: terminal.follow(command) for command in both if not STEPS[command].needs_docker}
-
-    assert "The lab uses local processes" in printed["make lab"]
-    assert "raftctl local up" in printed["make lab"]
-    assert "helm" not in printed["make lab"]
-
-
-def add_kubernetes_tools(programs: Path) -> None:
-    for name in ("docker", "kind", "helm", "kubectl"):
-        (programs / name).symlink_to(str(shutil.which(name)))
+    try:
+        for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
+            if not STEPS[command].needs_docker:
+                terminal.follow(command)
+    finally:
+        terminal.run("make destroy")
+        terminal.stop_cluster()
 
 
 @pytest.mark.kind
 @pytest.mark.slow
-def test_tutorial_on_kind(terminal: Terminal, programs: Path) -> None:
+def test_tutorial_on_kind(terminal: Terminal) -> None:
     """It cannot share the README's lab, where the next steps turn off the logging of writes."""
-    add_kubernetes_tools(programs)
     for command in TUTORIAL_COMMANDS:
         if not STEPS[command].local_only:
             terminal.follow(command)
@@ -86,8 +147,7 @@ def test_tutorial_on_kind(terminal: Terminal, programs: Path) -> None:
 
 @pytest.mark.kind
 @pytest.mark.slow
-def test_readme_on_kind(terminal: Terminal, programs: Path) -> None:
-    add_kubernetes_tools(programs)
+def test_readme_on_kind(terminal: Terminal) -> None:
     for command in COMMANDS:
         printed = terminal.follow(command)
         if command == "make lab":
