@@ -8,10 +8,11 @@ export PATH := $(CURDIR)/.venv/bin:$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 export LC_ALL := $(shell locale -a 2>/dev/null | grep -iE '^(C|en_US)\.utf-?8$$' | sed -n 1p)
 unexport ANSIBLE_STDOUT_CALLBACK ANSIBLE_INVENTORY ANSIBLE_CACHE_PLUGIN
-# By default, Ansible writes to the home folder, which can be missing or read-only, for example in a container.
+# By default, Ansible and pip write to the home folder, which can be missing or read-only, for example in a container.
 ifeq ($(shell test -w "$${HOME-}" || echo read-only),read-only)
 export ANSIBLE_HOME := $(CURDIR)/.ansible
 export ANSIBLE_REMOTE_TMP := /tmp/ansible-$(shell id -u)
+export PIP_NO_CACHE_DIR := true
 endif
 # The user's pip settings decide where packages come from, but not where and how they are installed. A value also
 # overrides pip.conf.
@@ -51,6 +52,12 @@ SUBMAKE = $(MAKE) --no-print-directory
 EACH = for target in $(1); do \
   TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
 done
+# The same for two lists at once. The second has a lower priority, and its output appears when both have ended.
+BESIDE = log=$$(mktemp); \
+  nice -n $(3) $(SUBMAKE) each TARGETS="$(2)" >"$$log" 2>&1 & beside=$$!; \
+  trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
+  $(call EACH,$(1)); \
+  echo "Waiting for $(2)."; wait $$beside || failed="$$failed $(2)"; cat "$$log"
 NAME_FAILED := [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 VENV := .venv/installed
 DEV := .venv/installed-dev
@@ -93,10 +100,12 @@ test: $(VENV) ## run the main checks and tests, within 5 minutes
 test-all: ## run everything that CI runs
 	@failed=; $(call EACH,test test-rest); $(NAME_FAILED)
 
-# Tests on real nodes get the machine first. The cluster on kind comes last, because it uses CPU time even when idle.
+# Tests on real nodes get the machine first, and the others use it while they wait. The cluster on kind comes last,
+# because it uses CPU time even when idle.
 test-rest: $(DEV) helm ## run what test-all adds to test
-	@failed=; $(call EACH,check-yaml check-javascript test-processes) </dev/null; \
-	$(SUBMAKE) test-deployment BESIDE_KIND="test-site test-simulations" || failed="$$failed test-deployment"; \
+	@failed=; $(call EACH,check-javascript) </dev/null; \
+	$(call BESIDE,test-processes,check-yaml test-simulations,10); \
+	$(SUBMAKE) test-deployment BESIDE_KIND=test-site || failed="$$failed test-deployment"; \
 	$(NAME_FAILED)
 
 test-processes: $(DEV)
@@ -106,12 +115,7 @@ test-simulations: $(DEV)
 	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
 
 test-deployment: $(DEV) ## run test-kind and test-lab at the same time
-	@log=$$(mktemp); failed=; \
-	nice -n 5 $(SUBMAKE) each TARGETS="$(BESIDE_KIND)" >"$$log" 2>&1 & beside=$$!; \
-	trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
-	$(call EACH,test-kind); \
-	echo "Waiting for $(BESIDE_KIND)."; wait $$beside || failed="$$failed $(BESIDE_KIND)"; cat "$$log"; \
-	$(NAME_LAB); $(NAME_FAILED)
+	@failed=; $(call BESIDE,test-kind,$(BESIDE_KIND),5); $(NAME_LAB); $(NAME_FAILED)
 
 each:
 	@failed=; $(call EACH,$(TARGETS)); $(NAME_FAILED)
