@@ -4,6 +4,7 @@ import functools
 import os
 import re
 import shutil
+import signal
 import socket
 import subprocess
 import sys
@@ -154,6 +155,14 @@ def lacking(item: pytest.Item) -> Iterator[str]:
     for mark, (is_there, what) in NEEDS.items():
         if item.get_closest_marker(mark) is not None and not is_there():
             yield what
+
+
+@pytest.fixture(autouse=True)
+def no_leftover_signal_handler() -> Iterator[None]:
+    """Commands that tests call in this process set one. A pool's workers would inherit it, and could not be ended."""
+    before = signal.getsignal(signal.SIGTERM)
+    yield
+    signal.signal(signal.SIGTERM, before)
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
