@@ -2,6 +2,7 @@
 
 import threading
 import time
+import weakref
 
 PAUSE_S = 0.02
 
@@ -13,12 +14,7 @@ class Lateness:
         self._slowest_s, self._noted_s = 0.0, time.monotonic()
         self._lock = threading.Lock()
         if in_thread:
-            threading.Thread(target=self._measure, daemon=True).start()
-
-    def _measure(self) -> None:
-        while True:
-            time.sleep(PAUSE_S)
-            self.note()
+            threading.Thread(target=_measure, args=[weakref.ref(self)], daemon=True).start()
 
     def note(self) -> None:
         """Record that the process is running now."""
@@ -31,3 +27,11 @@ class Lateness:
         self.note()  # after a stall, this call can run before the measuring thread wakes up
         slowest_s, self._slowest_s = self._slowest_s, 0.0
         return slowest_s
+
+
+def _measure(reference: weakref.ref[Lateness]) -> None:
+    """Measure until nobody else refers to the object."""
+    while lateness := reference():
+        lateness.note()
+        del lateness
+        time.sleep(PAUSE_S)

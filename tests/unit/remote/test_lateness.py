@@ -1,0 +1,17 @@
+"""The thread that measures stalls."""
+
+import threading
+
+from raftlab.remote.lateness import Lateness
+
+
+def test_thread_ends_with_its_owner():
+    """Each experiment has one, and `raftlab experiment run all` runs dozens in one process."""
+    before = set(threading.enumerate())
+    lateness = Lateness()
+    (thread,) = set(threading.enumerate()) - before
+
+    del lateness
+
+    thread.join(timeout=10)
+    assert not thread.is_alive()
