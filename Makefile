@@ -52,7 +52,7 @@ SUBMAKE = $(MAKE) --no-print-directory
 EACH = for target in $(1); do \
   TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
 done
-# The same for two lists at once. The second has a lower priority, and its output appears when both have ended.
+# The same for two lists at once. The second runs with the niceness $(3), and its output appears when both have ended.
 BESIDE = log=$$(mktemp); \
   nice -n $(3) $(SUBMAKE) each TARGETS="$(2)" >"$$log" 2>&1 & beside=$$!; \
   trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
@@ -104,8 +104,8 @@ test-all: ## run everything that CI runs
 # because it uses CPU time even when idle.
 test-rest: $(DEV) helm ## run what test-all adds to test
 	@failed=; $(call EACH,check-javascript) </dev/null; \
-	$(call BESIDE,test-processes,check-yaml test-simulations,10); \
-	$(SUBMAKE) test-deployment BESIDE_KIND=test-site || failed="$$failed test-deployment"; \
+	$(call BESIDE,test-processes,test-simulations,10); \
+	$(SUBMAKE) test-deployment BESIDE_KIND="test-site check-yaml" || failed="$$failed test-deployment"; \
 	$(NAME_FAILED)
 
 test-processes: $(DEV)
