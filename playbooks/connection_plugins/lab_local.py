@@ -5,6 +5,7 @@ the controller, the same libraries are installed, with byte code. They are used 
 The zip file is then left out, because with PYTHONUNBUFFERED set, Python reads its input one byte at a time.
 """
 
+import base64
 import gc
 import re
 
@@ -20,7 +21,8 @@ extends_documentation_fragment: [connection_pipelining]
 
 MODULE_WRAPPER = b"\ndef _ansiballz_main("
 BUILTIN_MODULE = b"module_fqn='ansible.modules."  # other modules exist only in the zip file
-_ZIP_FILE = re.compile(rb"^zip_data='.*',$", re.MULTILINE)
+_ZIP_FILE = re.compile(rb"(?<=\nzip_data=')[^']*")
+_RESPAWN = b"ansible/module_utils/common/respawn.py"  # modules such as apt use it to restart with the system's Python
 
 # Ansible imports this file before it forks a process for each task. Otherwise, each would load these plugins again.
 filter_loader.get("default")
@@ -30,6 +32,11 @@ gc.freeze()  # a garbage collection in those processes would touch, and so copy,
 gc.set_threshold(50_000)
 
 
+def _only_if_needed(zip_file: re.Match[bytes]) -> bytes:
+    """Another Python has no installed Ansible, and imports it from the zip file."""
+    return zip_file[0] if _RESPAWN in base64.b64decode(zip_file[0]) else b""
+
+
 class Connection(LocalConnection):
     """Replaces the zip file with one import in each built-in module that Ansible pipes to Python."""
 
@@ -37,5 +44,5 @@ class Connection(LocalConnection):
         """Run a command. Any other input stays unchanged."""
         if in_data and BUILTIN_MODULE in in_data:
             in_data = in_data.replace(MODULE_WRAPPER, b"\nimport ansible" + MODULE_WRAPPER, 1)
-            in_data = _ZIP_FILE.sub(b"zip_data='',", in_data)
+            in_data = _ZIP_FILE.sub(_only_if_needed, in_data)
         return super().exec_command(cmd, in_data, sudoable)

@@ -21,13 +21,16 @@ def test_only_builtin_modules_use_the_installed_ansible(play, tmp_path):
     assert ["payload.zip" in file for file in files] == [False, True]
 
 
-def test_builtin_module_is_sent_without_the_libraries(play, tmp_path):
+def test_libraries_are_sent_only_to_a_module_that_may_start_another_python(play, tmp_path):
     """The program stands in for Python, and reports how much it has to read."""
     python = tmp_path / "python"
     python.write_text("""#!/bin/sh\necho "{\\"size_bytes\\": $(wc -c)}"\n""")
     python.chmod(0o755)
-    ping = {"ansible.builtin.ping": {}, "vars": {"ansible_python_interpreter": str(python)}, "register": "sent"}
+    measure = {"vars": {"ansible_python_interpreter": str(python)}, "register": "sent"}
+    show = {"ansible.builtin.debug": {"var": "sent.size_bytes"}}
+    tasks = [{"ansible.builtin.ping": {}, **measure}, show, {"ansible.builtin.apt": {}, **measure}, show]
 
-    done = play(write_playbook(tmp_path, [ping, {"ansible.builtin.debug": {"var": "sent.size_bytes"}}]))
+    done = play(write_playbook(tmp_path, tasks))
 
-    assert int(re.search(r"sent.size_bytes: (\d+)", done.output)[1]) < 30_000
+    ping_bytes, apt_bytes = map(int, re.findall(r"sent.size_bytes: (\d+)", done.output))
+    assert ping_bytes < 30_000 < apt_bytes
