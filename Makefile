@@ -48,16 +48,18 @@ WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
 SUBMAKE = $(MAKE) --no-print-directory
-# Runs each target even if an earlier one fails, and adds those that fail to $$failed.
-EACH = for target in $(1); do \
+# Runs each target even if an earlier one fails, and adds those that fail to $$failed. Only Ctrl-C stops it.
+EACH = trap 'exit 130' INT; for target in $(1); do \
   TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
 done
-# The same for two lists at once. The second runs with the niceness $(3), and its output appears when both have ended.
+# The same for two lists at once. The second runs with the niceness $(3), and its output appears when both are done. It
+# gets its own process group, because Ctrl-C does not reach a background job.
 BESIDE = log=$$(mktemp); \
-  nice -n $(3) $(SUBMAKE) each TARGETS="$(2)" >"$$log" 2>&1 & beside=$$!; \
-  trap "kill $$beside 2>/dev/null || true; rm '$$log'" EXIT; \
+  set -m; nice -n $(3) $(SUBMAKE) each TARGETS="$(2)" </dev/null >"$$log" 2>&1 & beside=$$!; set +m; \
+  trap "kill -- -$$beside 2>/dev/null || true; rm '$$log'" EXIT; \
   $(call EACH,$(1)); \
-  echo "Waiting for $(2)."; wait $$beside || failed="$$failed $(2)"; cat "$$log"
+  echo "Waiting for $(2)."; wait $$beside || failed="$$failed $(2)"; \
+  trap - EXIT; cat "$$log"; rm "$$log"
 NAME_FAILED := [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 VENV := .venv/installed
 DEV := .venv/installed-dev
