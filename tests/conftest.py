@@ -159,7 +159,7 @@ def lacking(item: pytest.Item) -> Iterator[str]:
 
 @pytest.fixture(autouse=True)
 def no_leftover_signal_handler() -> Iterator[None]:
-    """Commands that tests call in this process set one. A pool's workers would inherit it, and could not be ended."""
+    """Some commands handle SIGTERM. The workers of a later pool would inherit that, and survive its termination."""
     before = signal.getsignal(signal.SIGTERM)
     yield
     signal.signal(signal.SIGTERM, before)

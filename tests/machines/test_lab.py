@@ -1,6 +1,5 @@
 """The whole lab from a wheel, on a machine that differs from ours. test_readme.py runs it from a fresh clone."""
 
-import re
 from pathlib import Path
 
 import pytest
@@ -38,10 +37,8 @@ def run(script: str, folder: Path) -> str:
 @pytest.fixture
 def lab(wheel: Path, tmp_path: Path) -> Path:
     """The folder of `raftlab init`, beside an environment from uv with the newest Python."""
-    pins = re.findall(r"(?m)^\w\S*==.*", (ROOT / "requirements.txt").read_text())
-    (tmp_path / "pins.txt").write_text("\n".join(pins))
     shell(f"{uv.find_uv_bin()} venv --python {installed_pythons()[-1]} env", tmp_path)
-    shell(f"{uv.find_uv_bin()} pip install --python env --constraints pins.txt '{wheel}[lab]'", tmp_path)
+    shell(f"{uv.find_uv_bin()} pip install --python env '{wheel}[lab]'", tmp_path)
 
     assert "  cd lab\n  ansible-playbook site.yml" in shell("source env/bin/activate; raftlab init lab", tmp_path)
     return tmp_path / "lab"
@@ -61,6 +58,7 @@ def test_lab_from_a_wheel_passes_with_the_code_in_its_directory(lab: Path) -> No
     assert "DEPRECATION" not in shown
 
     run(f"{uv.find_uv_bin()} pip install -r requirements.txt", lab)
+    assert "DEPRECATION" not in run("ansible-playbook playbooks/destroy.yml -e lab_platform=local", lab)
     check_own_server(lab.with_name("server"))
 
 

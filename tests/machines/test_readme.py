@@ -18,8 +18,11 @@ pytestmark = pytest.mark.timeout(1800)
 COMMANDS = commands(README.read_text())
 TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
 
-READER = 65534 if os.geteuid() == 0 else None  # nobody, or else the user who runs the tests
-ODD_SETTINGS = {**OWN_SETTINGS, "PIP_TARGET": "/proc/none", "LANG": "xx_XX.UTF-8", "HOME": "/proc/none"}
+HAS_SYSTEM_PYTHON = has_system_python()  # any other Python, and its pip settings, may be in a private home folder
+READER = 65534 if os.geteuid() == 0 and HAS_SYSTEM_PYTHON else None  # nobody, or else the user who runs the tests
+ODD_SETTINGS = {**OWN_SETTINGS, "PIP_TARGET": "/proc/none", "LANG": "xx_XX.UTF-8"}
+if HAS_SYSTEM_PYTHON:
+    ODD_SETTINGS["HOME"] = "/proc/none"
 OFFLINE = {
     **dict.fromkeys(("http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"), "http://127.0.0.1:9"),
     **dict.fromkeys(("no_proxy", "NO_PROXY"), ""),
@@ -72,7 +75,7 @@ def home() -> Iterator[Path]:
         programs = Path(place, "bin")
         programs.mkdir()
         (programs / "docker").symlink_to(str(shutil.which("false")))
-        if not has_system_python():
+        if not HAS_SYSTEM_PYTHON:
             (programs / "python3").symlink_to(Path(sys.executable).resolve())
         yield Path(place)
 
@@ -88,19 +91,32 @@ def odd_checkout(home: Path) -> Path:
     return checkout
 
 
-@pytest.mark.slow
-def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path) -> None:
-    """With the system's Python. Both pages start with `make lab`, which is the only command that needs the network."""
-    assert COMMANDS[0] == TUTORIAL_COMMANDS[0] == "make lab"
-    path = f"{home}/bin:/usr/bin:/bin"
+@pytest.fixture
+def offline_terminal(home: Path, odd_checkout: Path) -> Iterator[Terminal]:
+    variables = {"PATH": f"{home}/bin:/usr/bin:/bin", "HOME": str(home), "LC_ALL": "C.UTF-8", **OFFLINE}
+    terminal = Terminal(odd_checkout, home, READER, **variables)
+    yield terminal
+    terminal.run("make destroy")
+    terminal.stop_cluster()
 
-    shown = shell("umask 077; make lab", odd_checkout, READER, PATH=path, **ODD_SETTINGS)
-    check_passed_run(odd_checkout)
-    check_first_output(shown)
+
+def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path, offline_terminal: Terminal) -> None:
+    """With the system's Python. Only the installation needs the network."""
+    settings = {**ODD_SETTINGS, "PATH": f"{home}/bin:/usr/bin:/bin"}
+    assert "install.sh create" in shell("make --dry-run lab", odd_checkout, READER, **settings)
+    shell("make .venv", odd_checkout, READER, **settings)
     check_installation(odd_checkout)
 
+    # Both pages start with `make lab`, so the tutorial takes over the lab once the README is done with it.
+    assert COMMANDS[0] == TUTORIAL_COMMANDS[0] == "make lab"
+    check_first_output(shell("umask 077; make lab", odd_checkout, READER, **settings, **OFFLINE))
+    check_passed_run(odd_checkout)
+
     odd_checkout.chmod(0o755)  # outside of make, Ansible would ignore ansible.cfg
-    follow_both_pages(Terminal(odd_checkout, home, READER, PATH=path, HOME=str(home), LC_ALL="C.UTF-8", **OFFLINE))
+    handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml") + 1
+    for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
+        if not STEPS[command].needs_docker:
+            offline_terminal.follow(command)
 
 
 def check_first_output(shown: str) -> None:
@@ -118,22 +134,10 @@ def check_installation(checkout: Path) -> None:
     assert not (checkout / ".venv" / "bin" / "ruff").exists()
 
     if LIKE_MACOS:  # only Linux copies its Python into pods
-        python = "../copy/loader --library-path ../copy/lib ../copy/bin/python -I"
+        python = "copy/loader --library-path copy/lib copy/bin/python -I"
         show_module = f"{python} -c 'import raftlab; print(raftlab.__file__)'"
-        shown = shell(f".venv/bin/python -m raftlab.foreign.portable ../copy; {show_module}", checkout, READER)
-        assert Path(shown.strip()).resolve().is_relative_to(checkout.with_name("copy"))
-
-
-def follow_both_pages(terminal: Terminal) -> None:
-    """The tutorial takes over the lab once the README is done with it."""
-    handover = COMMANDS.index("ansible-playbook playbooks/collect_logs.yml") + 1
-    try:
-        for command in [*COMMANDS[1:handover], *TUTORIAL_COMMANDS[1:], *COMMANDS[handover:]]:
-            if not STEPS[command].needs_docker:
-                terminal.follow(command)
-    finally:
-        terminal.run("make destroy")
-        terminal.stop_cluster()
+        shown = shell(f".venv/bin/python -m raftlab.foreign.portable copy; {show_module}", checkout, READER)
+        assert shown.startswith(f"{checkout}/copy/")
 
 
 @pytest.mark.kind
