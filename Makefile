@@ -8,11 +8,10 @@ export PATH := $(CURDIR)/.venv/bin:$(PATH)
 export ANSIBLE_CONFIG := $(CURDIR)/ansible.cfg
 export LC_ALL := $(shell locale -a 2>/dev/null | grep -iE '^(C|en_US)\.utf-?8$$' | sed -n 1p)
 unexport ANSIBLE_STDOUT_CALLBACK ANSIBLE_INVENTORY ANSIBLE_CACHE_PLUGIN
-# By default, Ansible and pip write to the home folder, which can be missing or read-only, for example in a container.
+# By default, Ansible writes to the home folder, which can be missing or read-only, for example in a container.
 ifeq ($(shell test -w "$${HOME-}" || echo read-only),read-only)
 export ANSIBLE_HOME := $(CURDIR)/.ansible
 export ANSIBLE_REMOTE_TMP := /tmp/ansible-$(shell id -u)
-export PIP_NO_CACHE_DIR := true
 endif
 # The user's pip settings decide where packages come from, but not where and how they are installed. A value also
 # overrides pip.conf.

@@ -18,7 +18,7 @@ from tests.machines.conftest import (
     shell,
 )
 
-pytestmark = pytest.mark.timeout(1200)
+pytestmark = pytest.mark.timeout(900)
 
 # Every node gets the same list of peers, so the proxy has to find out who has opened a connection.
 SAME_LIST = """node: LISTEN={listen} python3 {folder}/node.py {i} none {cluster}

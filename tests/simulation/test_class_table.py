@@ -18,6 +18,7 @@ from raftlab.learning.classroom.class_table import grade_class
 from raftlab.learning.command import grade
 from raftlab.learning.lessons.explain import Failure, Result
 from raftlab.learning.lessons.grade import LESSONS
+from raftlab.learning.lessons.scenarios.election import start_election
 from raftlab.learning.lessons.syllabus import Course
 from raftlab.learning.runtime.languages import built
 from tests.simulation.mistakes import SOLUTION
@@ -432,9 +433,8 @@ def test_later_clusters_break_no_further_rule(school):
 
 
 def test_whole_class_in_real_lessons(tmp_path, monkeypatch):
-    short = msgspec.structs.replace(
-        LESSON, functions=LESSON.functions[5:6]
-    )  # a short one: each server is a new process
+    # This scenario needs few servers, each of which is a new process.
+    short = msgspec.structs.replace(LESSON, functions=(start_election,))
     monkeypatch.setattr("raftlab.learning.lessons.grade.SEEDS", 0)
     monkeypatch.setattr("raftlab.learning.command.read_course", lambda _: Course([short]))
     monkeypatch.setattr("raftlab.learning.command.cores", lambda: 1)

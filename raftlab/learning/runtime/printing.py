@@ -1,10 +1,8 @@
 """Capture what a student's class prints during one event."""
 
-import sys
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from io import TextIOBase
-from typing import Self
 
 from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.learning.runtime.limits import CALL_CHARACTERS_MAX
@@ -12,22 +10,11 @@ from raftlab.texts import Text
 
 
 class _Output(TextIOBase):
-    """Forwards output up to a limit, which catches a loop that prints long before it would time out.
-
-    It replaces the streams itself, because contextlib's functions take a tenth of a lesson's time.
-    """
+    """Forwards output up to a limit, which catches a loop that prints long before it would time out."""
 
     def __init__(self, pass_on: Callable[[str], object]) -> None:
         self._pass_on = pass_on
         self._left = CALL_CHARACTERS_MAX
-
-    def __enter__(self) -> Self:
-        self._streams = sys.stdout, sys.stderr
-        sys.stdout = sys.stderr = self
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        sys.stdout, sys.stderr = self._streams
 
     def write(self, text: str) -> int:
         self._left -= len(text)
@@ -43,6 +30,9 @@ class _Output(TextIOBase):
         return len(text)
 
 
-def printing(pass_on: Callable[[str], object]) -> AbstractContextManager[object]:
+@contextmanager
+def printing(pass_on: Callable[[str], object]) -> Iterator[None]:
     """Forward the class's output. Raises EndlessLoopError inside the class if it prints too much."""
-    return _Output(pass_on)
+    output = _Output(pass_on)
+    with redirect_stdout(output), redirect_stderr(output):
+        yield

@@ -5,8 +5,6 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 TESTS = """
 import signal
 
@@ -18,7 +16,6 @@ def test_that_follows():
 """
 
 
-@pytest.mark.slow
 def test_later_tests_can_be_terminated(tmp_path):
     (tmp_path / "conftest.py").write_text((Path(__file__).parents[2] / "conftest.py").read_text())
     (tmp_path / "test_it.py").write_text(TESTS)

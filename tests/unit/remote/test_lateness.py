@@ -2,7 +2,7 @@
 
 import threading
 
-from raftlab.remote.lateness import Lateness
+from raftlab.remote.lateness import PAUSE_S, Lateness
 
 
 def test_thread_ends_with_its_owner():
@@ -10,6 +10,8 @@ def test_thread_ends_with_its_owner():
     before = set(threading.enumerate())
     lateness = Lateness()
     (thread,) = set(threading.enumerate()) - before
+    thread.join(timeout=3 * PAUSE_S)
+    assert thread.is_alive()
 
     del lateness
 
