@@ -51,14 +51,6 @@ SUBMAKE = $(MAKE) --no-print-directory
 EACH = trap 'exit 130' INT; for target in $(1); do \
   TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
 done
-# The same for two lists at once. The second runs with the niceness $(3), and its output appears when both are done. It
-# gets its own process group, because Ctrl-C does not reach a background job.
-BESIDE = log=$$(mktemp); \
-  set -m; nice -n $(3) $(SUBMAKE) each TARGETS="$(2)" </dev/null >"$$log" 2>&1 & beside=$$!; set +m; \
-  trap "kill -- -$$beside 2>/dev/null || true; rm '$$log'" EXIT; \
-  $(call EACH,$(1)); \
-  echo "Waiting for $(2)."; wait $$beside || failed="$$failed $(2)"; \
-  trap - EXIT; cat "$$log"; rm "$$log"
 NAME_FAILED := [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 VENV := .venv/installed
 DEV := .venv/installed-dev
@@ -101,11 +93,10 @@ test: $(VENV) ## run the main checks and tests, within 5 minutes
 test-all: ## run everything that CI runs
 	@failed=; $(call EACH,test test-rest); $(NAME_FAILED)
 
-# Tests on real nodes get the machine first, and the others use it while they wait. The cluster on kind comes last,
+# The long tests do not share the machine, because their timeouts count real time. The cluster on kind comes last,
 # because it uses CPU time even when idle.
 test-rest: $(DEV) helm ## run what test-all adds to test
-	@failed=; $(call EACH,check-javascript) </dev/null; \
-	$(call BESIDE,test-processes,test-simulations,10); \
+	@failed=; $(call EACH,check-javascript test-processes test-simulations) </dev/null; \
 	$(SUBMAKE) test-deployment BESIDE_KIND="test-site check-yaml" || failed="$$failed test-deployment"; \
 	$(NAME_FAILED)
 
@@ -115,8 +106,15 @@ test-processes: $(DEV)
 test-simulations: $(DEV)
 	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
 
+# The background job gets its own process group, because Ctrl-C does not reach it. Its output appears at the end.
 test-deployment: $(DEV) ## run test-kind and test-lab at the same time
-	@failed=; $(call BESIDE,test-kind,$(BESIDE_KIND),5); $(NAME_LAB); $(NAME_FAILED)
+	@log=$$(mktemp); failed=; \
+	set -m; nice -n 5 $(SUBMAKE) each TARGETS="$(BESIDE_KIND)" </dev/null >"$$log" 2>&1 & beside=$$!; set +m; \
+	trap "kill -- -$$beside 2>/dev/null || true; rm '$$log'" EXIT; \
+	$(call EACH,test-kind); \
+	echo "Waiting for $(BESIDE_KIND)."; wait $$beside || failed="$$failed $(BESIDE_KIND)"; \
+	trap - EXIT; cat "$$log"; rm "$$log"; \
+	$(NAME_LAB); $(NAME_FAILED)
 
 each:
 	@failed=; $(call EACH,$(TARGETS)); $(NAME_FAILED)
