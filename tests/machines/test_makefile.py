@@ -137,7 +137,7 @@ def start_make(folder: Path, target: str, pytest_script: str) -> subprocess.Pope
 
 def test_long_tests_run_at_normal_priority(tmp_path: Path) -> None:
     """Their timeouts count real time, which a low priority multiplies."""
-    assert start_make(tmp_path, "test-rest", 'echo "$(nice) $*" >>calls').wait() == 0
+    assert start_make(tmp_path, "test-rest", 'echo "$(ps -o nice= -p $$) $*" >>calls').wait() == 0
 
     calls = (tmp_path / "calls").read_text().splitlines()
     for folder in ("tests/simulation", "tests/integration"):
