@@ -137,22 +137,6 @@ Whether `lookup` works. Without a connection, as in `helm template` and Argo CD,
 {{- if eq $before $asked }}{{ int $live.spec.replicas }}{{ else }}{{ $asked }}{{ end -}}
 {{- end -}}
 
-{{/*
-Path of the readiness probe. A rolling update replaces the next pod when the previous one is ready, and a ready node needs a
-leader. Without a ready majority, or with the other protocol of releases without the annotation, there is no leader until all
-pods are replaced. In that case, nodes count as ready without a leader for ten minutes, or until the next upgrade.
-*/}}
-{{- define "raft.readiness" -}}
-/readyz
-{{- with include "raft.live" . | fromJson -}}
-{{- $ready := int (dig "status" "readyReplicas" 0 .) -}}
-{{- $replicas := int .spec.replicas -}}
-{{- if and $replicas (or (le (mul 2 $ready) $replicas) (not (dig "metadata" "annotations" "raft-zmq/replicas" "" .))) -}}
-?repair-until={{ add (now | unixEpoch) 600 }}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{/* Value of the `members` setting: id=host:peer_port:client_port,… A release scaled to 0 still needs it in order to restart. */}}
 {{- define "raft.members" -}}
 {{- $members := list -}}

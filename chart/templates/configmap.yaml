@@ -5,7 +5,7 @@ metadata:
   {{- include "raft.metadata" (list . "server") | nindent 2 }}
   annotations:
     raft-zmq/formed: {{ include "raft.formed" . | quote }}
-    raft-zmq/pods: {{ include "raft.podsHash" . | quote }}
+    raft-zmq/pods: {{ include "raft.podsHash" (list . (include "raft.readinessQuery" .)) | quote }}
 data:
   raft.yaml: |
     members: {{ include "raft.members" . }}

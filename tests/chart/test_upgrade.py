@@ -166,6 +166,47 @@ def test_upgrade_replaces_all_pods_without_a_majority(live, upgrade):
     assert readiness(upgrade(list(repaired.values()))) == "/readyz", "a later change must not replace all pods"
 
 
+def test_repair_needs_no_new_values(live, upgrade):
+    """The upgrade may undo a change by kubectl, complete a rollback, or give the nodes another list of members."""
+    one(live, "StatefulSet")["status"] = {"readyReplicas": 1}
+
+    assert readiness(upgrade(live)).startswith("/readyz?repair-until=")
+
+
+def without_client(objects):
+    return [manifest for manifest in objects if manifest["metadata"]["name"] != "client"]
+
+
+def test_enabling_the_client_restarts_no_node(live, upgrade):
+    """Readiness lags behind the lab's last fault, and new pods would lack the logs that it validates."""
+    before = one(live, "StatefulSet")
+    before["status"] = {"readyReplicas": 1}
+
+    after = upgrade(without_client(live))
+    assert ("Pod", "client") in after
+    assert after["StatefulSet", "raft"]["spec"] == before["spec"]
+
+
+@pytest.mark.parametrize("ready", [1, 3])
+def test_enabling_the_client_after_a_repair_restarts_no_node(live, upgrade, ready):
+    """A converging run of the lab does both."""
+    one(live, "StatefulSet")["status"] = {}
+    repaired = upgrade(live)
+
+    before = repaired["StatefulSet", "raft"]
+    before["status"] = {"readyReplicas": ready}
+    before["spec"]["template"]["spec"]["containers"][0]["readinessProbe"]["httpGet"]["path"] = "/readyz?repair-until=7"
+
+    assert upgrade(without_client(repaired.values()))["StatefulSet", "raft"]["spec"] == before["spec"]
+
+
+def test_upgrade_that_also_changes_the_nodes_repairs_them(live, upgrade):
+    one(live, "StatefulSet")["status"] = {"readyReplicas": 1}
+
+    after = upgrade(without_client(live), "--set=resources.limits.memory=2Gi")
+    assert readiness(after).startswith("/readyz?repair-until=")
+
+
 def with_node(live, pod):
     """The same resources, but for this pod."""
     return [pod if manifest["metadata"]["name"] == pod["metadata"]["name"] else manifest for manifest in live]

@@ -1,15 +1,4 @@
 ---
-# Readiness lags behind the last fault. Without a ready majority, the chart treats an upgrade as a repair and replaces
-# all pods, which deletes their logs.
-- name: Wait until Kubernetes sees that the nodes are ready
-  ansible.builtin.command:
-    argv: "{{ scenario_kubectl + ['rollout', 'status', 'statefulset', scenario_nodes_selector, '--timeout=30s'] }}"
-  changed_when: false
-  failed_when: false  # the client reports nodes that stay down
-  vars:
-    scenario_nodes_selector: >-
-      --selector=app.kubernetes.io/instance={{ scenario_release }},app.kubernetes.io/component=server
-
 - name: Enable the client  # with the current values of the release
   ansible.builtin.command:
     argv: "{{ scenario_helm + ['upgrade', scenario_release, scenario_chart] + scenario_options }}"
