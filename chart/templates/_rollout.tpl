@@ -43,7 +43,7 @@ until all pods are replaced.
 
 {{/*
 Query string of the readiness probe. After a repair, nodes count as ready without a leader for ten minutes, or until the
-next upgrade.
+next upgrade removes it. That restarts the pods, so an upgrade that only adds the client keeps it.
 */}}
 {{- define "raft.readinessQuery" -}}
 {{- if include "raft.repairs" . -}}

@@ -303,6 +303,7 @@ def test_status_without_a_majority_names_the_missing_nodes(releases: Releases) -
 def test_enabling_the_client_without_a_majority_restarts_no_node(releases: Releases) -> None:
     """The lab runs this upgrade while readiness still lags behind its last fault."""
     releases.upgrade("raft", "--set=client.enabled=false")
+    releases.wait_until_ready()
     releases.kubectl("scale", "statefulset/raft", "--replicas=1")
     releases.kubectl("wait", "statefulset/raft", "--for=jsonpath={.status.availableReplicas}=0", "--timeout=120s")
     read_template = ("get", "statefulset/raft", "--output=jsonpath={.spec.template}")
