@@ -1,0 +1,157 @@
+"""The stages that test a user's deployment, with stand-ins for the cluster."""
+
+import json
+from pathlib import Path
+from unittest.mock import MagicMock
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from raft_zmq.errors import RaftLabError
+from raftlab.experiments._deployed import run
+from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
+from raftlab.experiments._deployed.stages import THROUGH_SERVICE, stages
+from raftlab.experiments._deployed.summary import write_summary
+from raftlab.experiments.command import run_named
+from raftlab.experiments.describe import schedule
+from raftlab.experiments.foreign import ServerPlatform
+from raftlab.experiments.show import NOT_RUN, Row
+from raftlab.foreign.trial import ServerFailedError
+from raftlab.remote._diagnosis.finding import Finding
+from raftlab.remote._diagnosis.watching import DeploymentError
+from raftlab.remote.release import Release
+
+LAB = "kind-lab"
+SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: client\n"
+STAGES = ["through-service", "follower-deleted", "leader-deleted", "leader-isolated", "all-deleted"]
+
+
+@pytest.fixture
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    spec = {"replicas": 3, "template": {"metadata": {"labels": {"app": "raft"}}}}
+    nodes = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "raft"}, "spec": spec}
+    Path("raft.yaml").write_text(yaml.safe_dump(nodes), encoding="utf-8")
+    Path("server.yaml").write_text(SERVER, encoding="utf-8")
+    monkeypatch.setattr(run, "own_release", lambda *_: Release(LAB, "default"))
+    monkeypatch.setattr("sys.platform", "linux")
+
+
+def deploy_and_test():
+    done = CliRunner().invoke(run_named, ["all", "--server=server.yaml", f"--context={LAB}", "--json"])
+    return done.exit_code, json.loads(done.stdout)
+
+
+def platform_with(pods):
+    platform = object.__new__(DeployedPods)
+    platform._applied = MagicMock(release=MagicMock(kubectl=lambda *_: json.dumps({"items": pods})))
+    platform._server = MagicMock(pods="app=raft")
+    return platform
+
+
+@pytest.mark.parametrize(
+    ("third", "statuses", "verdict"),
+    [
+        ("passed", ["passed"] * 3, "passed"),
+        ("failed", ["failed", NOT_RUN, NOT_RUN], "failed"),
+        ("inconclusive", ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
+        (NOT_RUN, ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
+        (KeyboardInterrupt, [], "inconclusive"),
+    ],
+)
+@pytest.mark.usefixtures("folder")
+def test_first_stage_that_does_not_pass_decides(monkeypatch, third, statuses, verdict):
+    def run_all(runner, experiments):
+        (stage,) = experiments.values()
+        status = third if stage.name == STAGES[2] else "passed"
+        if status is KeyboardInterrupt:
+            raise KeyboardInterrupt
+        runner.rows.append(Row(stage.name, status))
+
+    platform = MagicMock(all_s=60)
+    platform.__enter__.return_value = platform
+    monkeypatch.setattr(run, "Applied", lambda *_: MagicMock(clients=[]))
+    monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
+    monkeypatch.setattr(run.Runner, "run_all", run_all)
+
+    code, result = deploy_and_test()
+
+    expected = list(zip(["nodes", *STAGES], ["passed"] * 3 + statuses, strict=False))
+    assert [(row["name"], row["status"]) for row in result["experiments"]] == expected
+    assert (result["result"], code == 0) == (verdict, verdict == "passed")
+
+
+@pytest.mark.parametrize(
+    ("volume", "mounts", "hint"),
+    [
+        ({"emptyDir": {}}, [{"name": "data", "mountPath": "/data"}], "Add volumeClaimTemplates"),
+        ({"persistentVolumeClaim": {"claimName": "data-raft-0"}}, [], "Mount its claim"),
+        ({"persistentVolumeClaim": {"claimName": "c"}}, [{"name": "data", "mountPath": "/d"}], "Only files in /d "),
+    ],
+)
+def test_hint_says_where_data_would_survive(volume, mounts, hint):
+    spec = {"volumes": [{"name": "data", **volume}], "containers": [{"volumeMounts": mounts}]}
+    assert hint in about_volumes({"metadata": {"name": "raft-0"}, "spec": spec})
+
+
+def test_page_escapes_the_users_text(tmp_path):
+    text = "<img src=x> `<img src=x>`"
+    write_summary(tmp_path, [Row("nodes", "failed", text, evidence=text)], [text], text)
+
+    html = (tmp_path / "report.html").read_text()
+    assert "<img" not in html
+    assert html.count("&lt;img") == 8
+
+
+def test_client_with_the_labels_of_the_nodes_is_no_crashed_node():
+    def exited(name, owner):
+        status = {"name": "main", "restartCount": 0, "state": {"terminated": {"exitCode": 2}}}
+        metadata = {"name": name, "uid": name, "ownerReferences": [{"kind": owner}]}
+        return {"metadata": metadata, "status": {"containerStatuses": [status]}}
+
+    platform = platform_with([exited("client", "Job"), exited("raft-0", "StatefulSet")])
+    platform._restarts = {("client", "main"): 0, ("raft-0", "main"): 0}
+
+    assert platform._exit_codes() == {"raft-0": 2}
+
+
+def test_lab_pod_that_cannot_start_is_no_failure_of_the_server():
+    finding = Finding(problem="An image cannot be pulled.", target="pod/raftlab-clients", field="", evidence="", fix="")
+    platform = MagicMock(_cluster=None, nodes=3)
+    platform._provide_cluster.side_effect = DeploymentError(Release(LAB), [finding])
+
+    with pytest.raises(RaftLabError, match="The lab's own pods cannot start") as raised:
+        DeployedPods._running_cluster(platform, THROUGH_SERVICE)
+    assert not isinstance(raised.value, DeploymentError)
+
+
+@pytest.mark.parametrize("crashes", [True, False])
+def test_failed_smoke_test_is_a_failure_only_if_a_node_crashed(monkeypatch, tmp_path, crashes):
+    status = {"name": "main", "restartCount": 0, "state": {"running": {}}}
+    metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet"}]}
+
+    def smoke_test(*_):
+        if crashes:
+            status.update(restartCount=1, lastState={"terminated": {"exitCode": 2}})
+        raise RaftLabError("Reads return no value.")
+
+    platform = platform_with([{"metadata": metadata, "status": {"containerStatuses": [status]}}])
+    monkeypatch.setattr(ServerPlatform, "prepare", smoke_test)
+
+    with pytest.raises(RaftLabError, match="Reads return no value") as raised:
+        platform.prepare(THROUGH_SERVICE, 1, tmp_path)
+    assert isinstance(raised.value, ServerFailedError) == crashes
+
+
+@pytest.mark.parametrize("count", range(3, 10))
+def test_deleted_follower_is_needed_for_the_write_that_proves_its_return(count):
+    steps = stages(count, in_memory=False)[1].steps
+    moments = [(moment.begins, moment.number) for moment in schedule(steps)]
+    awaited = next(number for number, step in enumerate(steps) if step.until)
+    begin = moments.index((True, awaited))
+
+    active = {number for begins, number in moments[: begin + 1] if begins and (False, number) not in moments[:begin]}
+    assert {steps[number].target for number in active} == {"other_follower"}
+    assert count - len(active) == count // 2 + 1
+    assert moments[begin + 1] == (False, awaited)
