@@ -28,7 +28,8 @@ from raftlab.foreign.file import read_running
 from raftlab.foreign.guests import Guests, Object
 from raftlab.foreign.image import find_registry
 from raftlab.foreign.manifest import namespace as lab_namespace
-from raftlab.foreign.running import Means, RunningCluster, database_of, find_pods, owners_of, volumes_of
+from raftlab.foreign.node_pods import current_pods, deployment_of
+from raftlab.foreign.running import Means, RunningCluster, database_of, owners_of, volumes_of
 from raftlab.foreign.trial import Trial
 from raftlab.remote.release import Release
 
@@ -39,7 +40,7 @@ DELETING = frozenset(("restart", "lose_disk"))  # these need only permission to 
 def renaming(owners: Collection[str]) -> frozenset[str]:
     """The actions after which a pod comes back under a different name, so that the lab cannot find it.
 
-    Operators that do not use a StatefulSet keep the name as long as the volume exists. A Deployment never keeps it.
+    Operators that do not use a StatefulSet keep the name as long as the volume exists. A ReplicaSet never keeps it.
     """
     if "ReplicaSet" in owners or not owners:
         return DELETING
@@ -48,9 +49,13 @@ def renaming(owners: Collection[str]) -> frozenset[str]:
 
 def find_impossible(release: Release, pods: Collection[Object], no_privileges: str) -> dict[str, str]:
     """The unavailable actions and the reasons. `no_privileges` is the reason why privileged pods are rejected."""
-    found = dict.fromkeys(
-        renaming(owners_of(pods)), "without a StatefulSet, these pods are recreated with different names"
-    )
+    deployments = {deployment_of(pod) for pod in pods} - {""}
+    if len(deployments) == len(pods):
+        found = {"lose_disk": "a Deployment does not recreate a deleted volume"}
+    else:
+        why = "these pods are recreated with different names. Use a StatefulSet, or one Deployment for each node"
+        found = dict.fromkeys(renaming(owners_of(pods)), why)
+
     if not release.may("delete", "persistentvolumeclaims"):
         found["lose_disk"] = "you lack permission to delete volumes"
     if not release.may("delete", "pods"):
@@ -143,7 +148,7 @@ class RunningDatabase(Deployment):
         self._is_agreed = is_agreed or bool(self._file.manifests)
         self._damage = ""  # left by an earlier experiment
 
-        self._pods = find_pods(self._release, self._file.pods)
+        self._pods = current_pods(self._release, self._file)
         if waiting := [name for name, pod in self._pods.items() if not pod["status"].get("podIP")]:
             raise RaftLabError(
                 f"Not all pods have started: {listed(waiting)}. Wait until `kubectl get pods -n "

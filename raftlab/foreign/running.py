@@ -1,9 +1,5 @@
-"""A server that is already running on Kubernetes. The lab starts only the clients and the fault injection pods.
+"""A server that is already running on Kubernetes. The lab starts only the clients and the fault injection pods."""
 
-Each node is a pod that keeps its name when it is recreated, as in a StatefulSet.
-"""
-
-import json
 import sys
 import time
 from collections.abc import Collection, Iterable, Sequence
@@ -20,6 +16,7 @@ from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.guests import Guests, Object
 from raftlab.foreign.manifest import LAB, PYTHON
+from raftlab.foreign.node_pods import current_pods, list_pods, no_pods_error, pods_by_node, uids_of, workload_of
 from raftlab.foreign.policies import Policies
 from raftlab.foreign.shortcuts import Shortcut
 from raftlab.history import SERVICE
@@ -92,17 +89,9 @@ def database_of(server: RunningServer) -> Database | None:
 
 def find_pods(release: Release, selector: str) -> dict[str, Object]:
     """The pods with these labels, by name. Raises RaftLabError if there are none."""
-    if not (found := _list_pods(release, selector)):
-        raise RaftLabError(
-            f"No pod in the namespace {release.namespace} has the labels {selector}. List the labels with `kubectl "
-            f"get pods -n {release.namespace} --show-labels`."
-        )
-    return found
-
-
-def _list_pods(release: Release, selector: str) -> dict[str, Object]:
-    found = json.loads(release.kubectl("get", "pods", f"--selector={selector}", "--output=json"))["items"]
-    return {pod["metadata"]["name"]: pod for pod in sorted(found, key=lambda pod: str(pod["metadata"]["name"]))}
+    if not (found := list_pods(release, selector)):
+        raise no_pods_error(release, selector)
+    return {pod["metadata"]["name"]: pod for pod in found}
 
 
 def volumes_of(pod: Object) -> list[str]:
@@ -140,10 +129,10 @@ class RunningCluster(Cluster):
     def __init__(self, server: RunningServer, guests: Guests, release: Release, folder: Path, means: Means) -> None:
         self._server, self._guests, self._release = server, guests, release
         self.behavior, self._gone_s = server, server.failover_timeout_s + GONE_S
-        found = find_pods(release, server.pods)
+        found = current_pods(release, server)
         self._pods = {name: _identify(pod) for name, pod in found.items()}
         self._machines: dict[str, Connection] = {}
-        nodes = [self._node(name, containers_of(pod), folder) for name, pod in found.items()]
+        nodes = [self._node(name, pod, folder) for name, pod in found.items()]
         client_calls = guests.start(CLIENTS, clients, self._setup(), self._environment(), server.tls)
         self._client = _identify(next(iter(find_pods(release, f"{CLIENTS_LABEL}={CLIENTS}").values())))
         for running_pod in self._pods.values() if means == "machines" else ():
@@ -151,10 +140,11 @@ class RunningCluster(Cluster):
         self._policies = Policies(guests, release, found, {CLIENTS_LABEL: CLIENTS}) if means == "policies" else None
         super().__init__(nodes, start_process(processes, str(folder.resolve())), None, client_calls)
 
-    def _node(self, name: str, containers: Sequence[str], folder: Path) -> NodeProgram:
-        logs = [*self._release.command, "logs", name]
+    def _node(self, name: str, pod: Object, folder: Path) -> NodeProgram:
+        source = name if name == pod["metadata"]["name"] else workload_of(pod)  # it must also name the next pod
+        logs = [*self._release.command, "logs", source]
         address = self._address(name)
-        follow = (sys.executable, "-P", "-m", pod_log.__name__, ",".join(containers), *logs)
+        follow = (sys.executable, "-P", "-m", pod_log.__name__, ",".join(containers_of(pod)), *logs)
         return NodeProgram(name, follow, str(folder.resolve()), listens=address, serves=address)
 
     def _address(self, name: str) -> str:
@@ -268,22 +258,34 @@ class RunningCluster(Cluster):
 
         With --force, Kubernetes would start another pod while the old one may still accept writes.
         """
-        objects = [f"pod/{name}" for name in names]
+        found = current_pods(self._release, self._server)
+        if missing := [name for name in names if name not in found]:
+            raise RaftLabError(f"Cannot delete {', '.join(missing)}: the pod no longer exists.")
+
+        for name in names:  # Kubernetes may have replaced a pod on its own
+            self.follow(name, found[name])
+
+        objects = [f"pod/{found[name]['metadata']['name']}" for name in names]
         if with_volumes:
-            found = find_pods(self._release, self._server.pods)
             objects = [*(f"pvc/{claim}" for name in names for claim in volumes_of(found[name])), *objects]
         how = ["--now"] if with_volumes else []
         self._release.kubectl("delete", "--wait=false", *how, *objects)
 
     def wait_for(self, names: Collection[str]) -> str:
-        """Wait until deleted pods are back, and give the clients their addresses. Returns an error message, or ""."""
-        missing, until_s = set(names), time.monotonic() + RETURN_S
-        while missing and time.monotonic() < until_s:
-            for name, pod in _list_pods(self._release, self._server.pods).items():
-                found = _identify(pod)
-                if name in missing and found.uid != self._pods[name].uid and found.address:
-                    self._pods[name] = found
-                    self.clients.move(name, self._address(name))
-                    missing.remove(name)
+        """Wait until deleted pods are gone, and follow their replacements. Returns an error message, or ""."""
+        deleted = {name: self._pods[name].uid for name in names}
+        until_s = time.monotonic() + RETURN_S
+        while deleted and time.monotonic() < until_s:
+            for name, pods in pods_by_node(self._release, self._server).items():
+                if name in deleted and self.follow(name, pods[0]) and deleted[name] not in uids_of(pods):
+                    del deleted[name]
             time.sleep(POLL_S)
-        return f"{', '.join(sorted(missing))} did not come back within {RETURN_S:g} s" if missing else ""
+        return f"{', '.join(sorted(deleted))} did not come back within {RETURN_S:g} s" if deleted else ""
+
+    def follow(self, name: str, pod: Object) -> bool:
+        """Send the node's clients and faults to this pod. Returns False if it has no address yet."""
+        found = _identify(pod)
+        if found.address and found != self._pods[name]:
+            self._pods[name] = found
+            self.clients.move(name, self._address(name))
+        return bool(found.address)

@@ -18,11 +18,12 @@ from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import Row
 from raftlab.foreign._manifests import Object
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.running import RunningCluster, find_pods, owners_of, volumes_of
+from raftlab.foreign.node_pods import current_pods, deployment_of
+from raftlab.foreign.running import RunningCluster, volumes_of
 from raftlab.foreign.trial import ServerFailedError, some_lines
 from raftlab.history import SERVICE
 from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.objects import containers_of
+from raftlab.remote._diagnosis.objects import containers_of, name_of
 from raftlab.remote._diagnosis.watching import PodsError, watch
 
 SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
@@ -35,7 +36,7 @@ class DeployedPods(RunningPods):
     def __init__(self, file: Path, server: RunningServer, applied: Applied) -> None:
         super().__init__(server=file, context=applied.release.context)
         self._server, self._applied = server, applied
-        self.pod_names = list(self._pods())
+        self.pod_names = [name_of(pod) for pod in self._pods().values()]
         self._restarts: dict[tuple[str, str], int] = {}  # by pod UID and container
 
     def wait_until_listening(self) -> None:
@@ -93,9 +94,7 @@ class DeployedPods(RunningPods):
                 raise ServerFailedError(NodeCrashed(name, code, tuple(output)), f"Besides: {error}") from None
 
     def _pods(self) -> dict[str, Object]:
-        """The nodes. A client may have the same labels."""
-        found = find_pods(self._applied.release, self._server.pods)
-        return {name: pod for name, pod in found.items() if "StatefulSet" in owners_of([pod])}
+        return current_pods(self._applied.release, self._server)
 
     def _containers(self) -> Iterator[tuple[str, tuple[str, str], Object]]:
         for name, pod in self._pods().items():
@@ -133,7 +132,7 @@ class DeployedPods(RunningPods):
 
     def causes(self, row: Row) -> list[str]:
         """What Kubernetes knows about a stage that did not pass."""
-        names = {f"pod/{name}" for name in self._pods()}
+        names = {f"pod/{name_of(pod)}" for pod in self._pods().values()}
         findings = diagnose(self._applied.read())
         causes = [found.sentence() for found in findings if found.target in names or "pod/" not in found.target][:1]
 
@@ -153,7 +152,8 @@ def about_volumes(pod: Object) -> str:
             "there before it replies, and loads them when it starts."
         )
 
-    fix = "Mount its claim" if volumes_of(pod) else "Add volumeClaimTemplates to the StatefulSet, and mount the claim"
+    claims = "a PersistentVolumeClaim for each Deployment" if deployment_of(pod) else "volumeClaimTemplates"
+    fix = "Mount its claim" if volumes_of(pod) else f"Add {claims}, and mount the claim"
     return (
         f"The nodes mount no persistent volume, so a deleted pod loses its data. {fix} where the program keeps its "
         "files. If it keeps nothing on disk by design, add `in_memory: true` to the server file."

@@ -107,7 +107,7 @@ def test_page_escapes_the_users_text(tmp_path):
 def test_client_with_the_labels_of_the_nodes_is_no_crashed_node():
     def exited(name, owner):
         status = {"name": "main", "restartCount": 0, "state": {"terminated": {"exitCode": 2}}}
-        metadata = {"name": name, "uid": name, "ownerReferences": [{"kind": owner}]}
+        metadata = {"name": name, "uid": name, "ownerReferences": [{"kind": owner, "name": "raft"}]}
         return {"metadata": metadata, "status": {"containerStatuses": [status]}}
 
     platform = platform_with([exited("client", "Job"), exited("raft-0", "StatefulSet")])
@@ -129,7 +129,7 @@ def test_lab_pod_that_cannot_start_is_no_failure_of_the_server():
 @pytest.mark.parametrize("crashes", [True, False])
 def test_failed_smoke_test_is_a_failure_only_if_a_node_crashed(monkeypatch, tmp_path, crashes):
     status = {"name": "main", "restartCount": 0, "state": {"running": {}}}
-    metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet"}]}
+    metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet", "name": "raft"}]}
 
     def smoke_test(*_):
         if crashes:

@@ -118,7 +118,10 @@ class Namespace(Release):
     ],
 )
 def test_impossible_faults_are_known_before_the_run(namespace, labels, spec, action, reason):
-    pod = {"metadata": {"name": "db-0", "labels": labels, "ownerReferences": [{"kind": "StatefulSet"}]}, "spec": spec}
+    pod = {
+        "metadata": {"name": "db-0", "labels": labels, "ownerReferences": [{"kind": "StatefulSet", "name": "db"}]},
+        "spec": spec,
+    }
     found = find_impossible(namespace, [pod], no_privileges="forbidden")
     assert reason in found[action] if reason else action not in found
 
@@ -185,7 +188,7 @@ def test_log_of_an_ended_container_is_kept_once(tmp_path, monkeypatch):
 @pytest.fixture
 def platform(tmp_path, monkeypatch):
     """Two pods of a StatefulSet, in a namespace where the user may do everything."""
-    owned = {"ownerReferences": [{"kind": "StatefulSet"}]}
+    owned = {"ownerReferences": [{"kind": "StatefulSet", "name": "db"}]}
     pods = [{"metadata": {"name": name, **owned}, "spec": {}, "status": {"podIP": "x"}} for name in ("a-0", "a-1")]
     release = Mock(kubectl=lambda *_: json.dumps({"items": pods}))
     monkeypatch.setattr(running_pods, "Guests", lambda *_: Mock(find_place_for_faults=lambda _: ""))
