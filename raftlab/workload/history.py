@@ -22,7 +22,7 @@ from raftlab.history import begin, to_line
 from raftlab.steady_clock import now_ns
 
 FOLLOW_INTERVAL_S = 0.2
-FOLLOW_START_S_MAX = 60.0  # timeout for the writer's first operation
+FOLLOW_START_S_MAX = 60.0  # for the writer to open the file; after that, it may take any time
 
 HistoryOutput = str | int | bool | None
 
@@ -86,12 +86,24 @@ def follow(path: Path, output: BinaryIO) -> bool:
 
     The second container of the client pod runs this.
     """
-    if not wait(lambda: path.exists() and path.stat().st_size, FOLLOW_START_S_MAX, FOLLOW_INTERVAL_S):
+    if not wait(lambda: _has_started(path), FOLLOW_START_S_MAX, FOLLOW_INTERVAL_S):
         return False
     with path.open("rb") as file:
         fcntl.flock(file, fcntl.LOCK_EX)  # the kernel releases the lock of HistoryWriter when its process ends
         shutil.copyfileobj(file, output)
     return True
+
+
+def _has_started(path: Path) -> bool:
+    """Whether a writer holds its lock, or has written something. It creates the file a moment before it locks it."""
+    try:
+        with path.open("rb") as file:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return bool(file.read(1))
+    except BlockingIOError:
+        return True
+    except FileNotFoundError:
+        return False
 
 
 def to_history(output: Output) -> HistoryOutput:

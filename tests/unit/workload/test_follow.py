@@ -30,6 +30,23 @@ def test_follow_waits_until_the_writer_ends(tmp_path):
     assert printed.getvalue().count(b"\n") == 2
 
 
+def test_follow_waits_for_a_writer_that_has_no_operation_yet(tmp_path, monkeypatch):
+    """The client may wait minutes for a leader."""
+    monkeypatch.setattr("raftlab.workload.history.FOLLOW_START_S_MAX", 0.0)
+    path = tmp_path / "history.jsonl"
+    printed = io.BytesIO()
+    follower = threading.Thread(target=follow, args=(path, printed))
+
+    with HistoryWriter(path) as history:
+        follower.start()
+        follower.join(0.2)
+        assert follower.is_alive()
+        record(history)
+
+    follower.join(TIMEOUT_S)
+    assert printed.getvalue().count(b"\n") == 1
+
+
 def test_follow_ends_without_a_writer(tmp_path, monkeypatch):
     monkeypatch.setattr("raftlab.workload.history.FOLLOW_START_S_MAX", 0.0)
     assert not follow(tmp_path / "history.jsonl", io.BytesIO())
