@@ -37,10 +37,10 @@ def _for_release(manifest: Manifest, repeat: str) -> tuple[Remedy, ...]:
 
     found = []
     if manifest.diagnosis:
-        found.append(Remedy("Look at the mistake in the deployment", manifest.diagnosis.command))
+        found.append(Remedy("Look at the deployment", manifest.diagnosis.command))
     elif down:
         found.append(Remedy("Find out why nodes are not running", shlex.join([*kubectl, "describe", "pod", *down])))
-    elif running and manifest.period and not _all_responded(manifest):
+    if running and not down and manifest.period and not _all_responded(manifest):
         status = shlex.join([*kubectl, "exec", running[0], "--", "raftctl", "status"])
         found.append(Remedy("Find out which nodes need repair, and how", status))
 

@@ -1,6 +1,8 @@
 """`python -m raftlab.evidence`, which the Ansible role `logs` runs."""
 
 import time
+from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import click
@@ -12,7 +14,11 @@ from raftlab.checker.remedy import check_command
 from raftlab.checker.words import utc
 from raftlab.evidence.collect import collect
 from raftlab.evidence.probe_pod import Report, run_probe
+from raftlab.evidence.progress import progress_option, show_progress
+from raftlab.remote._diagnosis.volumes import NO_VOLUME
 from raftlab.remote._diagnosis.watching import DeploymentError
+from raftlab.remote._nodes import diagnose_nodes
+from raftlab.remote.pods import find_nodes
 from raftlab.remote.release import Release, release_options
 
 PATH = click.Path(path_type=Path)
@@ -24,10 +30,14 @@ PATH = click.Path(path_type=Path)
 @click.option("--release", "name", required=True, help="Name of the Helm release.")
 @click.option("--removed", type=PATH, required=True, help="Directory with the logs of pods that the lab deleted.")
 @click.option("--run-client", type=bool, default=False, help="Whether to run a client first, and record its period.")
-def evidence(folder: Path, context: str, namespace: str, name: str, removed: Path, run_client: bool) -> None:
+@progress_option
+def evidence(
+    folder: Path, context: str, namespace: str, name: str, removed: Path, run_client: bool, progress: Path | None
+) -> None:
     """Save the logs of a release in DIR, and list those that cannot be read."""
     release = Release(context, namespace, name)
-    manifest = _check(release, folder, removed) if run_client else collect(release, name, folder, removed)
+    show = partial(show_progress, progress)
+    manifest = _check(release, folder, removed, show) if run_client else collect(release, name, folder, removed)
 
     if manifest.diagnosis:
         click.echo(manifest.diagnosis.summary)
@@ -37,10 +47,11 @@ def evidence(folder: Path, context: str, namespace: str, name: str, removed: Pat
                 click.echo(f"{file.path} is incomplete: {run.error}")
 
 
-def _check(release: Release, folder: Path, removed: Path) -> Manifest:
+def _check(release: Release, folder: Path, removed: Path, show: Callable[[str], None]) -> Manifest:
     begin = utc(time.time())
     try:
-        report, cause = run_probe(release, release.name), None
+        report = run_probe(release, release.name, show)
+        cause = _explain(release, report.period)
     except DeploymentError as error:
         report, cause = Report(Period(begin=begin, problems=("The client did not run.",))), error
 
@@ -49,6 +60,18 @@ def _check(release: Release, folder: Path, removed: Path) -> Manifest:
     (folder / HISTORY).write_text(report.history, encoding="utf-8")
     (folder / REPEAT_FILE).write_text(f"{repeat}\n", encoding="utf-8")
     return manifest
+
+
+def _explain(release: Release, period: Period) -> DeploymentError | None:
+    """Why the client had problems. If it had none, the release serves, and a finding is only a warning."""
+    findings = diagnose_nodes(release, find_nodes(release))
+    has_served = not period.problems and {seen.node for seen in period.observations} >= set(period.members)
+    causes = [] if has_served else [found for found in findings if found.problem != NO_VOLUME]
+
+    for finding in findings:
+        if finding.is_mistake and finding not in causes:
+            click.echo(f"Warning: {finding.sentence()}")
+    return DeploymentError(release, causes) if causes else None
 
 
 if __name__ == "__main__":

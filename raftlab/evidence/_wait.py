@@ -1,11 +1,13 @@
 """`python -m raftlab.evidence._wait`, with which the playbooks wait for the nodes and the client."""
 
+from functools import partial
 from pathlib import Path
 
 import click
 
 from raft_zmq.client import command_line
 from raftlab.evidence.collect import collect
+from raftlab.evidence.progress import progress_option, show_progress
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._nodes import wait_for_nodes
 from raftlab.remote.pod_states import PodsError, _wait_until_exited
@@ -24,12 +26,13 @@ def wait() -> None:
 @release_options
 @click.option("--release", "name", required=True, help="Name of the Helm release.")
 @click.option("--dump", type=click.Path(path_type=Path), required=True, help="Directory for the logs after a failure.")
+@progress_option
 @TIMEOUT
-def nodes(context: str, namespace: str, name: str, dump: Path, timeout_s: float) -> None:
+def nodes(context: str, namespace: str, name: str, dump: Path, progress: Path | None, timeout_s: float) -> None:
     """Wait until all nodes are ready."""
     release = Release(context, namespace, name)
     try:
-        for suspicion in wait_for_nodes(release, find_nodes(release), timeout_s):
+        for suspicion in wait_for_nodes(release, find_nodes(release), timeout_s, partial(show_progress, progress)):
             click.echo(f"Warning: {suspicion.sentence()}")
     except PodsError as error:
         collect(release, name, dump, dump, cause=error if isinstance(error, DeploymentError) else None)
@@ -45,7 +48,7 @@ def client(context: str, namespace: str, timeout_s: float) -> None:
     """Wait until the pod `client` has exited, and print its log."""
     release = Release(context, namespace)
     try:
-        code = _wait_until_exited(release, "client", timeout_s)
+        code = _wait_until_exited(release, "client", ("client", "history"), timeout_s)
         problem = f"The client exited with code {code}. Its output is in client.log." if code else ""
     except PodsError as error:
         problem = f"The client did not run to its end.\n{error}"

@@ -8,11 +8,14 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.gather import FAULTS_FOLDER
 from raftlab.checker.manifest import LogFile, Manifest, Period, _Diagnosis, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence._cluster_state import state_files
+from raftlab.evidence.allowed import allowed_event
 from raftlab.evidence.container_log import save_log
 from raftlab.evidence.containers import (
     CLUSTER_FOLDER,
@@ -23,7 +26,7 @@ from raftlab.evidence.containers import (
     runs_node,
 )
 from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._nodes import find_mistakes
+from raftlab.remote._nodes import diagnose_nodes
 from raftlab.remote.pods import Object, _list_nodes, _node_pods, _own_objects
 from raftlab.remote.release import Release
 
@@ -42,7 +45,8 @@ def collect(
 ) -> Manifest:
     """Fill `folder`. Raises RaftLabError if the release has no objects.
 
-    `removed` has the logs of pods that the lab deleted. `cause` has ended a wait for the release.
+    `removed` has the logs of pods that the lab deleted. `cause` has ended a wait for the release, or
+    explains the problems in `period`.
     """
     release = release._named(name)
     now = utc(time.time())
@@ -73,7 +77,7 @@ def collect(
 
     state = state_files(release, selector, [*pods, *sets])
     with ThreadPoolExecutor(PARALLEL_COMMANDS) as pool:
-        diagnosis = pool.submit(_diagnose, release, sets, cause, folder)
+        diagnosis = pool.submit(_diagnose, release, [] if period else sets, cause, folder)
         files = pool.map(save, containers)
         for file_name, text in zip(state, pool.map(operator.call, state.values()), strict=True):
             (folder / CLUSTER_FOLDER / file_name).write_text(text, encoding="utf-8")
@@ -93,14 +97,17 @@ def collect(
 
 def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | None, folder: Path) -> _Diagnosis | None:
     """If the deployment cannot work, also write the explanation with which the playbooks end."""
-    if cause is None and len(sets) == 1:
+    findings = cause.findings if cause else []
+    if not findings and len(sets) == 1:
         with contextlib.suppress(RaftLabError):  # the logs are useful even without a diagnosis
-            cause = DeploymentError(release, found) if (found := find_mistakes(release, sets[0])) else None
-    if cause is None:
+            findings = [found for found in diagnose_nodes(release, sets[0]) if not found.may_heal]
+    if not findings:
         return None
 
-    (folder / _DIAGNOSIS_FILE).write_text(f"{cause}\n", encoding="utf-8")
-    return _Diagnosis(summary=cause.findings[0].sentence(), command=cause.command)
+    allowed = [replace(found, warning=found.warning and allowed_event(found.warning)) for found in findings]
+    saved = DeploymentError(release, allowed)
+    (folder / _DIAGNOSIS_FILE).write_text(f"{saved}\n", encoding="utf-8")
+    return _Diagnosis(summary=allowed[0].sentence(), command=saved.command)
 
 
 def _has_earlier_client(pods: list[Object], sets: list[Object]) -> bool:

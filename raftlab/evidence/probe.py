@@ -42,10 +42,12 @@ class Probe:
         self._seen: dict[tuple[object, ...], dict[str, Any]] = {}  # without repetitions
         self.period: dict[str, Any] = {"begin": _now(), "members": [], "problems": []}
 
-    def run(self, history: Path) -> None:
+    def run(self, history: Path, service: str = "") -> None:
         try:
             self._client.delete(self._prefix.encode())  # makes nodes log a line, even if their log was just rotated
             self._observe_until(self._all_are_ready)
+            if service:
+                self._ask_through(service)
             time.sleep(MARGIN_S)
 
             self.period["begin"] = _now()
@@ -59,6 +61,13 @@ class Probe:
         except RaftLabError as error:
             self.period["problems"].append(f"The client stopped: {error}")
         self.period["observations"] = list(self._seen.values())
+
+    def _ask_through(self, service: str) -> None:
+        """The other requests go to the nodes' own addresses, but applications use the Service."""
+        try:
+            self._client.status(service)
+        except RaftLabError as error:
+            self.period["problems"].append(f"No node responded through the Service {service}: {error}")
 
     def _run_workload(self, history: Path) -> None:
         workload = Workload(
@@ -127,7 +136,7 @@ def _now() -> str:
     return datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
-def main(prefix: str, history: Path) -> None:
+def main(prefix: str, history: Path, service: str = "") -> None:
     if os.environ.get("RAFT_STATE_MACHINE"):  # from `envFrom` or the image, which the playbook cannot see
         sys.exit("A custom state machine must not receive key-value operations. Use `helm test`.")
 
@@ -136,9 +145,9 @@ def main(prefix: str, history: Path) -> None:
 
     with RaftClient(config_beside_node(Path(os.environ["RAFT_CONFIG"])), timeout_s=TIMEOUT_S) as client:
         probe = Probe(client, prefix)
-        probe.run(history)
+        probe.run(history, service)
     print(json.dumps({"period": probe.period, "history": history.read_text(encoding="utf-8")}))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1], Path(sys.argv[2]))
+    main(sys.argv[1], Path(sys.argv[2]), *sys.argv[3:])

@@ -4,16 +4,19 @@ import contextlib
 import secrets
 import shlex
 import time
+from collections.abc import Callable
 from pathlib import Path
 
+import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.manifest import Period
 from raftlab.checker.words import shortened, utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
+from raftlab.remote._diagnosis.objects import statuses_of
 from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._nodes import wait_for_nodes
+from raftlab.remote._nodes import service_of, wait_for_nodes
 from raftlab.remote.pod_states import PodsError, _wait_until_exited
 from raftlab.remote.pods import Object, _create, _node_pods, _pick, _pod_beside, _settings_of, container_of, find_nodes
 from raftlab.remote.release import Release
@@ -23,6 +26,7 @@ ROLLOUT_S = 120
 POD_S = 180
 _REMOVE_KEYS_S = 30
 CONFIG_VOLUME = "config"
+CLIENT_PORT = 6000
 RESOURCES = {"requests": {"cpu": "10m", "memory": "64Mi"}, "limits": {"cpu": "1", "memory": "128Mi"}}
 
 
@@ -33,7 +37,7 @@ class Report(msgspec.Struct):
     history: str = ""
 
 
-def run_probe(release: Release, name: str) -> Report:
+def run_probe(release: Release, name: str, show: Callable[[str], None] = click.echo) -> Report:
     """Raises DeploymentError if it cannot work, and SettingsError if the release cannot be checked at all.
 
     Other errors become the period's problems.
@@ -44,7 +48,7 @@ def run_probe(release: Release, name: str) -> Report:
 
     begin = utc(time.time())
     try:
-        _wait_for_rollout(release, nodes)
+        _wait_for_rollout(release, nodes, show)
         pod = describe_pod(nodes, _node_pods(release))
         return with_missing_members(read_report(_run_pod(release, pod)), nodes)
     except DeploymentError:
@@ -53,12 +57,13 @@ def run_probe(release: Release, name: str) -> Report:
         return Report(Period(begin=begin, problems=(f"The client did not finish: {error}",)))
 
 
-def _wait_for_rollout(release: Release, nodes: Object) -> None:
-    """A pod that is replaced takes its log with it. After a timeout, the verdict names the missing node."""
+def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], None]) -> None:
+    """A pod that is replaced takes its log with it. If the rollout is stuck, the nodes that run may still serve."""
     try:
-        wait_for_nodes(release, nodes, ROLLOUT_S)
-    except PodsError as error:
-        if isinstance(error, DeploymentError) and not error.findings[0].may_heal:
+        wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False)
+    except PodsError:
+        statuses = [status for pod in _node_pods(release) for status in statuses_of(pod)]
+        if not any(status["name"] == NODE_CONTAINER and "running" in status["state"] for status in statuses):
             raise
 
 
@@ -95,9 +100,10 @@ def describe_pod(nodes: Object, pods: list[Object]) -> Object:
     """The pod has the nodes' settings and keys."""
     name = f"{nodes['metadata']['name']}-check-{secrets.token_hex(4)}"
     node = container_of(nodes)
+    arguments = [name, "/history/history.jsonl", f"{service_of(nodes)}:{CLIENT_PORT}"]
     container = {
         **_pick(node, "name", "env", "envFrom"),
-        "command": ["python", "-c", PROGRAM.read_text(encoding="utf-8"), name, "/history/history.jsonl"],
+        "command": ["python", "-c", PROGRAM.read_text(encoding="utf-8"), *arguments],
         "resources": RESOURCES,
         "volumeMounts": [*_config(node["volumeMounts"]), {"name": "history", "mountPath": "/history"}],
     }
@@ -119,7 +125,7 @@ def _run_pod(release: Release, pod: Object) -> str:
     name = pod["metadata"]["name"]
     try:
         _create(release, pod)
-        _wait_until_exited(release, name, POD_S)
+        _wait_until_exited(release, name, [NODE_CONTAINER], POD_S)
         return release.kubectl("logs", name, f"--container={NODE_CONTAINER}")
     finally:
         with contextlib.suppress(RaftLabError):  # keep the original error; the pod has a deadline

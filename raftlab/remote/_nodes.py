@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from functools import partial
 
+import click
+
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.objects import Object, Objects, is_rolled_out, name_of
@@ -15,23 +17,43 @@ from raftlab.remote.release import TIMEOUT_S, Release
 NEEDED = "app.kubernetes.io/component in (server,init,keygen)"
 
 
-def wait_for_nodes(release: Release, nodes: Object, timeout_s: float) -> list[Finding]:
-    """Wait until the rollout is complete. Returns what looks wrong but may be intended. Raises PodsError."""
+def wait_for_nodes(
+    release: Release,
+    nodes: Object,
+    timeout_s: float,
+    show: Callable[[str], None] = click.echo,
+    *,
+    verifies: bool = True,
+) -> list[Finding]:
+    """Wait until the rollout is complete. Raises PodsError.
+
+    With `verifies`, the objects must then be free of mistakes. Returns what looks wrong but may be intended.
+    """
 
     def are_ready(limit_s: float) -> bool:
         rollout = ("rollout", "status", f"statefulset/{name_of(nodes)}", f"--timeout={limit_s:g}s")
         release.kubectl(*rollout, timeout_s=limit_s + TIMEOUT_S, accept=1)
         return is_rolled_out(find_nodes(release))
 
-    return watch(release, _reader(release, nodes), are_ready, timeout_s, verifies=True)
+    read = _reader(release, nodes, _data_dir(release, nodes) if verifies else "")
+    return watch(release, read, are_ready, timeout_s, verifies=verifies, show=show)
 
 
-def find_mistakes(release: Release, nodes: Object) -> list[Finding]:
-    """What is wrong right now, and does not usually heal."""
-    return [finding for finding in diagnose(_reader(release, nodes)()) if not finding.may_heal]
+def diagnose_nodes(release: Release, nodes: Object) -> list[Finding]:
+    """All that is known against the release right now."""
+    return diagnose(_reader(release, nodes, _data_dir(release, nodes))())
 
 
-def _reader(release: Release, nodes: Object) -> Callable[[], Objects]:
+def service_of(nodes: Object) -> str:
+    """The name of the clients' Service."""
+    return f"service-{name_of(nodes)}"
+
+
+def _data_dir(release: Release, nodes: Object) -> str:
     data_dir = str(_settings_of(release, nodes).get("data_dir", ""))
+    return data_dir if data_dir.startswith("/") else ""
+
+
+def _reader(release: Release, nodes: Object, data_dir: str) -> Callable[[], Objects]:
     selection = f"{_own_objects(release, nodes['spec']['template'])},{NEEDED}"
-    return partial(read_objects, release, selection, data_dir if data_dir.startswith("/") else "")
+    return partial(read_objects, release, selection, data_dir, service=service_of(nodes))

@@ -1,11 +1,12 @@
 """Wait for pods, and explain why they do not start."""
 
 import json
+from collections.abc import Collection
 from functools import partial
 
 from raft_zmq.waiting import wait
 from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.objects import Object, is_ready
+from raftlab.remote._diagnosis.objects import Object, is_ready, statuses_of
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import PodsError, watch
 from raftlab.remote.release import Release
@@ -32,18 +33,19 @@ def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[P
     return pods
 
 
-def _wait_until_exited(release: Release, name: str, timeout_s: float) -> int:
-    """The highest exit code of a pod's containers. Raises PodsError if they cannot start."""
+def _wait_until_exited(release: Release, name: str, containers: Collection[str], timeout_s: float) -> int:
+    """The highest exit code of these containers. An injected one may never exit. Raises PodsError."""
     codes: list[int] = []
 
     def has_exited() -> bool:
-        statuses = [each for pod in _get(release, named(name)) for each in pod["status"].get("containerStatuses", ())]
+        pods = _get(release, named(name))
+        statuses = [status for pod in pods for status in statuses_of(pod) if status["name"] in containers]
         codes[:] = [each["state"]["terminated"]["exitCode"] for each in statuses if "terminated" in each["state"]]
         return 0 < len(codes) == len(statuses)
 
     read = partial(read_objects, release, named(name))
-    try:
-        watch(release, read, partial(wait, has_exited, pause_s=POLL_S), timeout_s)
+    try:  # in silence, because the caller prints the pod's log
+        watch(release, read, partial(wait, has_exited, pause_s=POLL_S), timeout_s, show=lambda _: None)
     except PodsError:
         has_exited()  # the diagnosis also reports a container that has failed, which is a result here
         if not any(codes) or not wait(has_exited, _SIDECAR_S, POLL_S):

@@ -1,24 +1,21 @@
-"""Explain why a deployment cannot work, from its Kubernetes objects and logs. Nothing here assumes the lab's chart."""
+"""Show why a deployment does not work, from its Kubernetes objects and logs. Nothing here assumes the lab's chart."""
 
-from raftlab.remote._diagnosis import containers, dns, placement, services, volumes
+from raftlab.remote._diagnosis import dns, placement, pods, services, volumes
 from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.objects import Objects
 
-# Causes come before their effects: a pod without its claim is not scheduled, and one without DNS may crash.
+# The first two report what Kubernetes says. The others find mistakes about which it says nothing.
 RULES = (
-    volumes.unbound_claims,
-    volumes.data_without_a_volume,
     placement.missing_pods,
-    placement.unscheduled_pods,
-    containers.waiting_containers,
+    pods.unready_pods,
     services.selectors_without_pods,
     dns.names_that_do_not_resolve,
-    containers.exited_containers,
-    services.wrong_target_ports,
-    containers.failing_probes,
+    services.wrong_ports,
+    volumes.data_without_a_volume,
 )
 
 
 def diagnose(objects: Objects) -> list[Finding]:
-    """All findings, with the most likely cause first."""
-    return [finding for rule in RULES for finding in rule(objects)]
+    """All findings, beginning with those that cannot heal."""
+    findings = [finding for rule in RULES for finding in rule(objects)]
+    return sorted(findings, key=lambda finding: finding.may_heal)

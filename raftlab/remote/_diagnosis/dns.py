@@ -53,15 +53,12 @@ class Cause(NamedTuple):
 
 
 def names_that_do_not_resolve(objects: Objects) -> Iterator[Finding]:
-    for nodes in objects.of_kind("StatefulSet"):
+    for nodes in (owner for owner in objects.node_owners() if owner["kind"] == "StatefulSet"):
         works = is_rolled_out(nodes) and has_readiness_probe(nodes["spec"]["template"])
         lookup = None if works else _failed_lookup(objects, nodes)
         cause = _wrong_name(objects, nodes, lookup) or _wrong_service(objects, nodes) or _deadlock(objects, nodes)
         if cause:
             yield _finding(cause, lookup)
-        elif lookup and not is_rolled_out(nodes) and _all_run(objects.pods_of(nodes)):
-            fix = "Check that the pod exists, that CoreDNS runs, and that no NetworkPolicy blocks port 53."
-            yield _finding(Cause(nodes, "spec.serviceName", "Its Service looks correct", fix, MAY_HEAL), lookup)
 
 
 def _finding(cause: Cause, lookup: Lookup | None) -> Finding:
@@ -78,7 +75,7 @@ def _finding(cause: Cause, lookup: Lookup | None) -> Finding:
 
 def _failed_lookup(objects: Objects, nodes: Object) -> Lookup | None:
     name = re.compile(rf"(?<![\w-])({re.escape(name_of(nodes))}-\d+)\.([a-z0-9-]+)(?:\.([a-z0-9-]+))?")
-    for pod in objects.live_pods():
+    for pod in objects.pods_of(nodes):
         for line in reversed(_lines(objects, pod)):
             if UNRESOLVED.search(line) and (found := name.search(line)) and found[2] != objects.namespace:
                 return Lookup(name_of(pod), found[1], found[2], found[3] or "")

@@ -1,4 +1,4 @@
-"""A reason why a deployment does not work, and how it is shown."""
+"""What is known about an object that does not work, and how it is shown."""
 
 import math
 import textwrap
@@ -6,64 +6,84 @@ from collections.abc import Sequence
 
 import msgspec
 
-from raftlab.remote._diagnosis.objects import Object, name_of
+from raftlab.remote._diagnosis.objects import Event, Object, name_of
 
 # How long a finding must last before waiting is pointless
 CERTAIN = 0.0
-BRIEFLY_S = 20.0  # it is normal for a moment, for example until an old pod has released its quota
-MAY_HEAL = math.inf  # or it is not proven; such a finding only explains a timeout
+BRIEFLY_S = 20.0  # it is normal for a moment, for example until the kubelet has tried again
+MAY_HEAL = math.inf  # or it is not proven; such a finding is only shown
 
 COLUMNS = 76  # the playbooks indent their output
 LABEL_COLUMNS = 13
+PROBLEMS_MAX = 3
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
-    """`target` is the object, as in pod/raft-0. `look` has the arguments of a kubectl command that shows more."""
+    """`target` is the object, as in pod/raft-0. `field` and `fix` are empty unless the evidence points to them."""
 
     problem: str
     target: str
-    field: str
-    evidence: str
-    fix: str
-    look: tuple[str, ...] = ()
-    timeout_s: float = CERTAIN
-    delays: bool = False  # whether it is certain to be the reason for a long wait
+    field: str = ""
+    evidence: str = ""
+    warning: Event | None = None
+    log: tuple[str, ...] = ()
+    fix: str = ""
+    look: tuple[str, ...] = ()  # the arguments of a kubectl command that shows more
+    timeout_s: float = MAY_HEAL
 
     @property
     def may_heal(self) -> bool:
         return self.timeout_s == MAY_HEAL
 
     @property
+    def is_mistake(self) -> bool:
+        """Whether it is about a setting, rather than only the state of a pod."""
+        return bool(self.field)
+
+    @property
     def arguments(self) -> tuple[str, ...]:
         return self.look or ("describe", self.target)
 
     def sentence(self) -> str:
-        return f"{self.problem} {self.target}, {self.field}: {self.evidence.rstrip('.')}. {self.fix}"
+        place = ", ".join(filter(None, (self.target, self.field)))
+        facts = [self.evidence, str(self.warning or ""), *(f"Log: {line}" for line in self.log[:1])]
+        said = " ".join(f"{_printable(fact).rstrip('. ')}." for fact in facts if fact)
+        return f"{self.problem} {place}: {said} {self.fix}".strip()
 
 
 def target_of(found: Object) -> str:
     return f"{found.get('kind', 'pod').lower()}/{name_of(found)}"
 
 
-def explain(findings: Sequence[Finding], command: str) -> str:
-    """The first finding in at most 11 lines, with all objects that share it. `command` is never wrapped."""
-    first = findings[0]
-    targets = dict.fromkeys(found.target for found in findings if found.problem == first.problem)
+def explain(findings: Sequence[Finding]) -> str:
+    """A paragraph for each of the first problems, with all objects that share it and the evidence of the first."""
+    by_problem: dict[str, list[Finding]] = {}
+    for finding in findings:
+        by_problem.setdefault(finding.problem, []).append(finding)
 
-    lines = [
-        *textwrap.wrap(first.problem, COLUMNS, max_lines=1, placeholder=" …"),
-        *_row("Object", ", ".join(targets), 1),
+    groups = list(by_problem.values())
+    lines = [line for group in groups[:PROBLEMS_MAX] for line in _paragraph(group)]
+    others = dict.fromkeys(finding.target for group in groups[PROBLEMS_MAX:] for finding in group)
+    return "\n".join([*lines, *_row("See also", ", ".join(others), 1)])
+
+
+def _paragraph(group: list[Finding]) -> list[str]:
+    first = group[0]
+    log = [row for number, line in enumerate(first.log) for row in _row("" if number else "Log", line, 3)]
+    return [
+        *textwrap.wrap(first.problem, COLUMNS),
+        *_row("Object", ", ".join(dict.fromkeys(finding.target for finding in group)), 1),
         *_row("Field", first.field, 1),
-        *_row("Evidence", first.evidence, 4),
+        *_row("Evidence", first.evidence, 5),
+        *_row("Warning", str(first.warning or ""), 6),
+        *log,
         *_row("Fix", first.fix, 3),
-        "  Look with".ljust(LABEL_COLUMNS) + command,
     ]
-    return "\n".join(lines)
 
 
 def _row(label: str, text: str, lines_max: int) -> list[str]:
     return textwrap.wrap(
-        "".join(character if character.isprintable() else " " for character in text),
+        _printable(text),
         COLUMNS,
         initial_indent=f"  {label}".ljust(LABEL_COLUMNS),
         subsequent_indent=" " * LABEL_COLUMNS,
@@ -71,3 +91,7 @@ def _row(label: str, text: str, lines_max: int) -> list[str]:
         max_lines=lines_max,
         placeholder=" …",
     )
+
+
+def _printable(text: str) -> str:
+    return "".join(character if character.isprintable() else " " for character in text)

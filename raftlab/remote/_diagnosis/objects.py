@@ -1,11 +1,21 @@
 """What the diagnosis knows about a deployment."""
 
-from collections.abc import Callable, Iterator
-from typing import Any
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
 import msgspec
 
 Object = dict[str, Any]
+
+
+class Event(NamedTuple):
+    """What Kubernetes has reported about an object."""
+
+    reason: str
+    message: str
+
+    def __str__(self) -> str:
+        return f"{self.reason}: {self.message}"
 
 
 class Objects(msgspec.Struct, frozen=True, kw_only=True):
@@ -13,21 +23,42 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
 
     namespace: str
     pods: list[Object]
-    others: list[Object]  # StatefulSets, Jobs, Services, EndpointSlices and claims
+    others: list[Object]  # StatefulSets, ReplicaSets, Jobs, Services, EndpointSlices and claims
     warnings: Callable[[], list[Object]]  # events
     log: Callable[[str, str], str]  # the last lines of a pod's container
     service: Callable[[str], Object | None]  # by name; {} if it does not exist, and None if that is unknown
     refuses: Callable[[str, int], bool | None]  # whether a pod refuses connections on a port; None if that is unknown
     lacks: Callable[[str, str], bool]  # whether an object of this kind and name is known not to exist
     data_dir: str = ""  # where the nodes keep what must outlive their pods
+    node_labels: dict[str, str] = {}  # which tell the nodes from other workloads
+    client_service: str = ""  # the name of the Service through which clients reach the nodes, if it is known
     may_get_machines: bool = True
 
-    def of_kind(self, kind: str) -> list[Object]:
-        return [found for found in self.others if found.get("kind") == kind]
+    def of_kind(self, *kinds: str) -> list[Object]:
+        return [found for found in self.others if found.get("kind") in kinds]
 
-    def live_pods(self) -> Iterator[Object]:
+    def live_pods(self) -> list[Object]:
         """The pods that are not being deleted."""
-        return (pod for pod in self.pods if "deletionTimestamp" not in pod["metadata"])
+        return [pod for pod in self.pods if "deletionTimestamp" not in pod["metadata"]]
+
+    def node_owners(self) -> list[Object]:
+        """The StatefulSets with the nodes' labels. Without any, the ReplicaSets with those labels."""
+        for kind in ("StatefulSet", "ReplicaSet"):
+            if owners := [owner for owner in self.of_kind(kind) if self._creates_nodes(owner)]:
+                return owners
+        return []
+
+    def _creates_nodes(self, owner: Object) -> bool:
+        has_labels = self.node_labels.items() <= labels_of(owner["spec"]["template"]).items()
+        return has_labels and owner["spec"].get("replicas") != 0
+
+    def is_node(self, pod: Object) -> bool:
+        """If there is no owner of nodes, the wait is for the selected pods themselves."""
+        owners = self.node_owners()
+        return self.owner_of(pod) in owners if owners else self.node_labels.items() <= labels_of(pod).items()
+
+    def node_pods(self) -> list[Object]:
+        return list(filter(self.is_node, self.live_pods()))
 
     def pods_of(self, owner: Object) -> list[Object]:
         return [pod for pod in self.live_pods() if self.owner_of(pod) is owner]
@@ -36,14 +67,12 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
         uids = {owner["uid"] for owner in pod["metadata"].get("ownerReferences", ())}
         return next((found for found in self.others if found["metadata"].get("uid") in uids), None)
 
-    def warning(self, about: Object, *reasons: str) -> str:
-        """The message of the latest warning with one of these reasons; "" if there is none."""
-        events = [
-            event
-            for event in self.warnings()
-            if event["involvedObject"].get("uid") == about["metadata"].get("uid") and event["reason"] in reasons
-        ]
-        return str(max(events, key=_time_of)["message"]) if events else ""
+    def events_about(self, found: Object) -> list[Event]:
+        """The object's warnings, beginning with the latest."""
+        uid = found["metadata"].get("uid")
+        events = [event for event in self.warnings() if event["involvedObject"].get("uid") == uid]
+        events.sort(key=_time_of)
+        return [Event(event["reason"], event.get("message", "")) for event in reversed(events)]
 
 
 def _time_of(event: Object) -> str:
@@ -61,6 +90,11 @@ def labels_of(found: Object) -> dict[str, str]:
 def containers_of(pod: Object) -> list[Object]:
     """The regular containers of a pod or a pod template."""
     return list(pod.get("spec", {}).get("containers", ()))
+
+
+def all_containers_of(pod: Object) -> list[Object]:
+    """Including the init containers, which may be sidecars."""
+    return [*pod.get("spec", {}).get("initContainers", ()), *containers_of(pod)]
 
 
 def statuses_of(pod: Object) -> list[Object]:

@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 from functools import cache, partial
 
 from raft_zmq.errors import RaftLabError
@@ -12,11 +13,17 @@ from raftlab.remote.release import Release
 KINDS = "statefulsets,jobs,services,endpointslices,persistentvolumeclaims"
 LOG_LINES = 60  # enough for a stack trace
 CONNECT_S = 3
+EQUALITY = re.compile(r"(?:^|,)([\w./-]+)==?([\w.-]+)")  # in a label selector
 
 
-def read_objects(release: Release, selection: str, data_dir: str = "") -> Objects:
-    """`selection` is an option of kubectl. What the user may not read leads to no finding."""
-    others = _list(release, KINDS, selection)
+def read_objects(
+    release: Release, selection: str, data_dir: str = "", *, nodes: str = "", service: str = ""
+) -> Objects:
+    """`selection` is an option of kubectl. What the user may not read leads to no finding.
+
+    `nodes` is the label selector of the nodes, and `service` is the name of the clients' Service.
+    """
+    others = [*_list(release, KINDS, selection), *_list(release, "replicasets", selection)]
     return Objects(
         namespace=release.namespace,
         pods=json.loads(release.kubectl("get", "pods", selection, "--output=json"))["items"],
@@ -27,6 +34,8 @@ def read_objects(release: Release, selection: str, data_dir: str = "") -> Object
         refuses=partial(_refuses, release),
         lacks=cache(partial(_lacks, release)),
         data_dir=data_dir,
+        node_labels=dict(EQUALITY.findall(nodes.replace(" ", ""))),
+        client_service=service,
         may_get_machines=not release.context.startswith("kind-"),
     )
 

@@ -2,14 +2,15 @@
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from raftlab.remote._diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
 from raftlab.remote._diagnosis.objects import (
     Object,
     Objects,
-    containers_of,
+    all_containers_of,
     has_readiness_probe,
     is_ready,
-    is_rolled_out,
     labels_of,
     name_of,
 )
@@ -25,17 +26,20 @@ def selects(service: Object, pod: Object) -> bool:
 
 
 def selectors_without_pods(objects: Objects) -> Iterator[Finding]:
-    sets = objects.of_kind("StatefulSet")
-    templates = [nodes["spec"]["template"] for nodes in sets]
-    governing = {nodes["spec"].get("serviceName") for nodes in sets}
+    """A Service may also be meant for a pod that starts later, so only one that the nodes need is a mistake."""
+    owners = objects.node_owners()
+    governing = {owner["spec"].get("serviceName") for owner in owners}
 
-    for service in objects.of_kind("Service") if templates else ():
-        names_another_pod = is_headless(service) and name_of(service) not in governing
-        if not names_another_pod and _selects_nothing(objects, service, templates):
-            yield _wrong_selector(service, sets[0])
+    for service in objects.of_kind("Service") if owners else ():
+        is_governing = name_of(service) in governing
+        is_needed = is_governing or name_of(service) == objects.client_service
+        may_be_needed = not objects.client_service and not is_headless(service)
+        if (is_needed or may_be_needed) and _selects_nothing(objects, service):
+            finding = _wrong_selector(objects, service, labels_of(owners[0]["spec"]["template"]), is_governing)
+            yield finding if is_needed else replace(finding, field="", fix="", timeout_s=MAY_HEAL)
 
 
-def _selects_nothing(objects: Objects, service: Object, templates: list[Object]) -> bool:
+def _selects_nothing(objects: Objects, service: Object) -> bool:
     selector = service["spec"].get("selector")
     if not selector or "statefulset.kubernetes.io/pod-name" in selector:  # that pod may not exist yet
         return False
@@ -44,59 +48,60 @@ def _selects_nothing(objects: Objects, service: Object, templates: list[Object])
         found.get("endpoints") and labels_of(found).get("kubernetes.io/service-name") == name_of(service)
         for found in objects.of_kind("EndpointSlice")
     )
+    templates = [owner["spec"]["template"] for owner in objects.of_kind("StatefulSet", "ReplicaSet")]
     return not has_endpoints and not any(selects(service, pod) for pod in (*templates, *objects.pods))
 
 
-def _wrong_selector(service: Object, nodes: Object) -> Finding:
-    labels = labels_of(nodes["spec"]["template"])
+def _wrong_selector(objects: Objects, service: Object, labels: dict[str, str], is_governing: bool) -> Finding:
     name, value = next(pair for pair in service["spec"]["selector"].items() if pair not in labels.items())
     found = f"have {name}={labels[name]}" if name in labels else f"have no label {name}"
 
-    # A program may add a label while it runs, such as role=leader.
-    known = {key: wanted for key, wanted in service["spec"]["selector"].items() if key in labels}
-    may_be_added = bool(known) and known.items() <= labels.items()
+    timeout_s = CERTAIN
+    if name not in labels and not is_governing:  # a program may add a label while it runs, such as role=leader
+        nodes = objects.node_pods()
+        timeout_s = BRIEFLY_S if nodes and all(map(is_ready, nodes)) else MAY_HEAL
     return Finding(
         problem="A Service's selector matches no pod, so it has no endpoints.",
         target=target_of(service),
         field="spec.selector",
-        evidence=f"It asks for {name}={value}, but the pods {found}",
-        fix="Make the selector match the labels of the StatefulSet's pod template.",
+        evidence=f"It asks for {name}={value}, but the nodes {found}",
+        fix="Make the selector match the labels of the nodes' pod template.",
         look=("get", "pods", "--show-labels"),
-        timeout_s=(BRIEFLY_S if is_rolled_out(nodes) else MAY_HEAL) if may_be_added else CERTAIN,
+        timeout_s=timeout_s,
     )
 
 
-def wrong_target_ports(objects: Objects) -> Iterator[Finding]:
+def wrong_ports(objects: Objects) -> Iterator[Finding]:
+    """Nobody may need a port, so it is a mistake only if the clients' Service has no other."""
     for service in objects.of_kind("Service"):
-        pods = [pod for pod in objects.live_pods() if selects(service, pod)]
+        pods = [pod for pod in objects.node_pods() if selects(service, pod)]
         if not pods or is_headless(service):  # clients of a headless Service connect to the pods directly
             continue
 
-        declared = [port for pod in pods for each in containers_of(pod) for port in each.get("ports", ())]
-        known = {port["containerPort"] for port in declared} | {port.get("name") for port in declared}
-        for port in service["spec"].get("ports", ()):
-            if port["targetPort"] not in known and port.get("protocol") == "TCP":
-                yield from _unknown_port(objects, service, port, pods, declared)
+        ports = service["spec"].get("ports", ())
+        findings = [finding for port in ports if (finding := _wrong_port(objects, service, port, pods))]
+        is_needed = name_of(service) == objects.client_service and len(findings) == len(ports)
+        yield from (finding if is_needed else replace(finding, timeout_s=MAY_HEAL) for finding in findings)
 
 
-def _unknown_port(
-    objects: Objects, service: Object, port: Object, pods: list[Object], declared: list[Object]
-) -> Iterator[Finding]:
+def _wrong_port(objects: Objects, service: Object, port: Object, pods: list[Object]) -> Finding | None:
     """A program may listen on a port that its container does not declare, so a number needs a refused connection."""
     target = port["targetPort"]
+    declared = [found for pod in pods for each in all_containers_of(pod) for found in each.get("ports", ())]
+    if matching := [found for found in declared if target in (found["containerPort"], found.get("name"))]:
+        return _wrong_protocol(service, port, matching)
+
     ready = next(filter(is_ready, pods), None)
     if isinstance(target, str):
         proof, timeout_s = "no container has a port with that name", CERTAIN
-    elif ready and (refuses := objects.refuses(name_of(ready), target)):
+    elif ready and _protocol_of(port) == "TCP" and objects.refuses(name_of(ready), target):
         proof = f"{name_of(ready)} refuses connections there"
         timeout_s = CERTAIN if has_readiness_probe(ready) else BRIEFLY_S
-    elif declared and (not ready or refuses is None):
-        proof, timeout_s = "no container declares that port", MAY_HEAL
     else:
-        return
+        return None
 
     numbers = ", ".join(dict.fromkeys(str(found["containerPort"]) for found in declared))
-    yield Finding(
+    return Finding(
         problem="A Service forwards to a port on which no pod listens.",
         target=target_of(service),
         field="spec.ports[].targetPort",
@@ -104,3 +109,25 @@ def _unknown_port(
         fix="Set targetPort to the port on which the program listens.",
         timeout_s=timeout_s,
     )
+
+
+def _wrong_protocol(service: Object, port: Object, declared: list[Object]) -> Finding | None:
+    """Kubernetes resolves a port's name only for its declared protocol, but forwards to a number with any."""
+    target = port["targetPort"]
+    forwarded = {_protocol_of(each) for each in service["spec"]["ports"] if each["targetPort"] == target}
+    if not forwarded.isdisjoint(map(_protocol_of, declared)):
+        return None
+
+    wanted = _protocol_of(declared[0])
+    return Finding(
+        problem="A Service forwards another protocol than the pods declare.",
+        target=target_of(service),
+        field="spec.ports[].protocol",
+        evidence=f"Port {port['port']} forwards {_protocol_of(port)} to {target}, which the pods declare as {wanted}",
+        fix=f"Set protocol to {wanted}.",
+        timeout_s=CERTAIN if isinstance(target, str) else MAY_HEAL,
+    )
+
+
+def _protocol_of(port: Object) -> str:
+    return str(port.get("protocol", "TCP"))

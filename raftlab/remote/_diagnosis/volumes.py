@@ -1,49 +1,17 @@
-"""Claims that get no volume, and data that is not on one."""
+"""Data that is not on a persistent volume."""
 
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from raftlab.remote._diagnosis.finding import BRIEFLY_S, MAY_HEAL, Finding, target_of
+from raftlab.remote._diagnosis.finding import CERTAIN, Finding, target_of
 from raftlab.remote._diagnosis.objects import Object, Objects, containers_of, name_of
 
 DELETED_WITH_THE_POD = ("emptyDir", "ephemeral")
-NO_CLASS = ("not found", "no storage class is set")
-
-
-def unbound_claims(objects: Objects) -> Iterator[Finding]:
-    used = {
-        volume.get("persistentVolumeClaim", {}).get("claimName")
-        for pod in objects.live_pods()
-        for volume in pod.get("spec", {}).get("volumes", ())
-    }
-    for claim in objects.of_kind("PersistentVolumeClaim"):
-        if name_of(claim) in used and claim["status"].get("phase") == "Pending":
-            yield from _unbound(objects, claim)
-
-
-def _unbound(objects: Objects, claim: Object) -> Iterator[Finding]:
-    message = objects.warning(claim, "ProvisioningFailed", "FailedBinding")
-    if not message:
-        return
-
-    has_no_class = any(text in message for text in NO_CLASS)
-    is_unsupported = "only support" in message.lower()  # access modes, in kind's provisioner
-    yield Finding(
-        problem="A volume claim is not bound, so its pod cannot be scheduled.",
-        target=target_of(claim),
-        field="spec.storageClassName" if has_no_class else "spec",
-        evidence=message,
-        fix=(
-            "Ask for a storage class and an access mode that the cluster offers. Then delete the StatefulSet and its "
-            "unbound claims, because Kubernetes cannot change them."
-        ),
-        look=("get", "storageclasses") if has_no_class else (),
-        timeout_s=BRIEFLY_S if has_no_class or is_unsupported else MAY_HEAL,
-    )
+NO_VOLUME = "The nodes have no persistent volume, so a deleted pod loses its data."
 
 
 def data_without_a_volume(objects: Objects) -> Iterator[Finding]:
-    for nodes in objects.of_kind("StatefulSet") if objects.data_dir else ():
+    for nodes in objects.node_owners() if objects.data_dir else ():
         mounts = [mount for each in containers_of(nodes["spec"]["template"]) for mount in each.get("volumeMounts", ())]
         if finding := _not_persistent(nodes, mounts, objects.data_dir):
             yield finding
@@ -62,7 +30,7 @@ def _not_persistent(nodes: Object, mounts: list[Object], data_dir: str) -> Findi
     found = f"is on the {kind} volume {used}" if used else "is not on any volume"
     elsewhere = [f"{mount['name']} is mounted at {mount['mountPath']}" for mount in mounts if mount["name"] in claims]
     return Finding(
-        problem="The nodes have no persistent volume, so a deleted pod loses its data.",
+        problem=NO_VOLUME,
         target=target_of(nodes),
         field="spec.template.spec.containers[].volumeMounts" if claims else "spec.volumeClaimTemplates",
         evidence="; the claim ".join([f"The data directory {data_dir} {found}", *elsewhere]),
@@ -72,4 +40,5 @@ def _not_persistent(nodes: Object, mounts: list[Object], data_dir: str) -> Findi
             else f"Add a claim template, and mount it at {data_dir} or above. Kubernetes cannot add one to an existing "
             "StatefulSet, so install it again."
         ),
+        timeout_s=CERTAIN,
     )

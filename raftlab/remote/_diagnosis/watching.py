@@ -8,12 +8,12 @@ import click
 
 from raft_zmq.errors import RaftLabError
 from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.finding import Finding, explain
+from raftlab.remote._diagnosis.finding import LABEL_COLUMNS, Finding, explain
 from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote.release import Release
 
 INTERVAL_S = 4.0  # a diagnosis takes CPU time from the pods
-SILENCE_S = 45.0  # after this time, say what delays the pods
+SILENCE_S = 20.0  # a normal start takes less; after this time, show what the pods wait for
 
 
 class PodsError(RaftLabError):
@@ -21,12 +21,12 @@ class PodsError(RaftLabError):
 
 
 class DeploymentError(PodsError):
-    """The first of `findings` has ended a wait."""
+    """The `findings` have ended a wait, or remained at its timeout."""
 
     def __init__(self, release: Release, findings: Sequence[Finding]) -> None:
         self.findings = findings
         self.command = shlex.join([*release.command, *findings[0].arguments])
-        super().__init__(explain(findings, self.command))
+        super().__init__(f"{explain(findings)}\n{'  Look with':<{LABEL_COLUMNS}}{self.command}")
 
 
 def watch(
@@ -36,6 +36,7 @@ def watch(
     timeout_s: float,
     *,
     verifies: bool = False,
+    show: Callable[[str], None] = click.echo,
 ) -> list[Finding]:
     """Wait for `is_done`, which may block for the time that it is given. Raises PodsError.
 
@@ -43,7 +44,7 @@ def watch(
     """
     began_s = time.monotonic()
     first_seen_s: dict[tuple[str, str, bool], float] = {}
-    is_silent = True
+    shown: set[str] = set()
     while True:
         next_s = time.monotonic() + INTERVAL_S
         has_happened = is_done(INTERVAL_S)
@@ -54,16 +55,15 @@ def watch(
         now_s = time.monotonic()
         first_seen_s = {_key(found): first_seen_s.get(_key(found), now_s) for found in findings}
         if final := [found for found in findings if now_s - first_seen_s[_key(found)] >= found.timeout_s]:
-            raise DeploymentError(release, list(dict.fromkeys([*final, *findings])))
+            raise DeploymentError(release, final)
         if has_happened and all(found.may_heal for found in findings):
-            return findings
+            return [found for found in findings if found.is_mistake]
 
         if now_s - began_s > timeout_s:
             raise DeploymentError(release, findings) if findings else _timed_out(release, timeout_s)
-        delay = next((found for found in findings if found.delays), None)
-        if delay and is_silent and now_s - began_s > SILENCE_S:
-            click.echo(f"{delay.sentence()} Waiting up to {timeout_s:g} s, because this may heal …")
-            is_silent = False
+        if now_s - began_s > SILENCE_S and (news := [found for found in findings if _gist(found) not in shown]):
+            show(f"Waiting up to {timeout_s:g} s. So far:\n{explain(news)}")
+            shown.update(map(_gist, news))
         time.sleep(max(0.0, next_s - now_s))
 
 
@@ -71,6 +71,11 @@ def _key(finding: Finding) -> tuple[str, str, bool]:
     return finding.target, finding.field, finding.may_heal  # its timeout starts once healing is unlikely
 
 
+def _gist(finding: Finding) -> str:
+    """What must change for a finding to be shown again. Counters and log lines change all the time."""
+    return f"{finding.problem} {finding.warning and finding.warning.reason}"
+
+
 def _timed_out(release: Release, timeout_s: float) -> PodsError:
     events = shlex.join([*release.command, "events"])
-    return PodsError(f"Waited {timeout_s:g} s for the pods, but found no cause. See `{events}`.")
+    return PodsError(f"Waited {timeout_s:g} s, but Kubernetes reports no problem with any pod. See `{events}`.")

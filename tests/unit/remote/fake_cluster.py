@@ -51,9 +51,19 @@ class FakeCluster(Release):
         pod["metadata"] |= {"labels": LABELS, "ownerReferences": [{"uid": "ss"}]}
         return pod
 
+    def add_workload(self, kind, name, status):
+        """An owner of one pod that is not a node."""
+        template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": name}]}}
+        self.others.append(made(kind, name, replicas=1, template=template))
+
+        pod = made("Pod", f"{name}-x", **template["spec"])
+        pod["metadata"] |= {"labels": {"app": name}, "ownerReferences": [{"uid": name}]}
+        pod["status"] = {"phase": "Pending", "containerStatuses": [{"name": name, **status}]}
+        self.pods.append(pod)
+
     def set_state(self, state, is_ready=False, **more):
         status = {"name": "srv", "image": "srv:1", "state": state, "ready": is_ready, "started": "running" in state}
-        for pod in self.pods:
+        for pod in self.pods[:3]:
             conditions = [{"type": "Ready", "status": str(is_ready)}]
             pod["status"] = {"phase": "Running", "conditions": conditions, "containerStatuses": [status | more]}
         self.nodes["status"] |= {"replicas": 3, "updatedReplicas": 3, "readyReplicas": 3 * is_ready}
@@ -84,8 +94,8 @@ class FakeCluster(Release):
             case "get", raw, _ if raw.startswith("--raw"):
                 port = int(raw.rpartition(":")[2].partition("/")[0])
                 raise RaftLabError("EOF" if port in self.listening else REFUSED.format(port))
-            case "get", *_:
-                return json.dumps({"items": self.others})
+            case "get", kinds, *_:
+                return json.dumps({"items": [found for found in self.others if f"{found['kind'].lower()}s" in kinds]})
         raise AssertionError(arguments)
 
     def _capture(self, _logs, pod, *_):

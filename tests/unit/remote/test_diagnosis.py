@@ -1,4 +1,4 @@
-"""Each mistake in a deployment ends the wait soon and with its cause. What may heal does not."""
+"""A proven mistake in the nodes' objects ends the wait. Everything else is shown while the wait goes on."""
 
 from functools import partial
 from types import SimpleNamespace
@@ -9,7 +9,7 @@ from raft_zmq.waiting import wait
 from raftlab.remote import pod_states
 from raftlab.remote._diagnosis.objects import is_rolled_out
 from raftlab.remote._diagnosis.reading import read_objects
-from raftlab.remote._diagnosis.watching import DeploymentError, PodsError, watch
+from raftlab.remote._diagnosis.watching import DeploymentError, watch
 from tests.unit.remote.fake_cluster import FakeCluster, made
 
 TIMEOUT_S = 180
@@ -38,8 +38,8 @@ def cluster(monkeypatch):
     return cluster
 
 
-def deploy(cluster, data_dir="/data/raft"):
-    read = partial(read_objects, cluster, "--selector=app=rep", data_dir)
+def deploy(cluster, data_dir="/data/raft", service="front"):
+    read = partial(read_objects, cluster, "--selector=app=rep", data_dir, nodes="app=rep", service=service)
     return watch(cluster, read, partial(wait, lambda: is_rolled_out(cluster.nodes)), TIMEOUT_S, verifies=True)
 
 
@@ -113,12 +113,32 @@ def crashes(log="", **end):
     return lambda cluster: cluster.crash(3, log, **end)
 
 
+def as_deployments(cluster):
+    """Each node has its own ReplicaSet, and a database's StatefulSet runs beside them."""
+    cluster.others.remove(cluster.nodes)
+    for pod in cluster.pods:
+        name = f"set-{pod['metadata']['name']}"
+        cluster.others.append(made("ReplicaSet", name, replicas=1, template=cluster.template))
+        pod["metadata"]["ownerReferences"] = [{"uid": name}]
+    cluster.add_workload("StatefulSet", "database", NO_IMAGE)
+    cluster.set_state(NO_IMAGE["state"])
+
+
+def violates_the_policy(cluster):
+    cluster.set_state({"running": {}})
+    del cluster.pods[2]
+    cluster.warn("ss", "FailedCreate", 'pods "ss-2" is forbidden: violates PodSecurity "restricted:latest"')
+
+
+NO_IMAGE = {"image": "srv:1", "state": {"waiting": {"reason": "ErrImagePull", "message": "srv:1: not found"}}}
+NEVER = 'Container image "srv:1" is not present with pull policy of Never'
 MISTAKES = {  # the change, and the object, the field and a part of the explanation
     "missing image": (waiting("ErrImagePull", '"srv:1": srv:1: not found'), "pod/ss-0", "image", "srv:1: not found"),
     "reason only in an event": (old_pull_error, "pod/ss-0", "image", "pull access denied"),
-    "no registry": (waiting("ErrImagePull", "connect: connection refused"), "pod/ss-0", "image", "refused"),
-    "missing Secret": (waiting("CreateContainerConfigError", 'secret "a" not found'), "pod/ss-0", "env", '"a"'),
-    "missing ConfigMap": (without_its_config_map, "pod/ss-0", "volumes", '"peers" not found'),
+    "never pulled": (waiting("ErrImageNeverPull", NEVER), "pod/ss-0", "image", "`images`"),
+    "image of Deployments": (as_deployments, "pod/ss-0", "image", "not found"),
+    "Pod Security": (violates_the_policy, "statefulset/ss", "", "violates PodSecurity"),
+    "UDP": (changed("port", protocol="UDP"), "service/front", "protocol", "forwards UDP to rpc"),
     "serviceName": (changed("nodes", serviceName="ss", then=unresolved), "statefulset/ss", "serviceName", "not peers"),
     "no Service": (without_the_service, "statefulset/ss", "serviceName", "no Service peers"),
     "namespace": (partial(unresolved, domain="peers.raft"), "statefulset/ss", "namespace", "not raft"),
@@ -146,16 +166,10 @@ MISTAKES = {  # the change, and the object, the field and a part of the explanat
         "volumeMounts",
         "mounted at /dat",
     ),
-    "claim": (unbound, "persistentvolumeclaim/data-ss-0", "storageClassName", '"fast" not found'),
-    "quota": (over_the_quota, "statefulset/ss", "resources", "exceeded quota: all"),
-    "no CPU on kind": (unscheduled, "pod/ss-0", "requests", "Insufficient cpu"),
     "anti-affinity": (partial(unscheduled, message=APART), "pod/ss-0", "podAntiAffinity", "rules. Fix Use preferred"),
-    "permission": (crashes("open /data: Permission denied\n"), "pod/ss-0", "securityContext", "Permission denied"),
-    "panic": (crashes(PANIC), "pod/ss-0", "image", "panic: index out of range"),
     "memory": (crashes(reason="OOMKilled", exitCode=137), "pod/ss-0", "limits.memory", "16Mi"),
     "dynamic binary": (crashes("exec /srv: no such file or directory\n"), "pod/ss-0", "image", "CGO_ENABLED=0"),
-    "command": (crashes(reason="StartError", message="stat /s: no such file"), "pod/ss-0", "command", "stat /s"),
-    "flood": (crashes("error \x1b[2J" + "x " * 5000), "pod/ss-0", "image", "error"),
+    "command": (crashes(reason="StartError", message='exec: "/s": no such file'), "pod/ss-0", "command", '"/s"'),
 }
 
 
@@ -178,9 +192,76 @@ def test_mistake_ends_the_wait_with_its_cause(cluster, name):
     assert "kubectl --context=kind-lab --namespace=default " in command
 
 
-def pulls_after_its_config_map_came(cluster):
+def init_container_retries(cluster):
+    cluster.crash(9, "database is starting up\n")
+    for pod in cluster.pods:
+        pod["status"]["initContainerStatuses"] = [pod["status"]["containerStatuses"][0] | {"name": "needs-db"}]
+        pod["status"]["containerStatuses"] = [{"name": "srv", "state": {"waiting": {"reason": "PodInitializing"}}}]
+
+
+def warned(change, reason, message):
+    def warn(cluster):
+        change(cluster)
+        cluster.warn("ss-0", reason, message)
+        cluster.warn("ss-0", "BackOff", "Back-off restarting failed container")
+
+    return warn
+
+
+def lacks_its_pull_secret(cluster):
+    waiting("ErrImagePull", "401 Unauthorized")(cluster)
+    for pod in cluster.pods:
+        pod["spec"]["imagePullSecrets"] = [{"name": "late"}]
+
+
+def runs(cluster):
+    cluster.set_state({"running": {}})
+
+
+UNPROVEN = {  # the change, and a part of the evidence
+    "no registry": (waiting("ErrImagePull", "connect: connection refused"), "connection refused"),
+    "late pull Secret": (lacks_its_pull_secret, "401 Unauthorized"),
+    "missing Secret": (waiting("CreateContainerConfigError", 'secret "a" not found'), 'secret "a" not found'),
+    "missing ConfigMap": (without_its_config_map, '"peers" not found'),
+    "missing key": (crashes("raft-node: /etc/raft/cluster.secret does not exist.\n"), "cluster.secret does not"),
+    "init container": (init_container_retries, "The init container needs-db has exited."),
+    "claim": (unbound, '"fast" not found'),
+    "quota": (over_the_quota, "exceeded quota: all"),
+    "no CPU": (unscheduled, "Insufficient cpu"),
+    "hostPort": (partial(unscheduled, message="1 node(s) didn't have free ports"), "free ports"),
+    "unknown warning": (warned(waiting("ContainerCreating"), "Novel", "no space left"), "Novel: no space left"),
+    "readiness probe": (warned(runs, "Unhealthy", PROBE_REFUSED), "10.244.0.41:8000: connect"),
+    "liveness probe": (warned(crashes(exitCode=137), "Unhealthy", "Liveness probe failed"), "Liveness probe"),
+    "permission": (crashes("open /data: Permission denied\nbye\n"), "Permission denied bye"),
+    "panic": (crashes("error: no peers\n" * 20 + PANIC), "Log panic: index out of range"),
+    "flood": (crashes("error \x1b[2J" + "x " * 5000), "Log error"),
+    "no warning at all": (runs, "The container srv runs, but the pod is not ready."),
+}
+
+
+@pytest.mark.parametrize("name", UNPROVEN)
+def test_evidence_is_shown_while_waiting_and_at_the_timeout(cluster, name, capsys):
+    change, text = UNPROVEN[name]
+    change(cluster)
+
+    with pytest.raises(DeploymentError) as caught:
+        deploy(cluster)
+
+    assert cluster.now_s > TIMEOUT_S
+    assert not any(finding.field for finding in caught.value.findings)
+    shown = capsys.readouterr().out
+    assert shown.count("Waiting up to") == 1
+    for output in (shown, str(caught.value)):
+        assert text in " ".join(output.split())
+        assert all(line.isprintable() for line in output.splitlines())
+        assert len(output.splitlines()) <= 12
+
+
+def test_warning_about_a_config_map_that_has_come_is_not_shown(cluster):
     without_its_config_map(cluster)
     cluster.config_maps.add("peers")
+
+    assert pod_states.why_not_ready(cluster, "", 3).endswith("pod/ss-0: ContainerCreating.")
 
 
 def stops_slowly_after_the_quota_was_raised(cluster):
@@ -196,7 +277,6 @@ def is_probed_late(cluster):
 
 
 HEALING = {
-    "ConfigMap came late": pulls_after_its_config_map_came,
     "quota was raised": stops_slowly_after_the_quota_was_raised,
     "first probe comes late": is_probed_late,
     "killed three times": crashes(exitCode=137),
@@ -214,16 +294,15 @@ HEALING = {
 
 
 @pytest.mark.parametrize("name", HEALING)
-def test_what_may_heal_is_waited_for(cluster, name, capsys):
+def test_what_may_heal_is_waited_for(cluster, name):
     HEALING[name](cluster)
     heal(cluster, TIMEOUT_S - 10)
 
     assert deploy(cluster) == []
-    assert bool(capsys.readouterr().out) == (name == "registry times out")
 
 
 def test_finding_that_goes_away_restarts_its_timeout(cluster):
-    fail = partial(waiting("ErrImagePull", "connection refused"), cluster)
+    fail = partial(waiting("ErrImagePull", "not found"), cluster)
     fail()
     cluster.changes = {15: partial(waiting("ContainerCreating"), cluster), 25: fail}
     heal(cluster, 40)
@@ -241,14 +320,28 @@ def test_broken_pods_of_the_previous_revision_do_not_fail_a_correcting_upgrade(c
 
 def test_machine_that_starts_on_demand_is_waited_for(cluster, capsys):
     cluster.context = "cloud"
-    unscheduled(cluster)
+    unscheduled(cluster, APART)
     heal(cluster, 200)
 
     assert len(pod_states.wait_until_ready(cluster, "", 3)) == 3
-    assert capsys.readouterr().out.count("Insufficient cpu") == 1
+    assert capsys.readouterr().out.count("anti-affinity rules") == 1
 
 
+def has_a_native_sidecar(cluster):
+    cluster.port["targetPort"] = "proxy"
+    sidecar = {"name": "proxy", "restartPolicy": "Always", "ports": [{"name": "proxy", "containerPort": 7000}]}
+    for pod in cluster.pods:
+        pod["spec"]["initContainers"] = [sidecar]
+
+
+EXITS = {"restartCount": 9, "state": {"terminated": {"exitCode": 1}}}
 LEGAL = {
+    "port of a native sidecar": has_a_native_sidecar,
+    "Deployment that exits until there is a leader": lambda cluster: cluster.add_workload("ReplicaSet", "app", EXITS),
+    "Service of a pod that starts later": lambda cluster: cluster.others.append(
+        made("Service", "client", clusterIP="10.96.0.8", selector={"app": "client"})
+    ),
+    "TCP and UDP": lambda cluster: cluster.front["spec"]["ports"].append(cluster.port | {"protocol": "UDP"}),
     "as it is": lambda _: None,
     "undeclared port that listens": changed("port", targetPort=7000, then=lambda cluster: cluster.listening.add(7000)),
     "Service of a client that has not started": lambda cluster: cluster.others.append(
@@ -270,6 +363,26 @@ def test_working_deployment_has_no_finding(cluster, name):
     assert cluster.now_s == 0
 
 
+def test_obsolete_job_does_not_end_the_wait_for_slow_nodes(cluster):
+    cluster.add_workload("Job", "init-old", NO_IMAGE)
+    runs(cluster)
+    heal(cluster, 100)
+
+    assert [found.target for found in deploy(cluster)] == ["pod/init-old-x"]
+
+
+def test_port_that_nobody_may_need_is_only_a_warning(cluster):
+    cluster.front["spec"]["ports"].append({"port": 9090, "targetPort": "metrics"})
+
+    assert [found.may_heal for found in deploy(cluster)] == [True]
+
+
+def test_service_is_not_blamed_unless_it_is_known_to_be_for_the_nodes(cluster):
+    cluster.front["spec"]["selector"] = {"app": "client"}
+
+    assert deploy(cluster, service="") == []
+
+
 def test_nodes_without_a_data_directory_need_no_volume(cluster):
     on_an_empty_dir(cluster)
 
@@ -280,36 +393,6 @@ def test_unproven_suspicion_is_only_a_warning(cluster):
     cluster.peers["spec"]["clusterIP"] = "10.0.0.1"
 
     assert [found.field for found in deploy(cluster)] == ["spec.clusterIP"]
-
-
-def test_timeout_shows_what_has_not_healed(cluster):
-    cluster.set_state({"running": {}})
-    with pytest.raises(PodsError, match="found no cause"):
-        deploy(cluster)
-
-    cluster.warn("ss-1", "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 404")
-    with pytest.raises(DeploymentError, match="readinessProbe"):
-        deploy(cluster)
-
-
-def test_timeout_names_a_probe_on_an_undeclared_port(cluster):
-    cluster.set_state({"running": {}})
-    cluster.warn("ss-0", "Unhealthy", PROBE_REFUSED)
-
-    with pytest.raises(DeploymentError) as caught:
-        deploy(cluster)
-
-    assert "port 8000, but the pod declares 6000" in caught.value.findings[0].fix
-
-
-def test_container_that_its_probe_kills_ends_the_wait(cluster):
-    cluster.crash(3, exitCode=137)
-    cluster.warn("ss-0", "Unhealthy", PROBE_REFUSED.replace("Readiness", "Liveness"))
-
-    with pytest.raises(DeploymentError, match="livenessProbe"):
-        deploy(cluster)
-
-    assert cluster.now_s <= 30
 
 
 def test_reason_of_kubernetes_explains_missing_pods(cluster):
@@ -324,11 +407,12 @@ def test_exit_code_of_a_pod_is_its_result_but_a_missing_image_is_an_error(cluste
     cluster.pods[0]["spec"]["restartPolicy"] = "Never"
 
     cluster.set_state({"terminated": {"exitCode": 3}})
-    assert pod_states._wait_until_exited(cluster, "ss-0", TIMEOUT_S) == 3
+    cluster.pods[0]["status"]["containerStatuses"].append({"name": "injected", "state": {"running": {}}})
+    assert pod_states._wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S) == 3
 
     waiting("ErrImagePull", "not found")(cluster)
     with pytest.raises(DeploymentError, match="cannot be pulled"):
-        pod_states._wait_until_exited(cluster, "ss-0", TIMEOUT_S)
+        pod_states._wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S)
 
 
 def test_label_that_the_leader_gives_itself_is_waited_for(cluster):

@@ -11,6 +11,9 @@ from raftlab.experiments.describe import Step
 from raftlab.experiments.pod_deletion import PodDeletion
 from raftlab.experiments.targets import Fault
 from raftlab.remote import _pod_logs
+from raftlab.remote._diagnosis.finding import Finding
+from raftlab.remote._diagnosis.objects import Event
+from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._pod_logs import NodeLogs
 from raftlab.remote.pods import find_nodes
 from raftlab.remote.release import Release
@@ -32,10 +35,8 @@ match words:
         print('{"items": []}')
     case ["get", "configmap", _]:
         pass
-    case ["get", kind]:
-        print(json.dumps({"items": selected(kind)}))
-    case ["describe", _]:
-        print(*(pod["described"] for pod in selected("pods")), sep="\n")
+    case ["get", kinds]:
+        print(json.dumps({"items": [each for kind in kinds.split(",") for each in selected(kind)]}))
     case ["delete", *_] if (here / "ignores").exists() or ((here / "kuberc").exists() and os.getenv("KUBERC") != "off"):
         print("deletion is cancelled")
     case ["delete", *_]:
@@ -51,21 +52,18 @@ match words:
                 time.sleep(0.02)
             print("last vote")
 """
-DESCRIBED = """Name: {}
-Annotations:  vault/token: s3cret
-              other: s3cret
-Containers:
-  raft:
-    Args:
-      --password=s3cret
-    Liveness:  exec [redis-cli -a s3cret ping] delay=0s timeout=1s period=10s #success=1 #failure=3
-    Environment:
-      RAFT_CONFIG:  /etc/raft/raft.yaml
-      CLIENT_API_KEY:  s3cret
-      API_TOKEN:    s3cret
-                    s3cret
-    Mounts: /var/lib/raft
-"""
+CONTAINER = {
+    "command": ["sh", "-c", "set -e\n\nexec ship --token s3cret"],
+    "livenessProbe": {"exec": {"command": ["ship", "s3cret"]}, "httpGet": {"path": "/?token=s3cret"}},
+    "env": [
+        {"name": "RAFT_CONFIG", "value": "/etc/raft/raft.yaml"},
+        {"name": "CA_BUNDLE", "value": "two\nlines\n"},
+        {"name": "RAFT_LICENSE", "value": "s3cret"},
+    ],
+    "volumeMounts": [{"name": "data", "mountPath": "/var/lib/raft"}],
+    "fieldOfAFutureVersion": "s3cret",
+}
+EVENTS = {"Started": "Started", "Unhealthy": 'Liveness probe failed: "ship s3cret" timed out', "Novel": "s3cret"}
 OWN_VALUES = {"replicas": 3, "raft": {}, "auth": {}, "storage": {}, "extraEnv": [{"value": "s3cret"}]}
 OWN_VALUES |= {"client": {"args": ["s3cret"]}, "livenessProbe": {"httpGet": {"httpHeaders": ["s3cret"]}}}
 
@@ -73,7 +71,8 @@ OWN_VALUES |= {"client": {"args": ["s3cret"]}, "livenessProbe": {"httpGet": {"ht
 def pod(name, release, product):
     labels = {"instance": release, "name": product, "component": "server"}
     metadata = {"name": name, "uid": name, "labels": {f"app.kubernetes.io/{key}": labels[key] for key in labels}}
-    return {"metadata": metadata, "spec": {"containers": [{"name": product}]}, "described": DESCRIBED.format(name)}
+    metadata["annotations"] = {"token": "s3cret"}
+    return {"kind": "Pod", "metadata": metadata, "spec": {"containers": [{"name": product, **CONTAINER}]}}
 
 
 @pytest.fixture
@@ -81,11 +80,15 @@ def namespace(tmp_path, monkeypatch):
     """Has the release `demo`, whose parent chart also runs a vault, and the release `neighbor`."""
     pods = [pod("vault-0", "demo", "vault"), pod("neighbor-0", "neighbor", "raft"), pod("raft-0", "demo", "raft")]
     sets = [
-        {"metadata": each["metadata"] | {"name": each["metadata"]["name"][:-2]}, "spec": {"template": each}}
+        {
+            "kind": "StatefulSet",
+            "metadata": each["metadata"] | {"name": each["metadata"]["name"][:-2]},
+            "spec": {"template": each},
+        }
         for each in pods
     ]
     about = [{"involvedObject": each["metadata"], "metadata": {}} for each in pods]
-    events = [each | {"type": "Normal", "reason": "Started", "message": "Started"} for each in about]
+    events = [each | {"type": "Warning", "reason": name, "message": EVENTS[name]} for each in about for name in EVENTS]
     (tmp_path / "objects.json").write_text(json.dumps({"pods": pods, "statefulsets": sets, "events": events}))
 
     values = json.dumps({"vault": {"password": "s3cret"}, "store": OWN_VALUES})
@@ -105,13 +108,16 @@ def test_nodes_are_found_by_release_and_never_guessed(namespace):
 
 
 def test_run_folder_has_no_secret_and_no_other_workload(namespace):
-    collect(Release("prod"), "demo", namespace / "run", namespace / "removed")
+    unready = Finding(problem="Not ready.", target="pod/raft-0", warning=Event("Unhealthy", EVENTS["Unhealthy"]))
+    cause = DeploymentError(Release("prod"), [unready])
+    collect(Release("prod"), "demo", namespace / "run", namespace / "removed", cause=cause)
 
     files = {path.name: path.read_text() for path in (namespace / "run").rglob("*") if path.is_file()}
     for word in ("s3cret", "vault", "neighbor"):
         assert [name for name, text in files.items() if word in name + text] == []
-    assert "RAFT_CONFIG" in files["describe.txt"]
-    assert "Mounts" in files["describe.txt"]
+    assert "value: /etc/raft/raft.yaml" in files["describe.txt"]
+    assert "mountPath: /var/lib/raft" in files["describe.txt"]
+    assert "raft-0: Liveness probe failed … timed out" in files["events.txt"]
     assert "raft-0: Started" in files["events.txt"]
     assert "replicas: 3" in files["values.yaml"]
 
