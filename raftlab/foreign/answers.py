@@ -36,6 +36,9 @@ class Driver(Protocol):
     def ask(self, node: str, op: str, key: str, value: str, timeout_s: float, expected: str = "") -> Answer:
         """Send an operation to the node at this address. `expected` is the old value for a cas."""
 
+    def disconnect(self) -> None:
+        """Drop the open connections, so that a Service can pick another pod."""
+
     def close(self) -> None:
         """Release all resources."""
 
@@ -67,6 +70,7 @@ class ClientProcess:
         assert self._process.stdout
         self._input, self._output = self._process.stdin, self._process.stdout
         self._line = b""
+        self.started_s = time.monotonic()
 
     def write(self, request: Mapping[str, object]) -> None:
         """Write one line. If the program has exited, there will be no response."""
@@ -139,6 +143,13 @@ class Program:
                 else:
                     running.kill()
 
+    def disconnect(self) -> None:
+        """Only a new process is certain to connect again. Young ones stay, so that restarts take little CPU time."""
+        for running in [*self._idle]:
+            if time.monotonic() > running.started_s + self._start_s:
+                self._idle.remove(running)
+                running.kill()
+
     def close(self) -> None:
         """Kill all processes."""
         for running in (*self._idle, *self._timed_out):
@@ -177,6 +188,9 @@ class Http:
         texts = {"node": node, "key": key, "value": value, "expected": expected}
         response = self._connections.send(getattr(self._client, op), texts, timeout_s)
         return understand(self._client, op, key, response) if isinstance(response, Response) else response
+
+    def disconnect(self) -> None:
+        self._connections.close()
 
     def close(self) -> None:
         self._connections.close()

@@ -15,6 +15,7 @@ from raftlab import steady_clock
 from raftlab.foreign.answers import REFUSED, Driver, Http, Program
 from raftlab.foreign.contract import Behavior, HttpClient, Request
 from raftlab.foreign.meaning import Answer
+from raftlab.foreign.service import pick_address
 from raftlab.history import Operation, Output, begin, to_line
 
 HOME_S = 5.0  # timeout at the home node; longer than most servers' own timeouts, so their responses are seen
@@ -116,12 +117,14 @@ def _output(op: OperationName, answer: Answer) -> Output:
 class Client:
     """A closed-loop client: it sends the next operation after receiving the previous response.
 
-    Like an application, a client of a Service knows no other address. The nodes in `without` are never contacted.
+    Like an application, a client of a Service knows no other address, and connects again unless an operation
+    succeeds. The nodes in `without` are never contacted.
     """
 
     def __init__(self, name: str, home: str, setup: Setup, history: History, without: Sequence[str] = ()) -> None:
         self._name, self._home, self._history, self._without = name, home, history, without
-        self._addresses = {home: setup.services[home]} if home in setup.services else setup.nodes
+        self._service, self._rng = setup.services.get(home, ""), random.Random(name)
+        self._addresses = {home: pick_address(self._service, self._rng)} if self._service else setup.nodes
         self._driver = setup.new_driver(history.folder)
         self._number = 0
         self._accepting = home  # the node that executed the last operation
@@ -165,6 +168,10 @@ class Client:
         timeout_s = HOME_S if node == self._home else AWAY_S
         answer = self._driver.ask(self._addresses[node], op, key, str(value or ""), timeout_s, expected or "")
         self._history.add(begun, node, answer)
+
+        if self._service and answer.result != "ok":
+            self._driver.disconnect()
+            self._addresses[node] = pick_address(self._service, self._rng)
         return answer
 
     def close(self) -> None:
