@@ -24,7 +24,7 @@ from typing import Any
 
 import msgspec
 
-from raftlab.foreign.answers import STARTING, Http, run_check
+from raftlab.foreign.answers import STARTING, Driver, Http, run_check
 from raftlab.foreign.client import AWAY_S, HOME_S, Client, History, Setup
 from raftlab.foreign.contract import Behavior, HttpClient
 from raftlab.foreign.final_reads import read_everything
@@ -40,6 +40,7 @@ TIDY_S = 25.0  # for deleting all keys at the end
 WRITE_SHARE = 0.6
 SERVICE_CLIENTS = 3  # per Service, in addition to the nodes' clients
 BULK_WRITERS = 6
+WATCH_S = 0.2  # between the reads that show whether a node responds
 PROBES_PER_NODE = 2  # one may still be waiting for its previous read
 
 
@@ -206,6 +207,18 @@ class Clients:
             self._in_background(read, self._probes[node].pop(0))
         return ""
 
+    def watch_nodes(self) -> str:
+        """Keep `answered` current until the clients stop. The clients themselves can wait long for a vanished pod."""
+
+        def watch(node: str) -> None:
+            with contextlib.closing(self._setup.new_driver(self._history.folder)) as driver:
+                while not self._stop.wait(WATCH_S):
+                    self._probe(driver, node, AWAY_S)
+
+        for node in self._setup.nodes:
+            self._in_background(watch, node)
+        return ""
+
     def answered(self) -> dict[str, float]:
         """When each node last responded."""
         return self._of_nodes(self._history.answered_s)
@@ -234,15 +247,19 @@ class Clients:
             lambda name, home: Client(name, home, self._setup, self._history),
             [node for node in self._setup.nodes if node not in silent],
             [*dict.fromkeys([*self._keys.shared, *reversed(values)])],
-            {key: values[key] for key in self._keys.new},
+            {key: values[key] for key in (*self._keys.shared, *self._keys.new) if key in values},
         )
         return ""
 
     def probe(self, nodes: Sequence[str]) -> str:
-        """Check whether these nodes still respond, by reading a key that is never written."""
+        """Check whether these nodes still respond."""
         for node in nodes:
-            self._history.note(node, self._driver.ask(self._setup.nodes[node], "get", f"{self._tag}none", "", HOME_S))
+            self._probe(self._driver, node, HOME_S)
         return ""
+
+    def _probe(self, driver: Driver, node: str, timeout_s: float) -> None:
+        """Read a key that is never written, without recording the operation."""
+        self._history.note(node, driver.ask(self._setup.nodes[node], "get", f"{self._tag}none", "", timeout_s))
 
     def delete_all(self) -> None:
         """Delete the clients' data, if the server supports that."""

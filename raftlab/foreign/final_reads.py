@@ -1,16 +1,21 @@
-"""The last phase of a run: read every written key from every node that serves reads."""
+"""The last phase of a run: read every written key from every node that serves reads.
+
+The checker defines which reads are final (checker/linearizability/final_state.py): they begin once the writes have
+settled, and most nodes were asked. Every key that may have lost a write gets such reads.
+"""
 
 import time
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from raftlab.checker.linearizability.final_state import CONVERGED_NS, SETTLED_NS
 from raftlab.foreign.client import Client
 
 STALLED_S = 15.0  # a reader gives up after this long without a successful read
 ERRORS_MAX = 3  # consecutive errors after which a node is assumed not to serve reads
 KEYS_PER_READER, READERS_MAX = 500, 4  # per node
-SETTLED_S = 1.0  # a lagging node has caught up after this time …
-AGREE_S = 10.0  # … and nodes with different values converge within this time
+SETTLED_S = 2 * SETTLED_NS / 1e9  # between the reads of a key that lacks its value
+AGREE_S = CONVERGED_NS / 1e9 + 2 * SETTLED_S  # the last of these reads must begin after the nodes have converged
 MISSING_MAX = 20  # maximum number of keys with missing values that a reader checks on all nodes
 
 NewClient = Callable[[str, str], Client]  # takes a name and a home node
@@ -19,7 +24,12 @@ NewClient = Callable[[str, str], Client]  # takes a name and a home node
 def read_everything(
     new_client: NewClient, nodes: Sequence[str], keys: Sequence[str], expected: Mapping[str, str]
 ) -> None:
-    """Read the keys from each node. Retry those that no node served, or that lack their `expected` value."""
+    """Read the keys from each node. Retry those that no node served, or that lack their `expected` value.
+
+    Only the checker can judge a key without an expected value, so such a key also goes to nodes that reject reads.
+    """
+    time.sleep(SETTLED_NS / 1e9)
+    keys = sorted(keys, key=lambda key: key in expected)
     count = min(READERS_MAX, 1 + len(keys) // KEYS_PER_READER)
     served: set[str] = set()
     wrong: set[str] = set()
@@ -28,7 +38,8 @@ def read_everything(
         client, errors = new_client(f"reader-{node}-{part + 1}", node), 0
         for key in keys[part::count]:
             answer = client.ask(node, "get", key)
-            errors = 0 if answer.result == "ok" else errors + 1
+            is_useful = answer.result == "ok" or (answer.result == "fail" and key not in expected)
+            errors = 0 if is_useful else errors + 1
             if errors == ERRORS_MAX:
                 break
             if answer.result == "ok":

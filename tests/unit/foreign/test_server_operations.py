@@ -161,7 +161,8 @@ def test_mistake_in_the_file_is_named(tmp_path, lines, error):
     assert error in str(raised.value)
 
 
-def test_final_reads_go_to_every_node_that_serves():
+def test_final_reads_go_to_every_node_that_serves(monkeypatch):
+    monkeypatch.setattr("time.sleep", lambda _: None)
     asked = []
 
     class Reader:
