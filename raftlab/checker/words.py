@@ -46,9 +46,9 @@ def counted(number: int, one: str, many: str = "") -> str:
     return f"{number} {one if number == 1 else plural}"
 
 
-def shortened(text: str) -> str:
+def shortened(text: str, length_max: int = LENGTH_MAX) -> str:
     """The beginning of a long string, such as a log line or a response."""
-    return text if len(text) <= LENGTH_MAX else f"{text[:LENGTH_MAX]}…"
+    return text if len(text) <= length_max else f"{text[:length_max]}…"
 
 
 def capitalized(text: str) -> str:

@@ -35,6 +35,7 @@ ANSWER_S = 3.0
 SHOW_S = 5.0  # after this time, report what is not working yet
 READ_S = 5.0  # time for a node that serves stale reads to catch up
 LINES = 8  # from both the start and the end of a program's output; some print the reason first
+LINE_MAX = 400  # characters; some nodes print their whole log in each line
 REASON = re.compile(r"\b(?:error|fatal|panic|panicked|assertion)\b|\wException\b", re.IGNORECASE)
 GO_PANIC = re.compile(r"panic: |fatal error: ")
 GO_PLACE = re.compile(r"\s+\S.*\.(?:go|s):\d+")  # the second line of a frame
@@ -304,16 +305,21 @@ class Trial:
 
 
 def some_lines(path: Path) -> list[str]:
-    """The first and last lines of a program's output and the last errors between them, without timestamps."""
+    """The first and last lines of a program's output and the last errors between them, without timestamps.
+
+    A Go panic is certain to be the reason for an exit, so only one line precedes it.
+    """
     if not path.exists():
         return []
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
     lines = [line.partition(" ")[2] if path.suffix == OUTPUT else line for line in lines]
     lines, panic = _split_go_panic(lines)
-    if len(lines) > 2 * LINES:
+    if panic:
+        lines = lines[-1:]
+    elif len(lines) > 2 * LINES:
         errors = [line for line in lines[LINES:-LINES] if REASON.search(line)][-LINES:]  # a stack dump may follow them
         lines[LINES:-LINES] = ["…", *errors, "…"] if errors else ["…"]
-    return lines + panic
+    return [shortened(line, LINE_MAX) for line in lines + panic]
 
 
 def _split_go_panic(lines: list[str]) -> tuple[list[str], list[str]]:
