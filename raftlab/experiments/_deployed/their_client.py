@@ -25,16 +25,19 @@ def run_client(applied: Applied) -> Row | str:
     wait(lambda: all(_has_ended(*group) for group in _pods_by_client(applied)), CLIENT_S, POLL_S)
 
     groups = list(_pods_by_client(applied))
-    names = ", ".join(map(target_of, applied.clients))
-    unfinished = [pods for client, pods in groups if not _has_succeeded(client, pods)]
+    unfinished = {target_of(client): pods for client, pods in groups if not _has_succeeded(client, pods)}
+    succeeded = ", ".join(name for name in map(target_of, applied.clients) if name not in unfinished)
     if not unfinished:
-        return Row(STEP, "passed", f"{names} exited with code 0.")
+        return Row(STEP, "passed", f"{succeeded} exited with code 0.")
 
-    targets = {target_of(pod) for pods in unfinished for pod in pods}
+    targets = {target_of(pod) for pods in unfinished.values() for pod in pods}
     problems = [found.sentence() for found in diagnose(applied.read()) if found.target in targets]
-    if problems or any("Failed" in _phases(pods) for pods in unfinished):
-        return Row(STEP, "inconclusive", problems[0] if problems else f"{names} failed. Read its log.")
-    return f"your client: {names} had not finished after {CLIENT_S:g} s, so only its log is saved"
+    failed = ", ".join(name for name, pods in unfinished.items() if "Failed" in _phases(pods))
+    if problems or failed:
+        return Row(STEP, "inconclusive", problems[0] if problems else f"{failed} failed. Read its log.")
+
+    running = f"your client: {', '.join(unfinished)} had not finished after {CLIENT_S:g} s, so only its log is saved"
+    return f"{running}. {succeeded} exited with code 0" if succeeded else running
 
 
 def _pods_by_client(applied: Applied) -> Iterator[tuple[Object, list[Object]]]:
