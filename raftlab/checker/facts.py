@@ -256,9 +256,10 @@ class Primary(msgspec.Struct, frozen=True):
 
 
 class Promises(msgspec.Struct, frozen=True):
-    """The contents of promises.json: the server documents that its reads can be stale."""
+    """The contents of promises.json: the anomalies that the server's description allows in this run."""
 
     stale_reads: bool = False
+    lost_writes: bool = False
 
 
 class Run(msgspec.Struct):
@@ -281,6 +282,7 @@ class Run(msgspec.Struct):
     fault_scenario: FaultScenario | None = None
     manifest: Manifest | None = None
     safety_tests: SafetyTests | None = None
+    allows_lost_writes: bool = False
 
     @property
     def period(self) -> Period | None:

@@ -25,6 +25,7 @@ class Kind(NamedTuple):
 MIXED_UP = "Responses to concurrent requests are mixed up."
 FALSE_FAILURE = "A timeout is reported as a definite failure."
 RETRIED = "A retried request is applied twice."
+STALE_BY_DESIGN = "If reads may be stale by design, add `stale_reads: true` to the server file."
 
 # Most serious first. A crash or a misrouted response also causes the symptoms listed below it.
 KINDS: dict[type[f.Finding], Kind] = {

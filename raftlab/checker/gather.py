@@ -70,7 +70,9 @@ def _read_folder(folder: Path, run: Run) -> None:
     run.expectations = _decode_lines(folder / EXPECTATIONS_FILE, Expectation)
     run.primary = next(iter(_decode_lines(folder / PRIMARY_FILE, Primary)), None)
     run.histories.has_primary = run.primary is not None
-    run.allows_stale_reads |= any(found.stale_reads for found in _decode_lines(folder / PROMISES_FILE, Promises))
+    for promises in _decode_lines(folder / PROMISES_FILE, Promises):
+        run.allows_stale_reads |= promises.stale_reads
+        run.allows_lost_writes |= promises.lost_writes
     run.simulated = next(iter(_decode_lines(folder / SIMULATOR_FILE, Simulated)), None)
     run.safety_tests = next(iter(_decode_lines(folder / SAFETY_TESTS_FILE, SafetyTests)), None)
 

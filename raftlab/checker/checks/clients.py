@@ -11,12 +11,13 @@ from raftlab.checker.aggregates import final_read
 from raftlab.checker.anomalies import Anomalies
 from raftlab.checker.client_words import Utc, count_clients
 from raftlab.checker.facts import Histories, Run
-from raftlab.checker.finding_text import headline, render
-from raftlab.checker.findings import LostWrite
+from raftlab.checker.finding_text import STALE_BY_DESIGN, headline, render
+from raftlab.checker.findings import LostWrite, StaleRead
 from raftlab.checker.linearizability import SearchOutcome
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation
 
+IN_MEMORY = "the nodes keep their data in memory, so they may lose it in this run"
 _RESULT = re.compile(r"RESULT: (passed|failed), (\d{1,9}) of (\d{1,9}) steps (?:passed|held)")  # "held" is older
 
 
@@ -49,6 +50,8 @@ def acknowledged_writes(run: Run) -> Checked:
     histories = run.histories
     if histories.error:
         return Checked(0, "no complete client history", missing=[histories.error])
+    if run.allows_lost_writes:
+        return Checked(0, "", untested=IN_MEMORY)
 
     checked = histories.count_checked_writes()
     to_utc = times.to_utc(run)
@@ -123,13 +126,15 @@ def linearizability(run: Run) -> Checked:
     """Each operation takes effect atomically between its invocation and its response (§8; Herlihy & Wing 1990)."""
     if run.histories.error:
         return Checked(0, "no complete client history", missing=[run.histories.error])
+    if run.allows_lost_writes:
+        return Checked(0, "", untested=IN_MEMORY)
 
     operations = run.histories.operations
     to_utc = times.to_utc(run)
     anomalies = Anomalies(run.histories, run.allows_stale_reads)
     may_lose_writes = run.primary and run.primary.asynchronous  # a new primary may be behind
     found = anomalies.wrong_values() if may_lose_writes else anomalies.of_keys()
-    violations = [render(anomaly, to_utc) for anomaly in found]
+    violations = [_with_setting(run, render(anomaly, to_utc)) for anomaly in found]
 
     unknown = sum(operation.result == "unknown" for operation in operations)
     completed = sum(operation.result == "ok" for operation in operations)
@@ -148,6 +153,13 @@ def linearizability(run: Run) -> Checked:
     if not any(operation.result == "ok" and operation.output is not UNSET for operation in operations):
         missing.append("No response contains a value, so there is nothing to check. Add reads to the workload.")
     return Checked(completed, detail, violations, missing)
+
+
+def _with_setting(run: Run, found: Violation) -> Violation:
+    """A server under test may serve stale reads by design. This project's nodes have no such setting."""
+    if not run.outputs or not isinstance(found.finding, StaleRead):
+        return found
+    return replace(found, usual_causes=(*found.usual_causes, STALE_BY_DESIGN), cause=f"{found.cause} {STALE_BY_DESIGN}")
 
 
 def _undecided(histories: Histories) -> list[str]:
