@@ -322,6 +322,10 @@ class ServerPlatform(LivePlatform):
             exit_codes=self._crashes | self._processes.ended(),
         )
 
+    def promises(self) -> Promises:
+        """The anomalies that are allowed in the current experiment."""
+        return Promises(stale_reads=self.behavior.stale_reads)
+
     def evidence(self) -> Evidence:
         """Read the run's directory the same way as `raftlab verify`."""
         assert self._cluster
@@ -329,8 +333,9 @@ class ServerPlatform(LivePlatform):
         run_folder.write_faults(self.folder, self.faults, 0.0)
         if self._deployment.primary:
             (self.folder / PRIMARY_FILE).write_bytes(msgspec.json.encode(self._deployment.primary))
-        if self.behavior.stale_reads:
-            (self.folder / PROMISES_FILE).write_bytes(msgspec.json.encode(Promises(stale_reads=True)))
+        promises = self.promises()
+        if promises != Promises():
+            (self.folder / PROMISES_FILE).write_bytes(msgspec.json.encode(promises))
 
         run = gather(self.folder)
         self.histories = run.histories
@@ -345,7 +350,7 @@ class ServerPlatform(LivePlatform):
             nodes=() if run.primary else self._names,
             forwards=self._forwards,
             primary=run.primary,
-            allows_stale_reads=self.behavior.stale_reads,
+            allows_stale_reads=promises.stale_reads,
             formed_s=self.formed_s,
         )
 

@@ -12,7 +12,7 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raft_zmq.errors import InvariantError
-from raftlab.experiments.describe import Experiment, Step, length_s
+from raftlab.experiments.describe import Experiment, Step, length_s, seconds
 from raftlab.experiments.expectations import HEALTHY_AGAIN, RULES, Observed, Result, expected_values
 from raftlab.experiments.judge import as_observed, check
 from raftlab.experiments.majority import unconfirmed
@@ -124,7 +124,8 @@ def _describe(fault: Fault) -> str:
     target = f" ({step.target})" if step.target not in fault.nodes and step.kind.added_members <= 0 else ""
     until = f", and until {step.until}" if step.until else ""
     late = f" ({fault.late_s:.1f} s late)" if step.at is not UNSET and fault.late_s > ON_TIME_S else ""
-    return f"{step.action} {', '.join(fault.nodes)}{target} for {step.duration}{until}{late}"
+    length = f" for {step.duration}" if until or seconds(step.duration) else ""
+    return f"{step.action} {', '.join(fault.nodes)}{target}{length}{until}{late}"
 
 
 def _inconclusive(experiment: Experiment, why: str) -> list[Result]:

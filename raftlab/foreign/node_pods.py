@@ -39,7 +39,7 @@ def pods_by_node(release: Release, server: RunningServer) -> dict[str, list[Obje
     """Each node's pods, the serving one first. A Deployment starts a new pod while the old one still runs."""
     pods = [pod for pod in list_pods(release, server.pods) if not _is_leftover(pod)]
     if server.manifests:  # the user's client may have the nodes' labels
-        pods = [pod for pod in pods if workload_of(pod)]
+        pods = [pod for pod in pods if _owner(pod, "StatefulSet")] or [pod for pod in pods if deployment_of(pod)]
 
     replicas = Counter(_owner(pod, "ReplicaSet") for pod in pods if not is_terminating(pod))
     found: dict[str, list[Object]] = {}

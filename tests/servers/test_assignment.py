@@ -32,10 +32,11 @@ def test_example_passes_and_keeps_running(deploy_and_test, tmp_path):
     code, output = deploy_and_test()
 
     assert (code, output.endswith("VERDICT: passed")) == (0, True), output
+    assert "Longest outage" in output
     assert "pod/client exited with code 0" in output
     (folder,) = tmp_path.glob("artifacts/experiments/*-deployment")
     assert sorted(log.stem for log in folder.glob("logs/*")) == ["client", "raft-0", "raft-1", "raft-2"]
-    assert len(list(folder.glob("*/report.html"))) == 5
+    assert len(list(folder.glob("*/report.html"))) == 6
     phases = run(*KUBECTL, "get", "pods", "--selector=app=raft", "--output=jsonpath={.items[*].status.phase}")
     assert phases.split() == ["Running"] * 3
 

@@ -40,16 +40,18 @@ class Applied:
         self.clients = [found for found in objects if found["kind"] in CLIENT_KINDS]
         self._rest = [found for found in objects if found["kind"] not in CLIENT_KINDS]
 
-    def start_nodes(self, selector: str, count: int) -> None:
+    def start_nodes(self, selector: str, count: int, timeout_s: float = START_S) -> None:
         """Replace the objects of the previous run, and wait for the nodes. Raises RaftLabError."""
         self._replace_record()
         self._apply([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self.release.namespace}}])
         self._apply(self._rest)
+        self.wait_for_nodes(selector, count, timeout_s)
 
+    def wait_for_nodes(self, selector: str, count: int, timeout_s: float) -> None:
         def are_ready() -> bool:
             return sum(map(is_ready, _get(self.release, f"--selector={selector}"))) == count
 
-        watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), START_S, verifies=True)
+        watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), timeout_s, verifies=True)
 
     def start_clients(self) -> None:
         self._apply(self.clients)

@@ -8,17 +8,23 @@ from msgspec.structs import replace
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.checker.findings import LostWrite, NodeCrashed
+from raftlab.checker.anomalies import Anomalies
+from raftlab.checker.facts import Promises
+from raftlab.checker.finding_text import STALE_BY_DESIGN
+from raftlab.checker.findings import LostWrite, NodeCrashed, NotLinearizable, StaleRead
 from raftlab.checker.gather import OUTPUT
+from raftlab.checker.words import counted
 from raftlab.experiments._deployed.applying import Applied
-from raftlab.experiments._deployed.stages import ALL_DELETED, THROUGH_SERVICE
-from raftlab.experiments.describe import Experiment
+from raftlab.experiments._deployed.rolling_update import RollingUpdate, obstacle, read_workloads
+from raftlab.experiments._deployed.stages import ALL_DELETED, ROLLING_UPDATE, THROUGH_SERVICE
+from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.foreign import RunningPods
 from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import Row
+from raftlab.experiments.targets import Fault
 from raftlab.foreign._manifests import Object
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.node_pods import current_pods, deployment_of
+from raftlab.foreign.node_pods import current_pods, deployment_of, pods_by_node
 from raftlab.foreign.running import RunningCluster, volumes_of
 from raftlab.foreign.trial import ServerFailedError, some_lines
 from raftlab.history import SERVICE
@@ -31,7 +37,9 @@ POLL_S = 0.5
 
 
 class DeployedPods(RunningPods):
-    """Also proves that the Service works, and notices a container that crashes."""
+    """Also proves that the Service works, notices a container that crashes, and performs the rolling update."""
+
+    _update: RollingUpdate | None = None  # set during its stage
 
     def __init__(self, file: Path, server: RunningServer, applied: Applied) -> None:
         super().__init__(server=file, context=applied.release.context)
@@ -67,7 +75,15 @@ class DeployedPods(RunningPods):
         assert isinstance(self._cluster, RunningCluster)
         return self._cluster
 
+    def why_no_rolling_update(self) -> str:
+        return obstacle(read_workloads(self._applied.release, self._pods().values()))
+
+    def forbids(self, step: Step) -> str:
+        """Nodes without a disk can survive a rolling update, although it restarts all of them."""
+        return "" if step in ROLLING_UPDATE.steps else super().forbids(step)
+
     def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        self._update = None
         self._note_running_containers()
         if experiment.name == ALL_DELETED.name and self._server.in_memory:
             cluster = self._running_cluster(experiment)
@@ -81,6 +97,23 @@ class DeployedPods(RunningPods):
             self._raise_crash(folder, error)
             raise
         self._note_running_containers()
+
+        if experiment.name == ROLLING_UPDATE.name:
+            cluster = self._running_cluster(experiment)
+            self._update = RollingUpdate(cluster, self._applied.release, self._server, self.now_s)
+            self.injectors = (self._update,)
+
+    def end(self, fault: Fault) -> None:
+        """Record a rolling update as one restart for each node, so that the timeline shows when each was away."""
+        super().end(fault)
+        if self._update and self._update.away:
+            self.faults = [
+                replace(fault, nodes=(node,), at_s=begin_s, end_s=min(end_s, fault.end_s), acted_s=(begin_s, begin_s))
+                for node, (begin_s, end_s) in self._update.away.items()
+            ]
+
+    def promises(self) -> Promises:
+        return Promises(lost_writes=True) if self._update and self._server.in_memory else super().promises()
 
     def _note_running_containers(self) -> None:
         running = [(key, status) for _, key, status in self._containers() if "running" in status["state"]]
@@ -123,22 +156,39 @@ class DeployedPods(RunningPods):
             self._recovery = Recovery(
                 "inconclusive",
                 f"the pods work, but no write and read succeeded through the Service {self._server.service}. Check "
-                "`service` in the server file, and that the client program connects again after a rejection",
+                "`service` in the server file, and the Service's selector, ports and sessionAffinity",
             )
 
     def _has_used_service(self) -> bool:
         operations = self.seen().operations
         return {op.op for op in operations if op.result == "ok" and op.node.startswith(SERVICE)} >= {"put", "get"}
 
+    def has_only_stale_reads(self, row: Row) -> bool:
+        """Whether the stage failed, but left the cluster intact. Stale reads can also make a key fit no order."""
+        kinds = {type(finding) for finding in row.findings}
+        return kinds - {NotLinearizable} == {StaleRead} and self._recovery.status == "passed"
+
+    def measurements(self, row: Row) -> list[str]:
+        """What a stage has shown besides its result."""
+        if not (self._update and row.folder and self.histories):
+            return []
+
+        lost = Anomalies(self.histories, allows_stale_reads=True).lost_writes() if self._server.in_memory else ()
+        losses = [f"{counted(len(lost), 'key')} lost acknowledged writes, which `in_memory` allows."] if lost else []
+        return [*self._update.describe(self.histories.operations), *losses]
+
     def causes(self, row: Row) -> list[str]:
         """What Kubernetes knows about a stage that did not pass."""
-        names = {f"pod/{name_of(pod)}" for pod in self._pods().values()}
+        nodes = pods_by_node(self._applied.release, self._server)
+        names = {f"pod/{name_of(pod)}" for pods in nodes.values() for pod in pods}
         findings = diagnose(self._applied.read())
         causes = [found.sentence() for found in findings if found.target in names or "pod/" not in found.target][:1]
 
         has_lost_writes = any(isinstance(finding, LostWrite) for finding in row.findings)
         if has_lost_writes and row.name == ALL_DELETED.name and not self._server.in_memory:
             causes += [about_volumes(pod) for pod in self._pods().values()][:1]
+        if self.has_only_stale_reads(row):
+            causes.append(STALE_BY_DESIGN)
         return causes
 
 

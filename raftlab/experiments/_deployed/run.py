@@ -14,7 +14,8 @@ from raftlab.experiments._deployed import their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
 from raftlab.experiments._deployed.files import read_deployment
 from raftlab.experiments._deployed.pods import DeployedPods
-from raftlab.experiments._deployed.stages import stages
+from raftlab.experiments._deployed.stages import ROLLING_UPDATE, stages
+from raftlab.experiments._deployed.starting import start_nodes
 from raftlab.experiments._deployed.summary import LOGS, show_summary, write_summary
 from raftlab.experiments.describe import Experiment
 from raftlab.experiments.described_server import not_tested
@@ -88,7 +89,7 @@ class DeploymentRun:
         click.echo(f"Applying {', '.join(self._server.manifests)} in the namespace {self._release.namespace} …")
         saved: list[str] = []  # the nodes, whose later output is in the stages' folders
         try:
-            applied.start_nodes(self._server.pods, self._count)
+            start_nodes(applied, self._server, self._count)
             with DeployedPods(self._file, self._server, applied) as platform:
                 platform.wait_until_listening()
                 self._rows.append(Row("nodes", "passed", f"{self._count} pods listen on port {self._server.port}."))
@@ -96,6 +97,10 @@ class DeploymentRun:
                 self._run_their_client(applied)
                 applied.save_logs(self._folder / LOGS)
                 saved = platform.pod_names
+
+                if why := platform.why_no_rolling_update():
+                    self._stages = [stage for stage in self._stages if stage.name != ROLLING_UPDATE.name]
+                    self._untested.append(f"{ROLLING_UPDATE.name}: {why}")
 
                 runner = Runner(platform, seed, limit_s or platform.all_s, self._rows, self._folder)
                 for stage in self._stages:
@@ -121,12 +126,13 @@ class DeploymentRun:
 
         row = self._rows[-1]
         if row.status == "passed":
-            self._rows[-1] = row._replace(why=stage.lesson)
+            self._rows[-1] = row._replace(why="\n".join([stage.lesson, *platform.measurements(row)]))
             return
 
         causes = []
         with suppress(RaftLabError):
             causes = platform.causes(row)
         status = "inconclusive" if row.status == NOT_RUN else row.status  # a pass needs every stage
-        self._rows[-1] = row._replace(status=status, why="\n".join([row.why, *causes]))
-        raise _StoppedError
+        self._rows[-1] = row._replace(status=status, why="\n".join([row.why, *causes, *platform.measurements(row)]))
+        if not platform.has_only_stale_reads(row):  # a stale read must not hide a lost write
+            raise _StoppedError

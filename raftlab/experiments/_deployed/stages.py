@@ -1,4 +1,4 @@
-"""The experiments that test a deployment, in order. Each assumes that the earlier ones have passed."""
+"""The experiments that test a deployment, in order. Each assumes that the cluster still works."""
 
 from msgspec.structs import replace
 
@@ -40,6 +40,19 @@ ALL_DELETED_IN_MEMORY = replace(
     steps=(),
     reach=("read_after_write",),
 )
+# Kubernetes sets the pace of this step (rolling_update.py).
+ROLLING_UPDATE = Experiment(
+    name="rolling-update",
+    lesson="A rolling update under load loses no acknowledged write.",
+    steps=(Step(action="restart", target="all", duration="0s"),),
+    reach=("write_after_fault",),
+    expect=_SAFE,
+)
+ROLLING_UPDATE_IN_MEMORY = replace(
+    ROLLING_UPDATE,
+    lesson="After a rolling update, the cluster works again. Its data is in memory, so it may lose writes.",
+    expect=Expectations(),
+)
 
 
 def _follower_deleted(nodes: int) -> Experiment:
@@ -61,6 +74,6 @@ def _follower_deleted(nodes: int) -> Experiment:
 
 
 def stages(nodes: int, in_memory: bool) -> list[Experiment]:
-    last = ALL_DELETED_IN_MEMORY if in_memory else ALL_DELETED
-    in_order = (THROUGH_SERVICE, _follower_deleted(nodes), LEADER_DELETED, LEADER_ISOLATED, last)
+    of_all_pods = (ALL_DELETED_IN_MEMORY, ROLLING_UPDATE_IN_MEMORY) if in_memory else (ALL_DELETED, ROLLING_UPDATE)
+    in_order = (THROUGH_SERVICE, _follower_deleted(nodes), LEADER_DELETED, LEADER_ISOLATED, *of_all_pods)
     return [replace(stage, nodes=nodes) for stage in in_order]

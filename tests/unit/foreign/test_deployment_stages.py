@@ -1,6 +1,7 @@
 """The stages that test a user's deployment, with stand-ins for the cluster."""
 
 import json
+from functools import partial
 from pathlib import Path
 from unittest.mock import MagicMock
 
@@ -9,22 +10,27 @@ import yaml
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments._deployed import run
+from raftlab.checker.findings import LostWrite, NotLinearizable, StaleRead
+from raftlab.experiments._deployed import run, starting, their_client
 from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
 from raftlab.experiments._deployed.stages import THROUGH_SERVICE, stages
 from raftlab.experiments._deployed.summary import write_summary
 from raftlab.experiments.command import run_named
 from raftlab.experiments.describe import schedule
 from raftlab.experiments.foreign import ServerPlatform
+from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import NOT_RUN, Row
 from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.watching import DeploymentError
+from raftlab.remote._diagnosis.watching import DeploymentError, PodsError
 from raftlab.remote.release import Release
+from tests.unit.foreign.pods import SERVER as DESCRIPTION
+from tests.unit.foreign.pods import pod, release_with
+from tests.unit.histories import operation
 
 LAB = "kind-lab"
 SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: client\n"
-STAGES = ["through-service", "follower-deleted", "leader-deleted", "leader-isolated", "all-deleted"]
+STAGES = ["through-service", "follower-deleted", "leader-deleted", "leader-isolated", "all-deleted", "rolling-update"]
 
 
 @pytest.fixture
@@ -36,6 +42,27 @@ def folder(tmp_path, monkeypatch):
     Path("server.yaml").write_text(SERVER, encoding="utf-8")
     monkeypatch.setattr(run, "own_release", lambda *_: Release(LAB, "default"))
     monkeypatch.setattr("sys.platform", "linux")
+
+
+@pytest.fixture
+def staged(folder, monkeypatch):
+    """A platform whose stages pass, unless `rows` has another result."""
+    platform = MagicMock(all_s=60, rows={}, _recovery=Recovery("passed", ""))
+    platform.__enter__.return_value = platform
+    platform.why_no_rolling_update.return_value = ""
+    platform.has_only_stale_reads = partial(DeployedPods.has_only_stale_reads, platform)
+
+    def run_all(runner, experiments):
+        (stage,) = experiments.values()
+        row = platform.rows.get(stage.name, Row(stage.name, "passed"))
+        if row.status is KeyboardInterrupt:
+            raise KeyboardInterrupt
+        runner.rows.append(row)
+
+    monkeypatch.setattr(run, "Applied", lambda *_: MagicMock(clients=[]))
+    monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
+    monkeypatch.setattr(run.Runner, "run_all", run_all)
+    return platform
 
 
 def deploy_and_test():
@@ -53,27 +80,15 @@ def platform_with(pods):
 @pytest.mark.parametrize(
     ("third", "statuses", "verdict"),
     [
-        ("passed", ["passed"] * 3, "passed"),
-        ("failed", ["failed", NOT_RUN, NOT_RUN], "failed"),
-        ("inconclusive", ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
-        (NOT_RUN, ["inconclusive", NOT_RUN, NOT_RUN], "inconclusive"),
+        ("passed", ["passed"] * 4, "passed"),
+        ("failed", ["failed", *[NOT_RUN] * 3], "failed"),
+        ("inconclusive", ["inconclusive", *[NOT_RUN] * 3], "inconclusive"),
+        (NOT_RUN, ["inconclusive", *[NOT_RUN] * 3], "inconclusive"),
         (KeyboardInterrupt, [], "inconclusive"),
     ],
 )
-@pytest.mark.usefixtures("folder")
-def test_first_stage_that_does_not_pass_decides(monkeypatch, third, statuses, verdict):
-    def run_all(runner, experiments):
-        (stage,) = experiments.values()
-        status = third if stage.name == STAGES[2] else "passed"
-        if status is KeyboardInterrupt:
-            raise KeyboardInterrupt
-        runner.rows.append(Row(stage.name, status))
-
-    platform = MagicMock(all_s=60)
-    platform.__enter__.return_value = platform
-    monkeypatch.setattr(run, "Applied", lambda *_: MagicMock(clients=[]))
-    monkeypatch.setattr(run, "DeployedPods", lambda *_: platform)
-    monkeypatch.setattr(run.Runner, "run_all", run_all)
+def test_first_stage_that_does_not_pass_decides(staged, third, statuses, verdict):
+    staged.rows[STAGES[2]] = Row(STAGES[2], third)
 
     code, result = deploy_and_test()
 
@@ -155,3 +170,71 @@ def test_deleted_follower_is_needed_for_the_write_that_proves_its_return(count):
     assert {steps[number].target for number in active} == {"other_follower"}
     assert count - len(active) == count // 2 + 1
     assert moments[begin + 1] == (False, awaited)
+
+
+READ = operation("c1", 1, "get", 0, 1)
+
+
+@pytest.mark.parametrize(
+    ("findings", "recovery", "later"),
+    [
+        ([StaleRead(READ, ())], "passed", "passed"),
+        ([StaleRead(READ, ()), NotLinearizable(READ, ())], "passed", "passed"),
+        ([StaleRead(READ, ())], "inconclusive", NOT_RUN),
+        ([StaleRead(READ, ()), LostWrite(READ, ())], "passed", NOT_RUN),
+    ],
+)
+def test_stages_continue_after_a_stale_read_while_the_cluster_works(staged, findings, recovery, later):
+    staged.rows[STAGES[0]] = Row(STAGES[0], "failed", findings=findings)
+    staged._recovery = Recovery(recovery, "")
+
+    _, result = deploy_and_test()
+
+    assert [row["status"] for row in result["experiments"]] == ["passed", "failed", *[later] * 5]
+    assert result["result"] == "failed"
+
+
+def test_rolling_update_that_would_replace_no_pod_is_not_tested(staged):
+    staged.why_no_rolling_update.return_value = "OnDelete"
+
+    _, result = deploy_and_test()
+
+    assert (result["result"], result["experiments"][-1]["name"]) == ("passed", "all-deleted")
+    assert "rolling-update: OnDelete" in result["not_covered"]
+
+
+@pytest.mark.parametrize(
+    ("phase", "expected"),
+    [("Running", "pod/shell had not finished after 0 s"), ("Failed", "pod/shell failed")],
+)
+def test_client_that_has_exited_with_0_is_not_blamed(monkeypatch, phase, expected):
+    phases = {"writer": "Succeeded", "shell": phase}
+    pods = [{"kind": "Pod", "metadata": {"name": name}, "status": {"phase": phases[name]}} for name in phases]
+    monkeypatch.setattr(their_client, "CLIENT_S", 0)
+    monkeypatch.setattr(their_client, "diagnose", lambda _: [])
+
+    result = their_client.run_client(MagicMock(clients=pods, release=release_with(pods)))
+
+    text = result.why if isinstance(result, Row) else result
+    assert text.removeprefix("your client: ").startswith(expected)
+
+
+@pytest.mark.parametrize(("pull_s", "waited_s"), [(5, 65), (130, 190)])
+def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_s, waited_s):
+    clock = MagicMock(now_s=0.0)
+    clock.time = clock.monotonic = lambda: clock.now_s
+    monkeypatch.setattr(starting, "time", clock)
+    monkeypatch.setattr(starting, "read_log", lambda *_: ("no leader in term 812\n", ""))
+    node = pod("kv-0", ready=False)
+
+    def wait(_selector, _count, timeout_s):
+        clock.now_s += timeout_s
+        if clock.now_s > pull_s:
+            state = {"running": {"startedAt": f"1970-01-01T00:{pull_s // 60:02}:{pull_s % 60:02}Z"}}
+            node["status"]["containerStatuses"] = [{"name": "kv", "ready": False, "state": state}]
+        raise PodsError("Found no cause.")
+
+    applied = MagicMock(start_nodes=wait, wait_for_nodes=wait, release=release_with([node]))
+    with pytest.raises(RaftLabError, match=r"(?s)kv-0 has been running for 60 s.*start_timeout_s.*term 812"):
+        starting.start_nodes(applied, DESCRIPTION, 3)
+    assert clock.now_s == waited_s

@@ -23,6 +23,7 @@ EVICTED = {**pod_of_deployment("kv-1-abc-old"), "status": {"phase": "Failed"}}
         ),
         ([pod_of_deployment("kv-abc-a", terminating=True), pod_of_deployment("kv-abc-b")], {"kv": "kv-abc-b"}),
         ([pod_of_deployment("kv-new-a", ready=False), pod_of_deployment("kv-old-b")], {"kv": "kv-old-b"}),
+        ([pod("kv-0"), pod_of_deployment("client-abc-x")], {"kv-0": "kv-0"}),
         ([EVICTED, pod_of_deployment("kv-1-abc-x")], {"kv-1": "kv-1-abc-x"}),
         ([pod_of_deployment("kv-a-x"), pod_of_deployment("kv-a-y")], {"kv-a-x": "kv-a-x", "kv-a-y": "kv-a-y"}),
     ],
