@@ -54,6 +54,8 @@ def not_tested(behavior: Behavior) -> list[str]:
         gaps.append("stale reads: allowed by server.yaml")
     if behavior.asynchronous:
         gaps.append("lost writes: allowed by server.yaml")
+    if behavior.in_memory:
+        gaps.append("durability: server.yaml has `in_memory: true`, so the nodes may lose their data when all stop")
     return gaps
 
 

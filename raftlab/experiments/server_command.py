@@ -20,9 +20,12 @@ from raftlab.experiments.describe import Expectations, Experiment, Step
 from raftlab.experiments.described_server import ServerProcesses
 from raftlab.experiments.foreign import ServerPlatform
 from raftlab.experiments.run import warm_up
+from raftlab.experiments.show import fill
 from raftlab.experiments.situations import SITUATIONS, proof
 from raftlab.experiments.steps import play
-from raftlab.foreign._folder import Draft, describe_folder
+from raftlab.foreign.draft.manifests import DoesNotFitError
+from raftlab.foreign.draft.text import Draft, printable
+from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.file import describes_pods
 from raftlab.foreign.sources import SOURCES
 from raftlab.foreign.trial import begin
@@ -31,7 +34,7 @@ from raftlab.foreign.workflow import ADDRESS, workflow_for
 TEMPLATES = Path(foreign.__file__).with_name("templates")
 FILE = "server.yaml"
 OWN = "own"  # directory of the generic template; the others are for specific servers
-KINDS = sorted(folder.name for folder in TEMPLATES.iterdir() if folder.name != OWN)
+KINDS = sorted(folder.name for folder in TEMPLATES.iterdir())
 GO_CLIENT = TEMPLATES / "go-rpc" / "lab-client.go"
 NODES = 3
 RESTART_S = 10.0  # allowed after killing all nodes, in addition to the initial startup time
@@ -62,15 +65,21 @@ def server() -> None:
 def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     """Write a commented FILE (default: server.yaml) and any helper programs that the template needs.
 
-    If FILE's directory has Kubernetes manifests with a StatefulSet, FILE describes how to build and deploy them.
-    A directory as FILE means server.yaml in it.
+    If FILE's directory has Kubernetes manifests, a Helm chart or a kustomization at any depth, FILE describes how to
+    build and deploy them, and the command lists what it assumed. Otherwise, or with `--like own`, FILE is the template
+    for local processes. A directory as FILE means server.yaml in it.
 
     PATH is your solution for `--like mit`, and your node's executable for `--like maelstrom`.
     """
     source, file = _split(paths, like)
-    if not like and not workflow and (draft := describe_folder(file.parent)):
-        _write_draft(draft, file)
-        return
+    if not like and not workflow:
+        _refuse_existing([file])
+        try:
+            _write_draft(describe_folder(file.parent), file)
+        except DoesNotFitError as error:
+            click.echo(fill(f"{printable(str(error))} {file} therefore describes nodes that run as local processes."))
+        else:
+            return
 
     templates = {
         file if template.name == FILE else file.with_name(template.name): template.read_text(encoding="utf-8")
@@ -93,10 +102,13 @@ def new(paths: tuple[Path, ...], like: str | None, workflow: bool) -> None:
     click.echo(f"Read the comments in {quoted}, then run: raftlab server check {quoted}")
 
 
-def _write(texts: dict[Path, str]) -> None:
-    if existing := [path for path in texts if path.exists()]:
+def _refuse_existing(paths: Iterable[Path]) -> None:
+    if existing := [path for path in paths if path.exists()]:
         raise SettingsError(f"{existing[0]} already exists. Choose another name, or delete it.")
 
+
+def _write(texts: dict[Path, str]) -> None:
+    _refuse_existing(texts)
     for path, text in texts.items():
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text, encoding="utf-8")
@@ -110,10 +122,14 @@ def _write_draft(draft: Draft, file: Path) -> None:
         texts[client] = GO_CLIENT.read_text(encoding="utf-8")
     _write(texts)
 
-    _show([], draft.warnings)
-    if draft.uses_go_rpc:
-        click.echo(f"Check that the method and type names in {client} match your server's.")
-    click.echo(f"Next, in the lab's directory: {_lab_command(file)}")
+    click.echo("\nAssumptions:")
+    for text in draft.assumptions:
+        click.echo(fill(text, "- "))
+    if draft.warnings:
+        click.echo("\nTo do:")
+    for text in draft.warnings:
+        click.echo(fill(text, "! "))
+    click.echo(f"\nNext, in the lab's directory: {_lab_command(file)}")
 
 
 def _lab_command(file: Path) -> str:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raft_zmq.errors import SettingsError
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.image import _go_target, _run
+from raftlab.foreign.image import go_target, run_tool
 
 
 def client_files(server: RunningServer, home: Path) -> list[str]:
@@ -36,7 +36,7 @@ def add_client_files(server: RunningServer, home: Path, folder: Path) -> None:
     for word in client_files(server, home):
         target = folder / word
         if (home / f"{word}.go").is_file():
-            _run(["go", "build", "-o", str(target), f"{word}.go"], home, _go_target(""))
+            run_tool(["go", "build", "-o", str(target), f"{word}.go"], home, go_target(""))
         else:
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(home / word, target)

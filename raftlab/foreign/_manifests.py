@@ -1,39 +1,24 @@
-"""Read a user's Kubernetes manifests, to find the nodes and the namespace. The lab never changes them."""
+"""Look at a user's Kubernetes objects, to find the nodes and the namespace. The lab never changes them."""
 
-from collections.abc import Iterable, Iterator, Sequence
-from pathlib import Path
+import re
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from raft_zmq.errors import SettingsError
-from raft_zmq.text_file import read_text
-from raft_zmq.yaml_file import parse_documents
 
 Object = dict[str, Any]
 
 DEFAULT_NAMESPACE = "default"
-
-
-def read_manifests(files: Iterable[Path]) -> list[Object]:
-    """The objects in these YAML or JSON files. Raises SettingsError."""
-    objects: list[Object] = []
-    for file in files:
-        try:
-            documents = list(parse_documents(read_text(file), file))
-        except OSError as error:
-            raise SettingsError(f"Cannot read {file}: {error.strerror}.") from None
-        objects += _objects_in(documents, file)
-    return objects
-
-
-def _objects_in(documents: Iterable[object], file: Path) -> Iterator[Object]:
-    for document in filter(None, documents):
-        if not isinstance(document, dict) or not {"apiVersion", "kind"} <= document.keys():
-            raise SettingsError(f"{file} has a document without apiVersion and kind. List only Kubernetes manifests.")
-
-        if document["kind"] == "List":
-            yield from _objects_in(document.get("items") or (), file)
-        else:
-            yield document
+WORKLOAD_KINDS = ("StatefulSet", "Deployment")
+NODE_COUNTS = range(3, 10)  # fewer cannot lose one
+POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name"  # Kubernetes adds it to the pods of a StatefulSet
+NODES_RULE = "The nodes must be the pods of one StatefulSet, or of one Deployment each."
+BUILT_IN_GROUPS = (  # besides those without a dot, such as apps
+    *("admissionregistration", "apiextensions", "apiregistration", "certificates", "coordination", "discovery"),
+    *("flowcontrol.apiserver", "networking", "node", "rbac.authorization", "resource", "scheduling", "storage"),
+)
+TERM = re.compile(r"(?:[^,(]|\([^)]*\))+")  # of a label selector
+COMPARISON = re.compile(r"\s*([^\s!=]+)\s*(==?|!=|(?<=\s)(?:in|notin)\b)\s*\(?([^()]*)\)?\s*")
 
 
 def field_of(found: object, *path: str) -> Any:
@@ -43,11 +28,26 @@ def field_of(found: object, *path: str) -> Any:
     return found
 
 
-def namespace_of(objects: Sequence[Object]) -> str:
-    """The namespace that the objects name, or Kubernetes' default. Raises SettingsError if they name several."""
-    names = sorted({str(name) for found in objects if (name := field_of(found, "metadata", "namespace"))})
+def name_of(found: Object) -> str:
+    return str(field_of(found, "metadata", "name"))
+
+
+def is_built_in(found: Object) -> bool:
+    """Whether a cluster without operators has the object's API group."""
+    group = str(found["apiVersion"]).rpartition("/")[0]
+    return "." not in group or group.removesuffix(".k8s.io") in BUILT_IN_GROUPS
+
+
+def namespaces_of(objects: Sequence[Object]) -> list[str]:
+    return list(dict.fromkeys(str(name) for found in objects if (name := field_of(found, "metadata", "namespace"))))
+
+
+def namespace_of(objects: Sequence[Object], given: str = "") -> str:
+    """The one namespace of the objects and the server file, or Kubernetes' default. Raises SettingsError."""
+    names = sorted({*namespaces_of(objects), given} - {""})
     if len(names) > 1:
-        raise SettingsError(f"The manifests use the namespaces {' and '.join(names)}. The lab supports only one.")
+        who = "The manifests and `namespace`" if given else "The manifests"
+        raise SettingsError(f"{who} use the namespaces {' and '.join(names)}. The lab supports only one.")
     return names[0] if names else DEFAULT_NAMESPACE
 
 
@@ -61,18 +61,64 @@ def pod_labels(workload: Object) -> dict[str, str]:
     return mapping_at(workload, "spec", "template", "metadata", "labels")
 
 
-def find_nodes(objects: Sequence[Object], selector: str) -> Object:
-    """The StatefulSet whose pods have the labels of a selector such as app=raft. Raises SettingsError."""
-    wanted = {tuple(term.replace(" ", "").replace("==", "=").split("=", 1)) for term in selector.split(",")}
-    sets = [found for found in objects if found["kind"] == "StatefulSet"]
-    matching = [found for found in sets if wanted <= pod_labels(found).items()]
-    if len(matching) == 1:
-        return matching[0]
+def replicas_of(workload: Object) -> Any:
+    replicas = field_of(workload, "spec", "replicas")
+    return 1 if replicas is None else replicas  # Kubernetes' default
 
-    if not sets:
-        raise SettingsError("The manifests have no StatefulSet. The lab needs one, because it deletes the nodes' pods.")
-    labels = "; ".join(",".join(map("=".join, pod_labels(found).items())) or "no labels" for found in sets)
+
+def matches(selector: str, labels: Mapping[str, str]) -> bool:
+    """Whether the labels satisfy a selector in kubectl's syntax, such as `tier=db,app in (a,b)`."""
+    return all(_satisfies(term.strip(), labels) for term in TERM.findall(selector))
+
+
+def _satisfies(term: str, labels: Mapping[str, str]) -> bool:
+    if comparison := COMPARISON.fullmatch(term):
+        name, operator, values = comparison.groups()
+        has_value = labels.get(name) in [value.strip() for value in values.split(",")]
+        return not has_value if operator in ("!=", "notin") else has_value
+    return term[1:].strip() not in labels if term.startswith("!") else term in labels
+
+
+def find_nodes(objects: Sequence[Object], selector: str) -> list[Object]:
+    """The StatefulSet, or the Deployments, whose pods match the selector. Raises SettingsError."""
+    workloads = [found for found in objects if found["kind"] in WORKLOAD_KINDS]
+    if not workloads:
+        raise SettingsError(f"The manifests have no StatefulSet and no Deployment. {NODES_RULE}")
+
+    matching = [found for found in workloads if matches(selector, _running_labels(found))]
+    if len(matching) == 1 or {found["kind"] for found in matching} == {"Deployment"}:
+        return matching
+
+    matched = " and ".join(f"the {found['kind']} {name_of(found)}" for found in matching) or "no pod"
+    labels = "; ".join(",".join(map("=".join, pod_labels(found).items())) or "no labels" for found in workloads)
+    hint = f" Add the label {POD_NAME_LABEL}, without a value, to select only a StatefulSet's pods." if matching else ""
     raise SettingsError(
-        f"pods: expected {selector} to match the pods of one StatefulSet, but it matches {len(matching)}. Their pods "
-        f"have: {labels}. Correct `pods` in the server file."
+        f"pods: {selector} matches {matched}. {NODES_RULE} The pods have: {labels}. Correct `pods` in the server "
+        f"file.{hint}"
     )
+
+
+def _running_labels(workload: Object) -> dict[str, str]:
+    added = {POD_NAME_LABEL: ""} if workload["kind"] == "StatefulSet" else {}
+    return pod_labels(workload) | added
+
+
+def count_nodes(workloads: Sequence[Object]) -> int:
+    """The number of pods of a StatefulSet, or of Deployments. Raises SettingsError if the lab cannot test them."""
+    for found in workloads:
+        if found["kind"] == "Deployment" and replicas_of(found) != 1:
+            raise SettingsError(
+                f"spec.replicas of the Deployment {name_of(found)}: expected 1, found {replicas_of(found)!r}. Its pods "
+                f"are interchangeable, so the lab cannot tell which node a new pod replaces. {NODES_RULE}"
+            )
+
+    if workloads[0]["kind"] == "StatefulSet":
+        what, count = f"spec.replicas of the StatefulSet {name_of(workloads[0])}", replicas_of(workloads[0])
+    else:
+        what, count = f"Deployments that match `pods` ({', '.join(map(name_of, workloads))})", len(workloads)
+    if count not in NODE_COUNTS:
+        raise SettingsError(
+            f"{what}: expected {NODE_COUNTS[0]} to {NODE_COUNTS[-1]}, found {count!r}. The lab deletes a node, and the "
+            "others must still be a majority."
+        )
+    return int(count)

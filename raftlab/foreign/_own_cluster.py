@@ -8,9 +8,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign._manifests import namespace_of, read_manifests
-from raftlab.foreign.contract import RunningServer, _Image
-from raftlab.foreign.image import NAME, _go_target, _run, find_registry
+from raftlab.foreign._manifests import namespace_of
+from raftlab.foreign.contract import Image, RunningServer
+from raftlab.foreign.image import NAME, find_registry, go_target, run_tool
+from raftlab.foreign.rendering import objects_of, render_all
 from raftlab.remote.release import Release, lab_context
 
 DOCKER_HUB = "docker.io"
@@ -59,37 +60,49 @@ def own_release(file: Path, server: RunningServer, context: str) -> Release:
             f"The lab applies manifests only in its own kind cluster, which needs Docker, and {found}. Run: "
             f"make lab SERVER={shlex.quote(str(file))}"
         )
-    return Release(context, namespace_of(read_manifests(file.parent / name for name in server.manifests)))
+    return Release(context, namespace_of(objects_of(render_all(server, file.parent)), server.namespace))
 
 
-def provide_image(name: str, image: _Image, home: Path, context: str) -> bool:
-    """Build an image, and let the cluster's machines pull it under this name. Returns whether it has changed."""
+def provide_image(name: str, image: Image, home: Path, context: str) -> bool:
+    """Get an image, and put it on the cluster's machines under this name. Returns whether it has changed."""
     reference, registry = parse_reference(name), find_registry(context, "").address
     kept = f"{registry}/{NAME}-{hashlib.sha256(os.fsencode(name)).hexdigest()[:12]}"  # for `make destroy` to remove
     previous = _id_of(kept)
 
     if image.build:
-        _run(["sh", "-c", image.build], home, _go_target(""))
-    _run(["docker", "build", "--quiet", f"--tag={kept}", str((home / image.directory).resolve())])
+        run_tool(["sh", "-c", image.build], home, go_target(""))
+    if image.directory:
+        run_tool(["docker", "build", "--quiet", f"--tag={kept}", *_build_arguments(image, home.resolve())])
+    else:
+        run_tool(["docker", "tag", name, kept])
 
     # The user's own script may have left an image with the name localhost:5001/…, which must stay as it is.
     pushed = str(reference._replace(registry=registry.replace("localhost", "127.0.0.1")))
-    _run(["docker", "tag", kept, pushed])
-    _run(["docker", "push", "--quiet", pushed])
-    _run(["docker", "image", "rm", pushed])
+    run_tool(["docker", "tag", kept, pushed])
+    run_tool(["docker", "push", "--quiet", pushed])
+    run_tool(["docker", "image", "rm", pushed])
 
     _pull(reference, context.removeprefix("kind-"))
     return _id_of(kept) != previous
 
 
+def _build_arguments(image: Image, home: Path) -> list[str]:
+    return [
+        *([f"--file={home / image.dockerfile}"] if image.dockerfile else []),
+        *([f"--target={image.target}"] if image.target else []),
+        *(f"--build-arg={name}={value}" for name, value in image.args.items()),
+        str(home / image.directory),
+    ]
+
+
 def _id_of(name: str) -> str:
-    return _run(["docker", "image", "ls", "--quiet", name])
+    return run_tool(["docker", "image", "ls", "--quiet", name])
 
 
 def _pull(reference: Reference, cluster: str) -> None:
-    """The kubelet would keep an older image with this name, unless the pull policy is Always."""
+    """With the policy Never, the kubelet would not pull the image. With IfNotPresent, it would keep an older one."""
     mirror = ["sh", "-c", ADD_MIRROR, "sh", f"{HOSTS}/{reference.registry}", MIRROR.format(cluster)]
     pull = ["ctr", "--namespace=k8s.io", "images", "pull", f"--hosts-dir={HOSTS}", str(reference)]
-    for machine in _run(["kind", "get", "nodes", f"--name={cluster}"]).split():
-        _run(["docker", "exec", machine, *mirror])
-        _run(["docker", "exec", machine, *pull])
+    for machine in run_tool(["kind", "get", "nodes", f"--name={cluster}"]).split():
+        run_tool(["docker", "exec", machine, *mirror])
+        run_tool(["docker", "exec", machine, *pull])

@@ -1,7 +1,7 @@
 """The server.yaml format. The field descriptions also appear in error messages."""
 
 import re
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec import Meta
@@ -107,6 +107,7 @@ class Behavior(_Fields, frozen=True, kw_only=True):
     start_timeout_s: Seconds = 60.0
     failover_timeout_s: Seconds = 45.0  # MongoDB takes more than 20 s to replace a paused primary
     recovery_timeout_s: Seconds = 10.0  # for each node to respond after the last fault
+    in_memory: Flag = False
     stale_reads: Flag = False
     asynchronous: Flag = False
     lacks: Annotated[
@@ -144,7 +145,6 @@ class ServerDescription(Behavior, frozen=True, kw_only=True):
         str, Meta(pattern=r"\{(peer|peer_port|host)\}", description="a string that contains {peer} or {host}")
     ] = DEFAULT_PEER
     between: Annotated[str, Meta(min_length=1, description="the separator between entries")] = " "
-    in_memory: Annotated[bool, Meta(description="true or false")] = False
     nodes: Annotated[int, Meta(ge=1, le=9, description="a number from 1 to 9")] | None = None
     port: Port | None = None  # for clients, the same on every node
     network: Annotated[Literal["namespaces", "proxy"], Meta(description="namespaces or proxy")] | None = None
@@ -192,11 +192,26 @@ class ServerDescription(Behavior, frozen=True, kw_only=True):
 Selector = Annotated[str, Meta(pattern="=| in ", description="a pod label selector, such as app=postgres")]
 
 
-class _Image(_Fields, frozen=True, kw_only=True):
-    """How to build an image. `build` runs first, in the directory of server.yaml."""
+class Image(_Fields, frozen=True, kw_only=True):
+    """How to get an image. `build` runs first, in the directory of server.yaml, which all paths are relative to.
 
-    directory: Annotated[str, Meta(min_length=1, description="the directory that contains the Dockerfile")]
+    Docker then builds `directory`. Without it, the local Docker must already have the image, or get it from `build`.
+    """
+
+    directory: Annotated[str, Meta(description="the build context")] = ""
+    dockerfile: Annotated[str, Meta(description="the path of a Dockerfile")] = ""
+    target: Annotated[str, Meta(description="the name of a build stage")] = ""
+    args: Annotated[dict[Text, str | int], Meta(description="a mapping of build arguments to their values")] = {}
     build: Annotated[str, Meta(description="a shell command")] = ""
+
+
+class Chart(_Fields, frozen=True, kw_only=True):
+    """A Helm chart in a directory or archive. `values` and `set` are Helm's --values and --set."""
+
+    chart: Annotated[str, Meta(min_length=1, description="the path of a Helm chart")]
+    release: Annotated[str, Meta(min_length=1, description="the name of a Helm release")] = "raft"
+    values: Annotated[tuple[Text, ...], Meta(description="a list of files, such as [values-kind.yaml]")] = ()
+    set: Annotated[dict[Text, Any], Meta(description="a mapping such as {tls.enabled: false}")] = {}
 
 
 class RunningServer(Behavior, frozen=True, kw_only=True):
@@ -207,7 +222,8 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     the pods' image), and some of them connect through `service`, as applications do. `tls` is a Secret with the client
     certificate.
 
-    With `manifests`, the lab first builds the `images` and deploys the server in its own kind cluster.
+    With `manifests`, the lab first builds the `images` and deploys the server in its own kind cluster. `namespace`
+    is for the objects that name none.
     """
 
     pods: Selector
@@ -217,7 +233,11 @@ class RunningServer(Behavior, frozen=True, kw_only=True):
     tls: str = ""
     service: Annotated[str, Meta(description="a Service name with an optional port, such as postgres:5432")] = ""
     image: str = ""
-    in_memory: Flag = False
-    manifests: Annotated[tuple[Text, ...], Meta(description="a list of files")] = ()
-    images: Annotated[dict[Text, _Image], Meta(description="a mapping of image names to directory and build")] = {}
+    manifests: Annotated[
+        tuple[Text | Chart, ...], Meta(description="a list of files, directories and mappings with chart")
+    ] = ()
+    namespace: Annotated[str, Meta(description="the name of a namespace")] = ""
+    images: Annotated[
+        dict[Text, Image], Meta(description="a mapping of image names to their settings, with quoted strings in args")
+    ] = {}
     failover_timeout_s: Seconds = 60.0  # some operators take half a minute to replace a primary

@@ -14,15 +14,16 @@ from raftlab.foreign.contract import (
     NUMBERED,
     PLACEHOLDER,
     Behavior,
+    Chart,
     Compare,
     HttpClient,
+    Image,
     Increment,
     Read,
     Request,
     RunningServer,
     ServerDescription,
     Write,
-    _Image,
 )
 from raftlab.foreign.programs import fill_folder, program, split_variables
 from raftlab.foreign.sources import build_mit_node
@@ -71,7 +72,7 @@ def describes_pods(path: Path) -> bool:
 
 def read_running(path: Path) -> RunningServer:
     """Read and validate the description of an already running server. Raises SettingsError."""
-    structs = {**STRUCTS, "": RunningServer, "images": _Image}
+    structs = {**STRUCTS, "": RunningServer, "images": Image, "manifests": Chart}
     server: RunningServer = read_file(path, RunningServer, structs, "raftlab server new")
     if isinstance(server.client, HttpClient):
         no_port = "" if server.port else "no port. Add the port that the pods listen on, such as port: 2379"
@@ -89,14 +90,30 @@ def read_running(path: Path) -> RunningServer:
 def _deployment_mistakes(server: RunningServer, folder: Path) -> Iterator[tuple[str, str]]:
     if server.images and not server.manifests:
         yield "images", "has no effect without `manifests`. List the files that use these images."
-    for name in server.manifests:
-        if not (folder / name).is_file():
-            yield "manifests", f"{folder / name} is not a file. Correct the path."
+    if server.namespace and not server.manifests:
+        yield "namespace", "has no effect without `manifests`. For pods that are already running, use --namespace."
+    for entry in server.manifests:
+        for name in (entry.chart, *entry.values) if isinstance(entry, Chart) else (entry,):
+            if not (folder / name).exists():
+                yield "manifests", f"{folder / name} does not exist. Correct the path."
     for name, image in server.images.items():
-        if not (folder / image.directory / "Dockerfile").is_file():
-            yield "images", f"{name}: there is no Dockerfile in {folder / image.directory}. Correct `directory`."
+        if problem := _image_problem(image, folder):
+            yield "images", f"{name}: {problem}"
     if server.manifests and not server.port:
         yield "manifests", "no port. Add the port that the pods listen on, such as port: 6000"
+
+
+def _image_problem(image: Image, folder: Path) -> str:
+    if not image.directory:
+        is_built = image.dockerfile or image.target or image.args
+        return "no `directory`. Add the build context, such as directory: ." if is_built else ""
+    if not (folder / image.directory).is_dir():
+        return f"{folder / image.directory} is not a directory. Correct `directory`."
+    if image.dockerfile and not (folder / image.dockerfile).is_file():
+        return f"{folder / image.dockerfile} is not a file. Correct `dockerfile`, which is relative to this file."
+    if not image.dockerfile and not (folder / image.directory / "Dockerfile").is_file():
+        return f"there is no Dockerfile in {folder / image.directory}. Correct `directory`, or add `dockerfile`."
+    return ""
 
 
 def _check(path: Path, mistakes: Iterable[tuple[str, str]]) -> None:

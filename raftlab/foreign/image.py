@@ -57,7 +57,7 @@ def find_registry(context: str, address: str) -> Registry:
             "publish REGISTRY=…`, and then rerun this command with --context and --registry."
         )
     container = f"{context.removeprefix('kind-')}-registry"
-    port = _run(["docker", "inspect", '--format={{index .Config.Labels "raft-zmq.port"}}', container]).strip()
+    port = run_tool(["docker", "inspect", '--format={{index .Config.Labels "raft-zmq.port"}}', container]).strip()
     return Registry(f"localhost:{port}", "localhost:5001")  # valid in every cluster of the lab
 
 
@@ -68,15 +68,15 @@ def provide(server: ServerDescription, home: Path, registry: Registry) -> str:
     click.echo("Building the server image …")
     environment = {PLATFORM: registry.platform}
     if (home / "Dockerfile").exists() and not server.mit:  # a student's Dockerfile would not include the node
-        built = _run(["docker", "build", "--quiet", str(home)], environment=environment)
+        built = run_tool(["docker", "build", "--quiet", str(home)], environment=environment)
     else:
         with tempfile.TemporaryFile() as context:
             _write_context(server, home, context, registry.platform)
-            built = _run(["docker", "build", "--quiet", "-"], environment=environment, stdin=context)
+            built = run_tool(["docker", "build", "--quiet", "-"], environment=environment, stdin=context)
     tag = built.strip().removeprefix("sha256:")[:12]
     name = f"{registry.address}/{NAME}:{tag}"
-    _run(["docker", "tag", built.strip(), name])
-    _run(["docker", "push", "--quiet", name])
+    run_tool(["docker", "tag", built.strip(), name])
+    run_tool(["docker", "push", "--quiet", name])
     return f"{registry.inside}/{NAME}:{tag}"
 
 
@@ -103,31 +103,31 @@ def _compile(server: ServerDescription, home: Path, folder: Path, platform: str)
     programs = {split_variables(shlex.split(command))[1][0].removeprefix("./") for command in commands}
     if server.mit:
         programs.discard(MIT_NODE)
-        yield build_mit_node(home / server.mit, folder, os.environ | _go_target(platform))
+        yield build_mit_node(home / server.mit, folder, os.environ | go_target(platform))
     for name in sorted(programs):
         if source := _go_source(name, home):
-            _run(["go", "build", "-o", str(folder / name), source], home, _go_target(platform))
+            run_tool(["go", "build", "-o", str(folder / name), source], home, go_target(platform))
             yield folder / name
 
 
-def _go_target(platform: str) -> dict[str, str]:
+def go_target(platform: str) -> dict[str, str]:
     """The environment variables that make Go cross-compile for the image."""
     architecture = platform.removeprefix("linux/").partition("/")[0]
-    architecture = architecture or _run(["docker", "version", "--format={{.Server.Arch}}"]).strip()
+    architecture = architecture or run_tool(["docker", "version", "--format={{.Server.Arch}}"]).strip()
     return {"CGO_ENABLED": "0", "GOOS": "linux", "GOARCH": architecture}
 
 
 def _go_source(name: str, home: Path) -> str:
     """The `go build` target for this program: the package or file with the same name; "" if there is none."""
     if (home / "go.mod").exists():
-        listed = _run(["go", "list", "-f", '{{if eq .Name "main"}}{{.ImportPath}}{{end}}', "./..."], home)
+        listed = run_tool(["go", "list", "-f", '{{if eq .Name "main"}}{{.ImportPath}}{{end}}', "./..."], home)
         packages = listed.split()
         if found := next((package for package in packages if package.rpartition("/")[2] == Path(name).name), ""):
             return found
     return f"{name}.go" if (home / f"{name}.go").exists() else ""
 
 
-def _run(
+def run_tool(
     command: Sequence[str],
     folder: Path | None = None,
     environment: dict[str, str] | None = None,

@@ -8,7 +8,9 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.foreign._manifests import Object, field_of
+from raftlab.foreign._manifests import Object, field_of, is_built_in, mapping_at
+from raftlab.foreign.node_pods import workload_of
+from raftlab.foreign.rendering import Manifest, objects_of
 from raftlab.remote._diagnosis.objects import Objects, is_ready, name_of, statuses_of
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import watch
@@ -23,22 +25,33 @@ NAME = re.compile(r"[\w.:-]+")  # kubectl would refuse to delete some other name
 RECORD = "raftlab-applied"  # a ConfigMap with the objects that the next run deletes
 SIGNS_OF_OVERLOAD = ("No response within", "timed out", "Timeout", "Unable to connect", "was refused", "InternalError")
 SIGNS_OF_KEPT_OBJECT = ("immutable", "error when patching", "can not be less than", "updates to")
+SIGNS_OF_CUSTOM_KIND = ("no matches for kind", "ensure CRDs are installed")
 THEIRS = "--selector=app.kubernetes.io/managed-by!=raftlab"
 
 
 class Applied:
-    """The objects of the manifests, as kubectl reads them."""
+    """The objects of the manifests, as kubectl reads them. `pods` and `service` are as in the server file."""
 
-    def __init__(self, release: Release, files: Sequence[Path]) -> None:
+    def __init__(self, release: Release, manifests: Sequence[Manifest], pods: str = "", service: str = "") -> None:
         self.release = release
-        options = [f"--filename={file.resolve()}" for file in files]
-        objects = list(_decode(self._kubectl("create", "--dry-run=client", "--validate=false", "-ojson", *options)))
+        self._pods, self._service = pods, service.partition(":")[0]
+        self._has_custom_kinds = not all(map(is_built_in, objects_of(manifests)))
+        objects = [found for manifest in manifests if manifest.objects for found in self._as_json(manifest)]
         for metadata in (found.setdefault("metadata", {}) for found in objects):
             if "generateName" in metadata:  # `apply` needs a name, and so does the next run's deletion
                 metadata.setdefault("name", f"{metadata['generateName']}lab")
 
-        self.clients = [found for found in objects if found["kind"] in CLIENT_KINDS]
-        self._rest = [found for found in objects if found["kind"] not in CLIENT_KINDS]
+        self.clients = [found for found in objects if _is_client(found)]
+        self._rest = [found for found in objects if not _is_client(found)]
+
+    def _as_json(self, manifest: Manifest) -> list[Object]:
+        """Parsers of YAML disagree about values such as 1e3, so kubectl reads what it will apply."""
+        options = ("--dry-run=client", "--validate=false", "-ojson", "--filename=-")
+        try:
+            output = self._kubectl("create", *options, text=manifest.text)
+        except RaftLabError as error:
+            raise type(error)(str(error).replace("STDIN", manifest.source)) from None
+        return [found for found in _decode(output) if _is_installed(found)]
 
     def start_nodes(self, selector: str, count: int, timeout_s: float = START_S) -> None:
         """Replace the objects of the previous run, and wait for the nodes. Raises RaftLabError."""
@@ -49,7 +62,9 @@ class Applied:
 
     def wait_for_nodes(self, selector: str, count: int, timeout_s: float) -> None:
         def are_ready() -> bool:
-            return sum(map(is_ready, _get(self.release, f"--selector={selector}"))) == count
+            pods = _get(self.release, f"--selector={selector}")
+            nodes = filter(workload_of, pods)  # a client may have their labels
+            return sum(map(is_ready, nodes)) == count
 
         watch(self.release, self.read, partial(wait, are_ready, pause_s=POLL_S), timeout_s, verifies=True)
 
@@ -57,7 +72,7 @@ class Applied:
         self._apply(self.clients)
 
     def read(self) -> Objects:
-        return read_objects(self.release, THEIRS)
+        return read_objects(self.release, THEIRS, nodes=self._pods, service=self._service)
 
     def save_logs(self, folder: Path, left_out: Sequence[str] = ()) -> None:
         """Write POD.log for each pod, with every container's log and that of its previous run."""
@@ -103,6 +118,11 @@ class Applied:
         self.release.kubectl("get", "--raw=/readyz")  # raises if the cluster is at fault
         if any(sign in reason for sign in SIGNS_OF_OVERLOAD):
             raise RaftLabError(f"Kubernetes did not apply the manifests: {reason}")
+        if any(sign in reason for sign in SIGNS_OF_CUSTOM_KIND) and self._has_custom_kinds:
+            raise RaftLabError(
+                f"The lab's cluster has no operators, so it does not know every kind in the manifests: {reason}\n"
+                "Leave the object out of `manifests`, or disable it in the chart's values."
+            )
         if any(sign in reason for sign in SIGNS_OF_KEPT_OBJECT):
             raise RaftLabError(f"{reason}\nAn earlier run may have left this object. Run `make lab SERVER=…` again.")
         raise RejectedManifestError(f"Kubernetes rejects a manifest: {reason}")
@@ -110,6 +130,19 @@ class Applied:
 
 class RejectedManifestError(RaftLabError):
     """kubectl cannot read or apply an object."""
+
+
+def _helm_hooks(found: Object) -> str:
+    return mapping_at(found, "metadata", "annotations").get("helm.sh/hook", "")
+
+
+def _is_installed(found: Object) -> bool:
+    """`helm template` also prints the hooks for upgrades and deletions."""
+    return not _helm_hooks(found) or "install" in _helm_hooks(found)
+
+
+def _is_client(found: Object) -> bool:
+    return found["kind"] in CLIENT_KINDS and "pre-install" not in _helm_hooks(found)
 
 
 def _decode(text: str) -> Iterator[Object]:

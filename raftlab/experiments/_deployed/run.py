@@ -34,7 +34,7 @@ class DeploymentRun:
 
     def __init__(self, file: Path, context: str, rows: list[Row], untested: list[str]) -> None:
         self._file, self._rows, self._untested = file, rows, untested
-        self._server, self._manifests, self._count = read_deployment(file)
+        self._server, self._manifests, self._count, self._workloads = read_deployment(file)
         self._release = own_release(file, self._server, context)
         self._stages = stages(self._count, self._server.in_memory)
         self._repeat = shlex.join(["raftlab", "experiment", "run", "all", "--server", str(file)])
@@ -48,7 +48,7 @@ class DeploymentRun:
         with suppress(_StoppedError):
             self._build()
             with self._step("nodes"):
-                applied = Applied(self._release, self._manifests)
+                applied = Applied(self._release, self._manifests, self._server.pods, self._server.service)
                 self._deploy_and_test(applied, seed, limit_s)
 
         done = {row.name for row in self._rows}
@@ -86,7 +86,8 @@ class DeploymentRun:
             self._rows.append(Row("images", "passed", " ".join(said)))
 
     def _deploy_and_test(self, applied: Applied, seed: int, limit_s: float | None) -> None:
-        click.echo(f"Applying {', '.join(self._server.manifests)} in the namespace {self._release.namespace} …")
+        sources = ", ".join(manifest.source for manifest in self._manifests)
+        click.echo(f"Applying {sources} in the namespace {self._release.namespace} …")
         saved: list[str] = []  # the nodes, whose later output is in the stages' folders
         try:
             start_nodes(applied, self._server, self._count)

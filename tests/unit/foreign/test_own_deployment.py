@@ -11,10 +11,14 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments._deployed import their_client
 from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
+from raftlab.experiments._deployed.files import read_deployment
 from raftlab.experiments.command import run_named
 from raftlab.experiments.show import Row
 from raftlab.foreign import _own_cluster
-from raftlab.foreign._own_cluster import parse_reference
+from raftlab.foreign._manifests import matches
+from raftlab.foreign._own_cluster import parse_reference, provide_image
+from raftlab.foreign.contract import Image
+from raftlab.foreign.rendering import Manifest
 from raftlab.remote.release import Release
 
 LAB = "kind-lab"
@@ -33,7 +37,7 @@ class Kubectl:
     """It remembers what is applied and deleted. `errors` are keyed by the verb."""
 
     def __init__(self):
-        self.manifests, self.pods, self.changes, self.errors, self.record = [], [], [], {}, ""
+        self.pods, self.changes, self.errors, self.record = [], [], {}, ""
 
     def __call__(self, release, verb, *arguments, text=None, **_):
         assert release.context == LAB
@@ -44,7 +48,7 @@ class Kubectl:
             raise RaftLabError(self.errors[verb])
 
         if verb == "create":
-            return "\n".join(map(json.dumps, self.manifests))
+            return text
         if verb == "apply":
             objects = map(json.loads, text.splitlines())
             self.changes += [f"apply {found['kind']}/{found['metadata']['name']}" for found in objects]
@@ -53,8 +57,9 @@ class Kubectl:
         return json.dumps({"items": self.pods if arguments[0] == "pods" else []})
 
     def deploy(self, *manifests):
-        self.manifests, self.changes = manifests, []
-        applied = Applied(Release(LAB, "default"), [])
+        self.changes = []
+        manifest = Manifest("raft.yaml", "\n".join(map(json.dumps, manifests)), list(manifests))
+        applied = Applied(Release(LAB, "default"), [manifest])
         applied.start_nodes("app=raft", 0)
         return applied
 
@@ -121,6 +126,40 @@ def test_only_a_working_cluster_can_reject_a_manifest(kubectl, errors, is_proven
     assert isinstance(raised.value, RejectedManifestError) == is_proven
 
 
+def test_kind_that_needs_an_operator_is_no_failure(kubectl):
+    kubectl.errors = {"create": 'no matches for kind "ServiceMonitor"'}
+    with pytest.raises(RaftLabError, match="has no operators") as raised:
+        kubectl.deploy(made("ServiceMonitor", "raft") | {"apiVersion": "monitoring.coreos.com/v1"})
+    assert not isinstance(raised.value, RejectedManifestError)
+
+
+def test_only_hooks_of_an_installation_run(kubectl):
+    def hook(event):
+        return made("Job", event) | {"metadata": {"name": event, "annotations": {"helm.sh/hook": event}}}
+
+    applied = kubectl.deploy(hook("pre-install"), hook("post-install"), hook("pre-delete"))
+
+    assert kubectl.changes[1:] == ["apply Job/pre-install"]
+    assert applied.clients == [hook("post-install")]
+
+
+@pytest.mark.parametrize(
+    ("selector", "expected"),
+    [
+        ("app=a", True),
+        ("app == a, tier=db", True),
+        ("app in (b, a),tier", True),
+        ("app notin (b),!ui,tier!=web", True),
+        ("app in (b,c)", False),
+        ("app=a,ui", False),
+        ("app=a,!tier", False),
+        ("app!=a", False),
+    ],
+)
+def test_selector_has_the_syntax_of_kubectl(selector, expected):
+    assert matches(selector, {"app": "a", "tier": "db"}) == expected
+
+
 def client_pod(phase, **status):
     metadata = {"name": "client", "labels": {"job-name": "client"}}
     return {"kind": "Pod", "metadata": metadata, "status": {"phase": phase, "containerStatuses": [status]}}
@@ -156,11 +195,40 @@ def docker(tmp_path, monkeypatch):
         Path(name).write_text(text, encoding="utf-8")
 
     programs = MagicMock(return_value="")
-    monkeypatch.setattr(_own_cluster, "_run", programs)
+    monkeypatch.setattr(_own_cluster, "run_tool", programs)
     monkeypatch.setattr(_own_cluster, "lab_context", lambda: LAB)
     monkeypatch.setattr(_own_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
     monkeypatch.setattr("raftlab.experiments._deployed.files._require_linux", lambda: None)
     return programs
+
+
+def test_docker_gets_the_dockerfile_target_and_arguments(docker, tmp_path):
+    provide_image("kv", Image(directory=".", dockerfile="a/b", target="c", args={"D": "e f"}), Path(), LAB)
+
+    (build,) = [call.args[0] for call in docker.call_args_list if call.args[0][1] == "build"]
+    home = tmp_path.resolve()
+    assert build[-4:] == [f"--file={home}/a/b", "--target=c", "--build-arg=D=e f", str(home)]
+
+
+def test_image_without_a_directory_comes_from_the_local_docker(docker):
+    provide_image("kv:dev", Image(), Path(), LAB)
+
+    commands = [call.args[0][:3] for call in docker.call_args_list]
+    assert ["docker", "tag", "kv:dev"] in commands
+    assert "build" not in [command[1] for command in commands]
+
+
+@pytest.mark.usefixtures("docker")
+def test_directory_of_deployments_counts_as_nodes():
+    Path("k8s").mkdir()
+    for name in "abc":
+        deployment = nodes(1) | {"kind": "Deployment", "metadata": {"name": name}}
+        Path(f"k8s/{name}.YML").write_text(f"kind: twice\n{yaml.safe_dump(deployment)}", encoding="utf-16")
+    Path("server.yaml").write_text(SERVER.replace("raft.yaml", "k8s"), encoding="utf-8")
+
+    deployment = read_deployment(Path("server.yaml"))
+
+    assert (deployment.nodes, deployment.workloads) == (3, ["deployment/a", "deployment/b", "deployment/c"])
 
 
 def deploy_and_test(context=LAB):
@@ -176,6 +244,14 @@ def deploy_and_test(context=LAB):
         (LAB, "server.yaml", SERVER.replace("directory", "folder"), "unknown field `folder`"),
         (LAB, "server.yaml", SERVER.replace("./client", "./missing"), "client: neither missing nor its Go source"),
         (LAB, "server.yaml", SERVER.replace("./client", "./client 'a"), "client: No closing quotation"),
+        (LAB, "server.yaml", SERVER.replace("directory: .", "target: a"), "server: no `directory`"),
+        (LAB, "server.yaml", SERVER.replace(".}", "., dockerfile: a}"), "a is not a file. Correct `dockerfile`"),
+        (LAB, "server.yaml", SERVER.replace(".}", "., args: {GO: 1.20}}"), "quoted strings"),
+        (LAB, "server.yaml", SERVER.replace("raft.yaml", "{chart: ., values: [a]}"), "a does not exist"),
+        (LAB, "server.yaml", SERVER.replace("raft.yaml", "{chart: ., value: a}"), "unknown field value. Allowed"),
+        (LAB, "server.yaml", SERVER.replace("app=raft", "app=kv"), "app=kv matches no pod"),
+        (LAB, "raft.yaml", yaml.safe_dump(nodes(3) | {"kind": "Deployment"}), "expected 1, found 3."),
+        (LAB, "raft.yaml", yaml.safe_dump(nodes(1) | {"kind": "Deployment"}), "expected 3 to 9, found 1."),
         (LAB, "raft.yaml", yaml.safe_dump(nodes(1)), "expected 3 to 9, found 1."),
         (LAB, "raft.yaml", yaml.safe_dump(nodes(None)), "expected 3 to 9, found 1."),
     ],

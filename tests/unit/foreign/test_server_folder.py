@@ -10,8 +10,12 @@ import yaml
 
 from raft_zmq.errors import SettingsError
 from raftlab import foreign
-from raftlab.foreign._folder import describe_folder
+from raftlab.experiments.described_server import not_tested
+from raftlab.foreign._manifests import find_nodes
+from raftlab.foreign.draft.manifests import DoesNotFitError
+from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.file import read_running
+from raftlab.foreign.rendering import objects_of, render_all
 from raftlab.foreign.trial import some_lines
 from tests.unit.foreign.commands import run
 
@@ -19,10 +23,10 @@ IMAGE = "localhost:5001/kv:latest"
 MAIN = 'package main\nimport "net/rpc"\n'
 
 
-def nodes(**spec):
-    container = {"image": IMAGE, "command": ["/bin/node"], "ports": [{"containerPort": 6000}]}
-    template = {"metadata": {"labels": {"app": "kv"}}, "spec": {"containers": [container]}}
-    return manifest("StatefulSet", "kv", template=template, **spec)
+def nodes(kind="StatefulSet", name="kv", app="kv", container=None, replicas=3, **spec):
+    container = {"image": IMAGE, "command": ["/bin/node"], "ports": [{"containerPort": 6000}], **(container or {})}
+    template = {"metadata": {"labels": {"app": app}}, "spec": {"containers": [container]}}
+    return manifest(kind, name, template=template, replicas=replicas, **spec)
 
 
 def service(name, app="kv", port=6000, **spec):
@@ -55,10 +59,15 @@ def write(files, folder="."):
         Path(folder, name).write_text(text, encoding="utf-8")
 
 
+def drafted(files):
+    """The settings, and the command's output on one line."""
+    write(files)
+    said = " ".join(run("server", "new").split())
+    return read_running(Path("server.yaml")), said
+
+
 def described(changes):
-    write(PROJECT | changes)
-    run("server", "new")
-    return read_running(Path("server.yaml"))
+    return drafted(PROJECT | changes)[0]
 
 
 @pytest.mark.parametrize("old_binary", [{}, {"docker/a/srv": "\x7fELF\0"}])
@@ -117,7 +126,7 @@ def test_example_needs_no_edit():
 
 @pytest.mark.parametrize("name", ["a: b #c", "$(x); 'y'", "yes", "1.0", "ñ\nz"])
 def test_names_stay_text(name):
-    server = described({f"{name}/Dockerfile": "COPY srv /bin/kv\n", f"{name}.json": service(name)})
+    server = described({f"{name}/Dockerfile": "FROM scratch\nCOPY srv /bin/kv\n", f"{name}.json": service(name)})
     assert (server.images[IMAGE].directory, server.service) == (name, name)
     assert f"{name}.json" in server.manifests
     assert shlex.split(server.images[IMAGE].build)[-2] == f"../{name}/srv"
@@ -133,8 +142,7 @@ def test_names_stay_text(name):
     ],
 )
 def test_warnings_are_in_the_file_and_on_the_terminal(changes, warning):
-    write(PROJECT | changes)
-    assert warning in run("server", "new")
+    assert warning in drafted(PROJECT | changes)[1]
     assert warning in Path("server.yaml").read_text(encoding="utf-8")
 
 
@@ -148,23 +156,158 @@ def test_new_and_check_name_the_next_command(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "files",
+    ("files", "found"),
     [
-        {"other-project/nodes.json": nodes()},
-        {"nodes.yaml": "apiVersion: apps/v1\nkind: StatefulSet\nmetadata:\n  name: {{ .Release.Name }}\n"},
+        ({}, "Found no Kubernetes manifests."),
+        ({"docker-compose.yml": "services: {}"}, "Found docker-compose.yml, but no Kubernetes workload."),
+        ({"k8s/a.json": nodes("Deployment")}, "Found the Deployment kv with 3 replicas in k8s/a.json. The nodes must"),
+        ({"a.json": service("kv")}, "Found a.json, but no workload."),
+        ({"a.yaml": "apiVersion: v1\nkind: StatefulSet\nmetadata: {{ name }}\n"}, "Found a.yaml with placeholders"),
+        ({"api.json": '{"example": {"apiVersion": "v1", "kind": "Pod"}}'}, "Found no Kubernetes manifests."),
     ],
 )
-def test_other_folders_get_the_generic_template(files):
+def test_folder_that_does_not_fit_is_told_why_it_gets_the_local_template(files, found):
     write(files)
-    run("server", "new")
+    said = " ".join(run("server", "new").split())
+    assert found in said
+    assert "local processes" in said
     assert "node" in yaml.safe_load(Path("server.yaml").read_text(encoding="utf-8"))
+
+
+def test_local_template_is_still_available():
+    write(PROJECT)
+    run("server", "new", "--like", "own")
+    assert "node" in yaml.safe_load(Path("server.yaml").read_text(encoding="utf-8"))
+
+
+def test_unreadable_manifest_is_an_error_only_if_it_may_have_the_nodes():
+    write({"k8s/broken.yaml": "apiVersion: v1\nkind: StatefulSet\n spec: [\n"})
+    with pytest.raises(SettingsError, match=r"broken\.yaml:3: not valid YAML"):
+        run("server", "new")
+    assert not Path("server.yaml").exists()
+
+    assert "k8s/broken.yaml is left out" in drafted({"k8s/nodes.json": nodes()})[1]
 
 
 def test_home_and_this_repository_are_not_deployments(tmp_path, monkeypatch):
     write(PROJECT)
     monkeypatch.setenv("HOME", str(tmp_path))
-    assert describe_folder(tmp_path) is None
-    assert describe_folder(Path(foreign.__file__).parents[2]) is None
+    for folder in (tmp_path, Path(foreign.__file__).parents[2]):
+        with pytest.raises(DoesNotFitError, match="not searched"):
+            describe_folder(folder)
+
+
+@pytest.mark.parametrize(
+    ("name", "encoding"),
+    [("deploy/k8s/base/kv.yml", "utf-8"), ("raft.YAML", "utf-8-sig"), ("kv.yaml", "utf-16"), ("kv.yaml", "utf-16-be")],
+)
+def test_manifest_is_found_at_any_depth_and_in_any_encoding(name, encoding):
+    write({name: ""})
+    Path(name).write_text(yaml.safe_dump(json.loads(nodes())), encoding=encoding, newline="\r\n")
+    assert drafted({})[0].manifests == (name,)
+
+
+def test_other_directories_contribute_only_what_the_nodes_need():
+    mounting = nodes(container={"envFrom": [{"configMapRef": {"name": "settings"}}]})
+    server, said = drafted(
+        {
+            "k8s/sets/kv.json": mounting,
+            "k8s/sets/monitor.json": manifest("ServiceMonitor", "kv").replace('"v1"', '"monitoring.coreos.com/v1"'),
+            "k8s/services/kv.json": service("kv"),
+            "k8s/config/settings.json": manifest("ConfigMap", "settings"),
+            "k8s/config/unused.json": manifest("ConfigMap", "unused"),
+            "old/version/1/kv.json": nodes(),
+        }
+    )
+    assert server.manifests == ("k8s/config/settings.json", "k8s/services/kv.json", "k8s/sets/kv.json")
+    assert "nodes are also defined in the directory old/version/1" in said
+    assert "monitor.json is left out, because the lab's cluster does not know the kind ServiceMonitor" in said
+
+
+@pytest.mark.parametrize("path", ["demo/{}.json", "demo/{}/node.json"])
+def test_each_deployment_is_a_node(path):
+    files = {path.format(name): nodes("Deployment", name, app=name, replicas=1) for name in "abc"}
+    files |= {path.format(f"service-{name}"): service(name, app=name) for name in "abc"}
+    files[path.format("ui")] = nodes("Deployment", "ui", app="ui", container={"image": "nginx"}, replicas=1)
+
+    server, _ = drafted(files)
+
+    assert (server.pods, server.port, server.service) == ("app in (a,b,c)", 6000, "")
+
+
+def test_nodes_are_not_the_database_that_they_use():
+    files = {"a.json": nodes(name="etcd", app="etcd", container={"image": "etcd:v3.5.0"}), "b.json": nodes()}
+    server, said = drafted(files)
+    assert server.pods == "app=kv"
+    assert "could also be the pods of the StatefulSet etcd" in said
+
+
+def test_deployment_with_the_labels_of_the_statefulset_is_no_node():
+    server, _ = drafted({"a.json": nodes(), "b.json": nodes("Deployment", "client", replicas=1)})
+    (found,) = find_nodes(objects_of(render_all(server, Path())), server.pods)
+    assert found["kind"] == "StatefulSet"
+
+
+def named_ports(field, **ports):
+    return [{"name": name.replace("_", "-"), field: number} for name, number in ports.items()]
+
+
+@pytest.mark.parametrize(
+    ("container", "in_service"),
+    [
+        ({"ports": named_ports("containerPort", http=7000)}, [{"port": 8000}]),
+        ({}, named_ports("port", raft_grpc=9001, client_http=8000)),
+        ({}, named_ports("port", http_metrics=9090, peer=7000, main=8000)),
+        ({"ports": named_ports("containerPort", peer=7000, client=8000)}, named_ports("port", peer=7000)),
+        ({"ports": named_ports("containerPort", a=7000, b=8000)}, [{"port": 80, "targetPort": "b"}]),
+        ({"ports": [{"containerPort": 8000}], "args": ["--listen=:8000"]}, [{"port": 80}]),
+    ],
+)
+def test_port_comes_from_the_service_and_the_names(container, in_service):
+    headless = manifest("Service", "kv", clusterIP="None", selector={"app": "kv"}, ports=in_service)
+    server, _ = drafted({"a.json": nodes(container=container), "b.json": headless})
+    assert (server.port, server.service) == (8000, "kv")
+
+
+@pytest.mark.parametrize("policy", ["Never", "IfNotPresent"])
+@pytest.mark.parametrize(
+    ("dockerfile", "setting"), [("Dockerfile", ""), ("deploy/Dockerfile",) * 2, ("node.dockerfile",) * 2]
+)
+def test_only_dockerfile_is_built(policy, dockerfile, setting):
+    container = {"image": "tinykv:dev", "imagePullPolicy": policy}
+    server, said = drafted({"k8s/kv.json": nodes(container=container), dockerfile: "FROM python\nCOPY . /app\n"})
+    assert (server.images["tinykv:dev"].directory, server.images["tinykv:dev"].dockerfile) == (".", setting)
+    assert f"tinykv:dev is built from {dockerfile}" in said
+
+
+def test_image_that_a_dockerfile_extends_is_pulled():
+    server, said = drafted({"kv.json": nodes(container={"image": "etcd:3"}), "Dockerfile": "FROM etcd:3\n"})
+    assert not server.images
+    assert "the cluster pulls etcd:3" in said
+
+
+def test_options_of_docker_build_are_copied_or_reported():
+    script = f"docker build -f deploy/Dockerfile --target=server --build-arg GO=1.20 --network host -t {IMAGE} ."
+    server, said = drafted({"kv.json": nodes(), "deploy/Dockerfile": "FROM a AS server", "scripts/up.sh": script})
+
+    image = server.images[IMAGE]
+    assert (image.directory, image.dockerfile, image.target) == (".", "deploy/Dockerfile", "server")
+    assert image.args == {"GO": "1.20"}
+    assert "The lab ignores --network" in said
+
+
+def test_build_that_the_parser_cannot_read_is_reported():
+    dockerfile = "FROM go AS build\nFROM a AS server\nCOPY --from=build /a /a\nFROM a AS tests\n"
+    script = 'docker build \\\n --target server -t "${IMAGE:-kv}" .'
+    _, said = drafted({"kv.json": nodes(), "Dockerfile": dockerfile, "up.sh": script})
+    assert "the Dockerfile has server, tests" in said
+    assert "up.sh runs `docker build` with such options" in said
+
+
+def test_in_memory_is_printed_and_limits_the_verdict():
+    server, said = drafted(PROJECT)
+    assert "in_memory: the nodes have no persistent volume" in said
+    assert any("in_memory" in gap for gap in not_tested(server))
 
 
 @pytest.mark.parametrize("lines_before", [0, 30])
@@ -176,3 +319,13 @@ def test_go_panic_shows_the_frames_of_the_users_code(lines_before):
     write({"n.out": "".join(f"12.5 {line}\n" for line in [*lines, *library, *own, *callers])})
     shown = some_lines(Path("n.out"))
     assert shown[shown.index("panic: index out of range") + 1 :] == own
+
+
+def test_kubectl_renders_a_kustomization(tmp_path, monkeypatch):
+    write({"bin/kubectl": '#!/bin/sh\n[ "$1" = kustomize ] && sed s/6000/7000/ "$2/nodes.json"\n'})
+    Path("bin/kubectl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+
+    server, _ = drafted({"k8s/base/nodes.json": nodes(), "k8s/base/kustomization.yaml": "resources: [nodes.json]"})
+
+    assert (server.manifests, server.port) == (("k8s/base",), 7000)

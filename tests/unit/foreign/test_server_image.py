@@ -22,7 +22,7 @@ def commands(monkeypatch):
             (image.Path(command[3])).write_text("program for Linux")
         return {"list": "kv/cmd/srvraft\nkv/cmd/other\n", "version": "amd64\n"}.get(command[1], "")
 
-    monkeypatch.setattr(image, "_run", run)
+    monkeypatch.setattr(image, "run_tool", run)
     return ran
 
 

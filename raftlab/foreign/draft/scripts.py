@@ -8,7 +8,7 @@ from pathlib import Path
 from string import Template
 from typing import NamedTuple
 
-from raftlab.foreign._folder_files import entries_of, join, text_of
+from raftlab.foreign.draft.files import entries_of, join, text_of
 
 ASSIGNMENT = re.compile(r"\w+=.*")
 OWN_DIRECTORY = re.compile(r"\$\(dirname \"?\$(?:0|\{BASH_SOURCE\[0\]\})\"?\)")
@@ -19,6 +19,8 @@ MAKEFILE = "Makefile"
 
 
 class Command(NamedTuple):
+    """A command of a script, and the directory in which it runs."""
+
     directory: Path
     variables: tuple[str, ...]  # NAME=VALUE before the program
     words: tuple[str, ...]
@@ -27,6 +29,10 @@ class Command(NamedTuple):
         """The values of an option, written as `-f VALUE` or `-f=VALUE`."""
         words = [part for word in self.words for part in (word.split("=", 1) if word.startswith("-") else [word])]
         return [value for option, value in pairwise(words) if option in options]
+
+    def options_besides(self, *known: str) -> list[str]:
+        names = (word.partition("=")[0] for word in self.words if word.startswith("-") and word != "-")
+        return [name for name in dict.fromkeys(names) if name not in known]
 
     def runs(self, program: str, *actions: str) -> bool:
         return self.words[0] == program and any(action in self.words for action in actions)

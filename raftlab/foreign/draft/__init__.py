@@ -1,0 +1,1 @@
+"""Draft server.yaml for a folder that has its own manifests and Dockerfiles. writing.py is the entry point."""
