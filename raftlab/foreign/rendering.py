@@ -1,7 +1,6 @@
 """Turn the entries of `manifests` into plain Kubernetes objects. Helm and kubectl render charts and kustomizations."""
 
 import json
-import shutil
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
@@ -66,11 +65,6 @@ def _helm_command(chart: Chart, home: Path, namespace: str) -> list[str]:
 
 
 def _output_of(command: Sequence[str], source: str) -> Manifest:
-    if not shutil.which(command[0]):
-        raise SettingsError(
-            f"{command[0]} is needed to render the manifests, but it is not on PATH. In the lab's directory, run: "
-            "make tools && source .venv/bin/activate"
-        )
     done = programs.run(command, encoding="utf-8", errors="replace")
     if done.returncode:
         raise SettingsError(f"`{command[0]} {command[1]}` cannot render {source}: {done.stderr.strip()}")

@@ -21,8 +21,13 @@ client:
   put: {method: PUT, url: "http://{node}/kv/{key}", body: "{value}"}
   get: {url: "http://{node}/kv/{key}"}    # for JSON, add the path of the value, such as read: data.value
   not_done: [421]    # status codes or strings that mean "not executed, try another node", as redirects do
-# client: ./lab-client    # a program for any other protocol: docs/test-your-server.md, "Write a client program"
-# stale_reads: true       # if a read may return an old value by design"""
+# For another protocol, use a program in Python or Go instead. It reads one line and writes one line for each operation:
+#   {"node":"10.244.0.7:8000","op":"put","key":"k1","value":"c1.7"}   {"ok":true}
+#   {"node":"10.244.0.7:8000","op":"get","key":"k1"}                  {"ok":true,"value":"c1.7"}
+# {"ok":false} means "definitely not executed, try another node". Any other output means that the outcome is unknown.
+# client: python3 lab-client.py
+
+# stale_reads: true    # if a read may return an old value by design"""
 
 
 def describe_folder(folder: Path) -> Draft:
