@@ -184,7 +184,7 @@ def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, st
     if moment:
         yield "When", moment
     if violation.simulated:
-        yield "Found", "in the simulator, with the deployed code"
+        yield "Found", "in the simulator, with the deployed code on nodes n1, n2, …"
     if violation.function:
         yield "Look at", violation.function
 

@@ -11,7 +11,7 @@ from raftlab.checker.fault_words import describe, faults_of
 from raftlab.checker.times import seconds, to_unix_s, to_utc, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import capitalized, utc
-from raftlab.report._waits import describe_waits, idle_s_around, waits_s
+from raftlab.report._waits import describe_waits, idle_s_around, longest_wait, waits_s
 from raftlab.report.states import NodeState, states_of
 
 
@@ -26,6 +26,7 @@ class Story(NamedTuple):
     happened: list[str]
     broken: list[str]
     waits: list[str]
+    longest_wait: str = ""
 
 
 def stories_of(run: Run, verdict: Verdict, zero_s: float) -> list[Story]:
@@ -61,8 +62,15 @@ class _Evidence:
         begin, end = (to_unix_s(ts) - self._zero_s for ts in (situation.begin, situation.end))
         happened = [self._proof(situation), " ".join(self._leaders(begin, end)), self._commits(begin, end)]
         broken = [found.rule for found in self._verdict.violations if situation.begin <= found.ts <= situation.end]
-        waits = self._waits(situation)
-        return Story(situation, (begin, end), list(filter(None, happened)), list(dict.fromkeys(broken)), waits)
+        requests = self._requests[self._requests_before(situation.begin) : self._requests_before(situation.end)]
+        return Story(
+            situation,
+            period=(begin, end),
+            happened=list(filter(None, happened)),
+            broken=list(dict.fromkeys(broken)),
+            waits=describe_waits(requests, self._idle_s(situation)),
+            longest_wait=longest_wait(requests),
+        )
 
     def client_scenario(self, scenario: FaultScenario) -> Iterator[Reached]:
         """The client runs after the fault scenario, and kills a leader too. It records no situation."""
@@ -78,11 +86,11 @@ class _Evidence:
         duty = "Every step gets the response that the client expects."
         yield Reached("the client's scenario", check.detail, (), begin, end, action.strip(), duty)
 
-    def _waits(self, situation: Reached) -> list[str]:
-        first, last = self._requests_before(situation.begin), self._requests_before(situation.end)
+    def _idle_s(self, situation: Reached) -> float:
+        """How much of the outage around an election the clients may have missed."""
+        until_end = self._requests[: self._requests_before(situation.end)]
         won = (line for line in self._run.of(BecameLeader) if situation.begin < line.ts <= situation.end)
-        idle_s = [idle_s_around(unix_s(line) - self._offset_s, self._requests[:last]) for line in won]
-        return describe_waits(self._requests[first:last], max(idle_s, default=0.0))
+        return max((idle_s_around(unix_s(line) - self._offset_s, until_end) for line in won), default=0.0)
 
     def _proof(self, situation: Reached) -> str:
         if not situation.proof:

@@ -41,7 +41,8 @@ def write_report(folder: Path, run: Run, verdict: Verdict) -> None:
 def render(folder: Path, run: Run, verdict: Verdict) -> str:
     """Render the page of the run in `folder` as HTML."""
     tried = experiment.read(folder)
-    timeline = build_timeline(folder, run, verdict, tried.zero_ts)
+    faults_begin = run.fault_scenario.begin if run.fault_scenario else ""  # the logs may begin in an earlier run
+    timeline = build_timeline(folder, run, verdict, tried.zero_ts or faults_begin)
     gaps = [gap for node in verdict.coverage.nodes for gap in node.gaps]
     zero_s = begin_s(verdict) + timeline.zero
     script = join_scripts()

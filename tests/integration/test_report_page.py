@@ -262,7 +262,7 @@ def test_situation_leads_to_its_period_and_fits_on_a_phone(tmp_path: Path) -> No
         assert phone.evaluate("document.querySelector('#situations tbody th').offsetWidth") > 300
 
         phone.evaluate("document.querySelector('#situations button').click()")
-        assert moment(phone).startswith("4.000 s")
+        assert moment(phone).startswith("2.000 s")  # after the scenario began
         assert phone.problems == []
 
 

@@ -33,7 +33,7 @@ class Report:
         self.folder = lab.evidence_folder
         self.page = render(self.folder, self.run, self.verdict)
         self.lines = sorted(self.read("*.log"), key=lambda line: line["ts"])
-        self.zero_s = datetime.fromisoformat(self.lines[0]["ts"]).timestamp()
+        self.zero_s = datetime.fromisoformat(self.run.fault_scenario.begin).timestamp()
 
     def read(self, pattern):
         lines = (line for path in self.folder.glob(pattern) for line in path.read_text().splitlines())
@@ -69,7 +69,7 @@ def test_situations_come_before_the_collapsed_faults(passed):
     for situation in passed.run.fault_scenario.reached:
         row = passed.row(situation)
         assert row.startswith("✓")
-        assert f"{situation.action} {situation.duty}" in row
+        assert f"{situation.action} Raft's duty {situation.duty}" in row
         assert situation.proof[1:] in row
         period = [passed.at(situation.begin), passed.at(situation.end)]
         assert numbers(r"([\d.]+) s to ([\d.]+) s", row) == pytest.approx(period, abs=MS)
@@ -144,7 +144,10 @@ def test_partition_from_one_node_names_that_node(passed):
 
 
 def test_failure_leads_with_the_earliest_rule_and_marks_its_situation(failed):
-    cause, _, consequences = text_of(failed.page, "violations").partition("Probable consequences:")
+    cause, consequences = text_of(failed.page, "violations"), text_of(failed.page, "other-violations")
+    assert (
+        failed.page.index('id="violations"') < failed.page.index('id="timeline"') < failed.page.index("consequences:")
+    )
     assert cause.startswith(rules.ACKNOWLEDGED_BY_A_MAJORITY.title)
     assert "Usual causes" in cause
     assert rules.LEADER_COMPLETENESS.title in consequences
@@ -163,7 +166,7 @@ def test_consequences_are_in_chronological_order(failed, capsys):
     verdict = replace(failed.verdict, violations=(cause, later, earlier))
 
     table.show(verdict)
-    for text in (capsys.readouterr().out, text_of(render(failed.folder, failed.run, verdict), "violations")):
+    for text in (capsys.readouterr().out, text_of(render(failed.folder, failed.run, verdict), "other-violations")):
         consequences = text.partition("Probable consequences:")[2].lower()
         assert consequences.index(earlier.failure.lower()) < consequences.index(later.failure.lower())
 
@@ -176,10 +179,9 @@ def test_simulated_violation_is_marked_and_has_its_replay_command(failed):
     run = replace(failed.run, safety_tests=tests)
     page = render(failed.folder, run, check_run(run))
 
-    simulated, _, deployed = text_of(page, "violations").partition("On the deployed nodes:")
-    assert simulated.endswith(
-        "with the deployed code n9 lacks <entry> 3. Look at: f() Replay: raftlab safety --only X "
-    )
+    simulated = "on nodes n1, n2, … n9 lacks <entry> 3. Look at: f() Replay: raftlab safety --only X"
+    assert simulated in text_of(page, "violations")
+    deployed = text_of(page, "other-violations").partition("On the deployed nodes:")[2]
     assert rules.LEADER_COMPLETENESS.title in deployed
     assert "simulated" not in deployed
     assert "mine.py passed 1 scenario and broke 1 rule" in text_of(page, "coverage")

@@ -20,5 +20,5 @@ def _section(page: str, name: str) -> str:
 
 
 def _plain(markup: str) -> str:
-    blocks = re.sub(r"</(p|dt|li)>", " ", markup)
+    blocks = re.sub(r"</(p|dt|dd|li|th|td|summary)>", " ", markup)
     return " ".join(html.unescape(re.sub(r"<[^>]*>", "", blocks)).split())

@@ -133,8 +133,9 @@ def test_page_first_says_what_was_tried_in_the_time_of_the_terminal(tmp_path: Pa
     tried = {"name": "mine", "lesson": "<b>", "zero_ts": killed, "reached": {"a failover": True, "a restart": False}}
     (tmp_path / "experiment.json").write_text(json.dumps(tried))
     header = page_of(tmp_path).partition("</header>")[0]
-    for text in ("<strong>mine</strong>: &lt;b&gt;", "killed at 0.000 s.", "✓ a failover", "not reached: a restart"):
+    for text in ("<strong>mine</strong>: &lt;b&gt;", "✓ a failover", "not reached: a restart"):
         assert text in header
+    assert "raft-1 was killed at 0.000 s." in page_of(tmp_path)
 
 
 def test_logs_are_shown_around_a_conflict_or_the_commit_index() -> None:

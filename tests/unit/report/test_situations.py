@@ -33,7 +33,7 @@ def page_of(folder, operations, **scenario):
 def test_client_that_retries_is_still_waiting(tmp_path):
     operations = [put("a", 2.1, None), put("b", 2.2, None), put("a", 3.1, 3.4)]
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
-    assert rows_of(page, "situations")[1].endswith("Up to 1.3 s (1 request). 1 request never succeeded.")
+    assert rows_of(page, "situations")[1].endswith("Up to 1.3 s (1 request). 1 request never succeeded. not served")
 
 
 def test_client_scenario_follows_with_its_fault(tmp_path):
@@ -41,9 +41,15 @@ def test_client_scenario_follows_with_its_fault(tmp_path):
     page = page_of(tmp_path, operations, reached=[Reached("x", "y", (), ts(2), ts(3))])
 
     _, idle, client = rows_of(page, "situations")
-    assert idle.endswith("No requests began.")
-    assert "3.600 s to 4.400 s Ran the steps in the client log. raft-0 was killed at 4.300 s" in client
-    assert "raft-0 led term 1 at first. raft-1 won term 2 at 4.360 s. Up to 400.0 ms (2 requests)." in client
+    assert idle.endswith("No requests began. –")  # noqa: RUF001
+    assert client.startswith("The client's scenario 1.600 s to 2.400 s")  # counted from the first fault
+    assert "Ran the steps in the client log. raft-0 was killed at 2.300 s" in client
+    assert client.endswith("raft-1 won term 2 at 2.360 s. Waits Up to 400.0 ms (2 requests). 400.0 ms")
+
+
+def test_timeline_comes_before_the_situations(tmp_path):
+    page = page_of(tmp_path, [], reached=[Reached("x", "y", (), ts(2), ts(3))])
+    assert page.index("<h1>") < page.index('id="timeline"') < page.index('id="situations"') < page.index('id="faults"')
 
 
 def test_request_after_an_election_does_not_hide_the_outage(tmp_path):

@@ -11,6 +11,7 @@ from raftlab.report.failovers import failovers_of
 from raftlab.report.page import render
 from raftlab.report.timeline import build_timeline
 from tests.unit.report.faulty_samples import add, inject, read, ts
+from tests.unit.report.pages import text_of
 from tests.unit.verify_samples import MEMBERS, Sample, digest
 
 
@@ -48,9 +49,9 @@ def test_failover_counts_from_the_fault_that_ended_the_leadership(tmp_path):
 
     assert [failover.fault for failover in failovers_of(run, faults_of(run))] == [fatal]
     assert [failover.fault for failover in failovers_of(run, [survived])] == [None]
-    header = render(tmp_path, run, check_run(run)).partition("</header>")[0]
-    assert header.count("raft-0 was killed") == 1
-    assert "<strong>0.36 s</strong> until raft-1 won term 2" in header
+    faults = text_of(render(tmp_path, run, check_run(run)), "faults")
+    assert faults.count("raft-0 was killed") == 1
+    assert "0.36 s until raft-1 won term 2" in faults
 
 
 def test_deployment_has_only_what_the_files_show(tmp_path):
@@ -86,9 +87,8 @@ def test_report_says_what_tested_a_check_and_what_was_not_tested(tmp_path):
     check = replace(verdict.checks[0], tested_by=("a failover", "a restart"))
     page = render(tmp_path, run, replace(verdict, checks=(check,), not_tested=("No pod was deleted.",)))
 
-    header, _, body = page.partition("</header>")
-    assert "No pod was deleted." in header
-    assert "Tested by: a failover; a restart" in body
+    assert "No pod was deleted." in text_of(page, "coverage")
+    assert "Tested by: a failover; a restart" in page
 
 
 def test_gap_in_a_log_is_shown_and_makes_the_failover_time_unknown(tmp_path):
