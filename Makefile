@@ -22,7 +22,7 @@ export PIP_REQUIRE_HASHES := false
 # Container images often set this. Without byte code, each process compiles all its modules again.
 export PYTHONDONTWRITEBYTECODE :=
 
-# Options: make lab LAB_PLATFORM=local, make simulate SEEDS=1000 FIRST_SEED=7, make PYTHON=/opt/python3.12 .venv
+# Options: make lab lab_nodes=5, make simulate SEEDS=1000 FIRST_SEED=7, make PYTHON=/opt/python3.12 .venv
 PYTHON ?=
 SEEDS ?= 200
 FIRST_SEED ?=
@@ -31,6 +31,9 @@ FUZZ_SECONDS ?= 60
 REGISTRY ?=
 # A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
 WAIT_FOR_DOCKER ?= true
+
+# Each variable lab_NAME sets that setting. Ansible reads the value from the environment, so it needs no quoting.
+SETTINGS := $(foreach name,$(filter lab_%,$(.VARIABLES)),-e "$(name)={{ lookup('ansible.builtin.env', '$(name)') }}")
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
 # The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
@@ -70,14 +73,14 @@ NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with i
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-lab: $(VENV) ## run the lab; options: LAB_PLATFORM=, LAB_CONVERGE=true, V=1
-	@ansible-playbook site.yml $(if $(V),-v)
+lab: $(VENV) ## run the lab; options: lab_NAME= for any setting, V=1
+	@ansible-playbook site.yml $(SETTINGS) $(if $(V),-v)
 
 destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
-	@ansible-playbook playbooks/destroy.yml $(if $(V),-v)
+	@ansible-playbook playbooks/destroy.yml $(SETTINGS) $(if $(V),-v)
 
 publish: $(VENV) ## push both images to REGISTRY= and package a chart for them
-	@ansible-playbook playbooks/publish.yml -e lab_platform=auto -e 'lab_registry=$(REGISTRY)'
+	@ansible-playbook playbooks/publish.yml -e lab_platform=auto -e 'lab_registry=$(REGISTRY)' $(SETTINGS)
 
 quick: $(DEV) ## lint and run the fastest tests, within a minute
 	ruff format --check $(CODE)

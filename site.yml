@@ -3,9 +3,11 @@
 - name: Check this machine
   ansible.builtin.import_playbook: playbooks/preflight.yml
 
-- name: Start the safety tests  # they run while the images are built and the cluster boots
-  ansible.builtin.import_playbook: playbooks/start_simulate.yml
+- name: Run the safety tests
+  ansible.builtin.import_playbook: playbooks/simulate.yml
   when: lab_server == ""
+  vars:
+    simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
 
 - name: Start creating the cluster  # it boots while the images are built
   ansible.builtin.import_playbook: playbooks/start_cluster.yml
@@ -16,17 +18,11 @@
 - name: Create the cluster
   ansible.builtin.import_playbook: playbooks/cluster.yml
 
-- name: Run the safety tests  # they end before the nodes start, which then have all the CPU
-  ansible.builtin.import_playbook: playbooks/simulate.yml
-  when: lab_server == ""
-  vars:
-    simulate_fail_now: "{{ 'validate' not in lab_selected_steps or 'collect_logs' not in lab_selected_steps }}"
-
 - name: Start the nodes
   ansible.builtin.import_playbook: playbooks/deploy.yml
   when: lab_server == ""
 
-- name: Run the client
+- name: Inject faults, and run the client
   ansible.builtin.import_playbook: playbooks/scenario.yml
   when: lab_tests_nodes
   vars:

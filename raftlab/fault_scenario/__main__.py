@@ -21,7 +21,10 @@ TITLE_COLUMNS = 34
 @release_options
 @click.option("--release", default="raft", help="Name of the Helm release.")
 @click.option("--new-cluster", is_flag=True, help="Include the faults that could lose the cluster's data.")
-def inject_faults(directory: Path | None, context: str, namespace: str, release: str, new_cluster: bool) -> None:
+@click.option("--proofs", is_flag=True, help="Print the proof of each situation.")
+def inject_faults(
+    directory: Path | None, context: str, namespace: str, release: str, new_cluster: bool, proofs: bool
+) -> None:
     """Run the lab's fault scenario on local nodes or on a Helm release.
 
     Exit codes: 0 every possible situation was reached, 1 the cluster broke, 2 invalid configuration, 3 a situation did
@@ -30,7 +33,11 @@ def inject_faults(directory: Path | None, context: str, namespace: str, release:
     console = new_console()
 
     def say(reached: Reached) -> None:
-        print_wrapped(console, reached.proof, capitalized(reached.title).ljust(TITLE_COLUMNS))
+        title = capitalized(reached.title)
+        if proofs:
+            print_wrapped(console, reached.proof, title.ljust(TITLE_COLUMNS))
+        else:
+            print_wrapped(console, title)
 
     cluster = LabProcesses(directory) if directory else LabRelease(context, namespace, release)
     with cluster:

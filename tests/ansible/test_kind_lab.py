@@ -359,5 +359,10 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(play: Run, tmp_pat
         assert changes("--tags=deploy", lab_chart_values=values) == 1
         assert changes("--tags=deploy", lab_chart_values=values) == 0
         assert raftctl("get", "key") == "kept\n"
+
+        assert "Saved a backup in" in play("playbooks/deploy.yml", **lab).output
+        assert "Saved a backup in" not in play("playbooks/deploy.yml", **lab).output
+        (backup,) = tmp_path.glob(f"*-{namespace}.raft.backup")
+        assert b"kept" in backup.read_bytes()
     finally:
         kubectl("delete", "namespace", namespace, "--ignore-not-found")

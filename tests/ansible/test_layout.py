@@ -38,8 +38,8 @@ def test_a_playbook_leaves_the_work_to_roles(playbook: str) -> None:
             found |= {name for name in task if "." in name}
         return found
 
-    (only_play,) = load(ROOT / "playbooks" / playbook)
-    own_work = modules(only_play["tasks"]) - {f"ansible.builtin.{name}" for name in NO_WORK}
+    tasks = [task for play in load(ROOT / "playbooks" / playbook) for task in play["tasks"]]
+    own_work = modules(tasks) - {f"ansible.builtin.{name}" for name in NO_WORK}
     assert own_work <= ({"ansible.builtin.file"} if playbook == "destroy.yml" else set())
 
 
@@ -67,10 +67,11 @@ def test_inventory_sets_only_variables_of_roles() -> None:
 def test_playbook_needs_no_ansible_cfg(playbook: str) -> None:
     """The user's own inventory, roles path and strategy replace those of the lab."""
     text = (ROOT / "playbooks" / playbook).read_text()
-    (play,) = yaml.safe_load(text)
-    assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
-    assert play["tags"] == playbook.removeprefix("start_").removesuffix(".yml")
-    assert play["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
+    plays = yaml.safe_load(text)
+    for play in plays:
+        assert (play["hosts"], play["strategy"]) == ("localhost", "linear")
+        assert play["tags"] == playbook.removeprefix("start_").removesuffix(".yml")
+    assert plays[0]["tasks"][0]["ansible.builtin.import_tasks"] == "tasks/settings.yml"
     assert text.count("_role:") == text.count("name: ../../roles/")
 
 

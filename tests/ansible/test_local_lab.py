@@ -1,5 +1,6 @@
 """The playbooks on the local platform, with real node processes. tests/machines runs the whole lab."""
 
+import shutil
 import subprocess
 import sys
 from collections.abc import Callable
@@ -52,6 +53,20 @@ def test_failed_client_fails_the_run_after_log_collection(play: Run, lab: dict[s
 
     assert play("playbooks/destroy.yml", **lab).returncode == 0
     assert list((tmp_path / "build").iterdir()) == []
+
+
+@pytest.mark.slow
+def test_failed_backup_is_only_a_warning(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    folder = tmp_path / "build" / "local"
+    assert play("playbooks/deploy.yml", lab_converge="true", lab_nodes="1", **lab).returncode == 0
+    (tmp_path / "artifacts").touch()  # a file in place of the folder also stops root
+    try:
+        done = play("playbooks/deploy.yml", lab_nodes="1", validate_pass_file=str(tmp_path / "passed"), **lab)
+    finally:
+        subprocess.run([sys.executable, "-m", "raft_zmq.cli.ctl", "local", "down", f"--dir={folder}"], check=True)
+
+    assert done.returncode == 0, done.output
+    assert "Warning: no backup of the local nodes was saved." in done.output
 
 
 def test_scenario_without_nodes_is_rejected(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
@@ -120,6 +135,15 @@ def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[
         assert not (tmp_path / "artifacts" / ".passed").exists()  # the pass was for the earlier processes
         fresh = play("playbooks/deploy.yml", "--check", **lab)
         assert "Would delete the nodes' data in" in fresh.output
+        assert raftctl("get", "key") == "kept"
+
+        raftctl("local", "down", f"--dir={folder}")
+        assert "Saved a backup in" in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
+        assert "Saved a backup in" not in play("playbooks/deploy.yml", lab_nodes="1", **lab).output
+        (backup,) = (tmp_path / "artifacts").glob("*.backup")
+        raftctl("local", "down", f"--dir={folder}")
+        shutil.rmtree(folder)
+        raftctl("local", "up", "--nodes=1", f"--dir={folder}", f"--restore={backup}")
         assert raftctl("get", "key") == "kept"
     finally:
         raftctl("local", "down", f"--dir={folder}")

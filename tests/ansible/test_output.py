@@ -6,9 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-import jinja2
 import pytest
-import yaml
 
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT, write_playbook
 from tests.waiting import wait_until
@@ -58,7 +56,7 @@ def test_check_mode_describes_the_changes_and_makes_none(tmp_path: Path) -> None
     folders = (f"-elab_build_dir={tmp_path}/b", f"-elab_artifacts_dir={tmp_path}/a")
     shown = run("--check", "-elab_platform=local", *folders, playbook=SITE)
     assert "✓" not in shown
-    assert re.findall(r"Would (\w+)", shown) == ["start", "run", "copy", "check"]
+    assert re.findall(r"Would (\w+)", shown) == ["start", "inject", "copy", "check"]
     assert re.search(r"\nCheck mode, nothing was changed: ok=\d+ changed=4\n$", shown)
     assert [path.name for path in tmp_path.iterdir()] == ["build"], "only the log of Ansible"
 
@@ -181,16 +179,6 @@ def test_folder_that_cannot_be_written_is_one_line(tmp_path: Path, monkeypatch: 
     assert line.startswith(f"[ERROR]: Cannot write {tmp_path}/build/ansible.log: ")
 
 
-def test_restart_that_kubernetes_does_not_count_is_explained() -> None:
-    """A killed node starts again in its container, so `kubectl get pods` shows no restart."""
-    tasks = yaml.safe_load((ROOT / "roles" / "scenario" / "tasks" / "faults.yml").read_text())
-    (message,) = (task["ansible.builtin.debug"]["msg"] for task in tasks if "ansible.builtin.debug" in task)
-    known = {"scenario_faults": {"stdout": ""}, "scenario_namespace": "raft"}
-    faults = jinja2.Environment().from_string(message, globals=known)
-    assert "kubectl logs POD -n raft | grep node_started" in faults.render(scenario_platform="kind")
-    assert "kubectl" not in faults.render(scenario_platform="local")
-
-
 def next_steps(*settings: str) -> str:
     """The output of validate.yml for the logs of a simulated run."""
     subprocess.run([sys.executable, "-m", "raftlab", "experiment", "run", "three-writes"], check=True)
@@ -202,7 +190,8 @@ def next_steps(*settings: str) -> str:
 def test_checking_only_the_logs_advises_nothing_about_the_nodes() -> None:
     """The logs may come from any platform."""
     shown = next_steps()
-    assert "Next steps" in shown
+    assert re.search(r"VERDICT: passed.*\n  Next steps\n", shown)
+    assert "Election Safety" not in shown
     assert not re.search("raftctl|helm", shown)
 
 
@@ -212,9 +201,11 @@ def test_long_command_in_the_next_steps_stays_on_one_line() -> None:
 
 
 @pytest.mark.slow
-def test_second_release_on_another_cluster_uses_its_registry() -> None:
+def test_next_steps_name_the_release_on_another_cluster() -> None:
     """tests/machines/test_readme.py runs the commands on kind."""
     shown = next_steps("lab_platform_used=kubernetes lab_platform_context=prod lab_registry=hub.test lab_release=shop")
-    assert "The lab installed the Helm release shop in namespace raft." in shown
+    assert "Next steps (Helm release shop in namespace raft)" in shown
+    assert "kubectl config use-context prod" in shown
     assert "kubectl exec shop-raft-0 " in shown
-    assert re.search(r"helm install .+ \\\n +--set image.registry=hub.test\n +Remove the lab", shown), shown
+    assert "destroy" in shown.splitlines()[-2]
+    assert "lab_release=shop" in shown.splitlines()[-2]

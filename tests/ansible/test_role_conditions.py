@@ -1,7 +1,6 @@
 """The conditions of tasks that could hide a failure or delete data. Only slow tests run these cases with Ansible."""
 
 import os
-import subprocess
 
 import jinja2
 import pytest
@@ -24,18 +23,11 @@ def holds(condition, **variables):
 
 
 @pytest.mark.parametrize(
-    ("verify_code", "report_code", "failure", "passes"),
-    [(0, 0, "", True), (1, 0, "", False), (2, 0, "", False), (0, 1, "", False), (0, 0, "The client failed.", False)],
+    ("verify_code", "failure", "passes"),
+    [(0, "", True), (1, "", False), (2, "", False), (0, "The client failed.", False)],
 )
-def test_lab_passes_only_if_every_step_passed(verify_code, report_code, failure, passes, tmp_path):
-    python = tmp_path / "python"
-    python.write_text(f'#!/bin/sh\n[ "$3" = verify ] && exit {verify_code}\nexit {report_code}\n')
-    python.chmod(0o755)
-    script = task("validate/tasks/judge.yml", "Check the logs and write the report")["ansible.builtin.shell"]["cmd"]
-    script = script.replace("{{ ansible_playbook_python | quote }}", str(python))
-    script = script.replace("{{ validate_dir | quote }}", "run")
-
-    results = {"validate_verdict": {"rc": subprocess.run(["sh", "-c", script]).returncode}}
+def test_lab_passes_only_if_every_step_passed(verify_code, failure, passes):
+    results = {"validate_verdict": {"rc": verify_code}}
     conditions = task("validate/tasks/judge.yml", "Check that every step passed")["ansible.builtin.assert"]["that"]
 
     assert all(holds(each, validate_failure_before=failure, **results) for each in conditions) == passes

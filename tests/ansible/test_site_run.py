@@ -56,7 +56,9 @@ def check_stopped_cluster(host, folder):
 def test_lab_passes_and_is_removed(host, run_playbook, tmp_path):
     cluster, artifacts = f"{tmp_path}/build/local", f"{tmp_path}/artifacts/latest"
     try:
-        assert "VERDICT: passed" in run_playbook("site.yml")
+        shown = run_playbook("site.yml")
+        assert "VERDICT: passed" in shown
+        assert len(shown.splitlines()) <= 40
         check_artifacts(host, artifacts)
         check_stopped_cluster(host, cluster)
     finally:

@@ -55,3 +55,8 @@ def test_text_values_override_the_labs_values(values: Values) -> None:
 def test_values_cannot_replace_the_scenario_client(values: Values) -> None:
     found = values(lab_chart_values='{"client":{"enabled":true,"port":8082}}')
     assert found["client"] == {"enabled": False, "name": "client", "args": ARGUMENTS, "port": 8082}
+
+
+def test_values_can_be_in_a_file(values: Values, tmp_path: Path) -> None:
+    (tmp_path / "my values.yaml").write_text("replicas: 5\n")
+    assert values(lab_chart_values=str(tmp_path / "my values.yaml"))["replicas"] == 5

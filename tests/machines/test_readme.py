@@ -123,8 +123,9 @@ def test_readme_and_tutorial_without_docker(home: Path, odd_checkout: Path, offl
 def check_first_output(shown: str) -> None:
     assert re.search(STEPS["make lab"].prints, shown, re.DOTALL), shown
     assert "The lab uses local processes" in shown
-    assert re.search(r"1: find the leader +[0-9.]+ m?s", shown)
-    assert "RESULT: passed" not in shown, "the whole log of the client is in its file"
+    assert re.search(r"✓ Inject faults.*\n  Writes at an isolated leader\n", shown)
+    assert re.search(r"✓ Run the client.*\n  16 of 16 steps passed\n", shown)
+    assert len(shown.splitlines()) <= 40
     assert "source .venv/bin/activate" in shown
     assert "raftctl local up" in shown
     assert "helm" not in shown
@@ -144,7 +145,6 @@ def check_installation(checkout: Path) -> None:
 @pytest.mark.kind
 @pytest.mark.slow
 def test_tutorial_on_kind(terminal: Terminal) -> None:
-    """It cannot share the README's lab, where the next steps turn off the logging of writes."""
     for command in TUTORIAL_COMMANDS:
         if not STEPS[command].local_only:
             terminal.follow(command)
@@ -161,12 +161,8 @@ def test_readme_on_kind(terminal: Terminal) -> None:
 
 def follow_next_steps(terminal: Terminal, printed: str) -> None:
     """The last lines of the run name the release, and their commands work."""
-    assert "The lab installed the Helm release raft in namespace raft." in printed
+    assert "Next steps (Helm release raft in namespace raft)" in printed
+    assert len(printed.splitlines()) <= 40
     assert "raftctl local" not in printed
-    advised = re.findall(r"  ((?:kubectl|helm) .+)", printed.partition("Next steps")[2].replace("\\\n", ""))
-    _, status, upgrade, install = map(terminal.run, advised)
+    _, status = map(terminal.run, re.findall(r"  (kubectl .+)", printed.partition("Next steps")[2]))
     assert "3 of 3 voters respond" in status
-    assert 'Release "raft" has been upgraded' in upgrade
-    assert "STATUS: deployed" in install
-    for namespace in ("raft", "demo"):
-        terminal.run(f"kubectl rollout status statefulset --namespace={namespace} --timeout=300s")

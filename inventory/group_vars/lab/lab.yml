@@ -1,5 +1,5 @@
 ---
-# Settings of the lab. Edit them here, or set one for a single run: `-e name=value`.
+# Settings of the lab. Edit them here, or set one for a single run: `-e name=value` or `make lab name=value`.
 # Your own inventory and the `vars` of import_playbook also override them.
 
 # Platform: auto, kind, kubernetes or local. auto selects kind if Docker is running, and local otherwise.
@@ -28,7 +28,7 @@ lab_registry_port: 5001
 lab_base_image: python:3.13-slim
 lab_base_python: "3.13"
 
-# Values for the chart, as in chart/values.yaml
+# Values for the chart, as in chart/values.yaml, or the path of a file with them
 lab_chart_values: {}
 
 # Python file or program with a Raft of your own, which the nodes run: `make lab RAFT=my_raft.py`

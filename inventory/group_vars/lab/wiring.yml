@@ -47,6 +47,7 @@ lab_has_passed: >-
   {{ lab_is_up_to_date and lab_pass_file is exists and lookup('ansible.builtin.file', lab_pass_file) == lab_deployed
      and not simulate_has_failed | default(false) }}
 lab_tests_nodes: "{{ lab_server == '' and not lab_has_passed }}"
+lab_stops_nodes: "{{ lab_platform_used == 'local' and not lab_converge | bool }}"  # after the tests
 
 # For the next steps at the end of a run: what puts the commands on PATH, if necessary, and what removes the lab
 lab_path_command: "{{ '' if lab_venv_is_active else lab_source_command or lab_export_command }}"
@@ -54,14 +55,14 @@ lab_venv_is_active: "{{ lookup('ansible.builtin.env', 'VIRTUAL_ENV') == lab_acti
 lab_source_command: >-
   {{ 'source ' ~ lab_activate | replace(lab_root ~ '/', '') | quote if lab_activate is file else '' }}
 lab_export_command: "{{ 'export PATH=' ~ lab_tools_dir | quote ~ ':$PATH' if lab_tools_dir is directory else '' }}"
-lab_destroy_command: >-
-  {{ 'make destroy' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook playbooks/destroy.yml' }}
-# The command that a verdict suggests to repeat the run. Without the run's own settings, it could delete data.
-lab_repeat_words:
-  - "{{ 'LAB_CONVERGE=true' if lab_converge | bool else '' }}"
-  - "{{ 'LAB_PLATFORM=' ~ lab_platform if lab_platform != 'auto' else '' }}"
-  - "{{ 'RAFT=' ~ lab_raft | quote if lab_raft else '' }}"
-  - "{{ 'make lab' if lookup('ansible.builtin.env', 'MAKELEVEL') else 'ansible-playbook site.yml' }}"
+lab_destroy_command: "{{ lab_changed_settings | lab_destroy_command(lab_uses_make) }}"
+
+# A suggested command has the run's own settings. Without them, it could delete the data of this lab or of another one.
+lab_uses_make: "{{ lookup('ansible.builtin.env', 'MAKELEVEL') != '' }}"
+lab_file_settings: "{{ lookup('ansible.builtin.file', lab_root ~ '/inventory/group_vars/lab/lab.yml') | from_yaml }}"
+lab_changed_settings: >-
+  {{ dict(lab_file_settings | zip(query('ansible.builtin.vars', *lab_file_settings)))
+     | lab_changed_from(lab_file_settings) }}
 
 lab_platform_asked: "{{ lab_platform }}"
 lab_platform_kube_context: "{{ lab_kube_context }}"
@@ -107,8 +108,10 @@ kind_cluster_build_dir: "{{ lab_build_dir }}"
 kind_cluster_registry: "{{ registry_name }}"
 kind_cluster_converge: "{{ lab_converge | bool }}"
 
+last_backup_dir: "{{ lab_artifacts_dir }}"
+last_backup_source_dir: "{{ lab_root }}"
+
 simulate_source_dir: "{{ lab_root }}"
-simulate_output_file: "{{ lab_build_dir }}/simulate.out"
 simulate_raft: "{{ lab_raft }}"
 
 raft_release_name: "{{ lab_release }}"
@@ -123,8 +126,10 @@ raft_release_converge: "{{ lab_converge | bool }}"
 raft_release_new_cluster: "{{ kind_cluster_is_new | default(false) }}"
 raft_release_dump_dir: "{{ lab_artifacts_dir }}/{{ lab_run_id }}"
 raft_release_values: >-  # `-e name=value` passes a string
-  {{ lab_chart_values | from_yaml if lab_chart_values is string and lab_chart_values is match('{.*}$')
-     else lab_chart_values }}
+  {{ lab_chart_values if lab_chart_values is not string else
+     lab_chart_values | from_yaml if lab_chart_values is match('{.*}$') else
+     lookup('ansible.builtin.file', lab_chart_values | realpath) | from_yaml if lab_chart_values is file else
+     lab_chart_values }}
 
 local_cluster_implementation: "{{ lab_raft }}"
 local_cluster_dir: "{{ lab_local_dir }}"
@@ -175,13 +180,15 @@ logs_artifacts_dir: "{{ lab_artifacts_dir }}"
 logs_removed_dir: "{{ lab_root }}/artifacts/experiments/removed-pods"
 logs_run_id: "{{ lab_run_id }}"
 logs_safety_tests: "{{ simulate_result | default({}) }}"  # a fact, so it cannot be from an earlier run
-logs_repeat: "{{ lab_repeat_words | select | join(' ') if scenario_failure is defined else '' }}"
+logs_repeat: >-
+  {{ lab_changed_settings | lab_repeat_command(lab_uses_make, logs_values_file | relpath)
+     if scenario_failure is defined else '' }}
+logs_chart_values: "{{ raft_release_values if logs_repeat and 'lab_chart_values' in lab_changed_settings else none }}"
 
 validate_source_dir: "{{ lab_root }}"
 validate_path_command: "{{ lab_path_command }}"
 validate_destroy_command: "{{ lab_destroy_command }}"
 validate_platform: "{{ lab_platform_used | default('') }}"
-validate_registry: "{{ lab_registry }}"
 validate_release: "{{ lab_release }}"
 validate_context: "{{ lab_platform_context | default('') }}"
 validate_namespace: "{{ lab_namespace }}"

@@ -17,11 +17,20 @@
     quiet: true
   when: not kind_cluster_is_new
 
-- name: Delete the previous run's cluster
-  ansible.builtin.import_tasks: delete.yml
+- name: Replace the previous run's cluster
   when: kind_cluster_is_new and kind_cluster_older.stdout_lines | length > 0
-  vars:
-    kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."
+  block:
+    - name: Back up the data that may be needed
+      ansible.builtin.include_role:
+        name: ../../roles/last_backup
+      vars:
+        last_backup_context: kind-{{ kind_cluster_name }}
+      when: not kind_cluster_never_started
+
+    - name: Delete the previous run's cluster
+      ansible.builtin.import_tasks: delete.yml
+      vars:
+        kind_cluster_hint: " To keep a cluster, add `-e lab_converge=true`."
 
 - name: Create the configuration directory
   ansible.builtin.file:

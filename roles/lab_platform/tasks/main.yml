@@ -38,8 +38,8 @@
   ansible.builtin.assert:
     that: lab_platform_chart_values is mapping
     fail_msg: >-
-      lab_chart_values: expected a mapping as in chart/values.yaml, found '{{ lab_platform_chart_values }}'. Example:
-      -e '{"lab_chart_values": {"storage": {"size": "4Gi"}}}'.
+      lab_chart_values: expected a mapping as in chart/values.yaml or a file with one, found
+      '{{ lab_platform_chart_values }}'. Example: -e '{"lab_chart_values": {"storage": {"size": "4Gi"}}}'.
     quiet: true
 
 - name: Check the name of the client  # the lab waits for the pod `client`

@@ -5,9 +5,23 @@
   register: local_cluster_raft
   when: local_cluster_implementation != ""
 
+- name: Mark the data as needed
+  ansible.builtin.file:
+    path: "{{ local_cluster_disposable_file }}"
+    state: absent
+  changed_when: false  # the nodes stay the same
+  when: local_cluster_converge
+
 - name: Compare the running nodes with this checkout
   ansible.builtin.import_tasks: compare.yml
   when: local_cluster_converge
+
+- name: Back up the data that may be needed
+  ansible.builtin.include_role:
+    name: ../../roles/last_backup
+  vars:
+    last_backup_local_dir: "{{ local_cluster_dir }}"
+  when: not local_cluster_converge and local_cluster_exists and local_cluster_disposable_file is not exists
 
 - name: Report what will be deleted
   ansible.builtin.debug:

@@ -33,6 +33,9 @@ argument_specs:
       logs_repeat:
         type: str
         description: Command that reproduces the whole run. Empty if only the logs are collected.
+      logs_chart_values:
+        type: raw
+        description: Values that this command needs. They are saved beside the run's directory, which users hand in.
       logs_safety_tests:
         type: dict
         description: Result of this run's safety tests. Empty if they did not run.

@@ -26,6 +26,13 @@
   changed_when: true
   when: item.text != ""
 
+- name: Save the chart's values for that command
+  ansible.builtin.copy:
+    content: "{{ logs_chart_values | to_json }}"
+    dest: "{{ logs_values_file }}"
+    mode: "0600"
+  when: logs_chart_values is mapping
+
 - name: Link the newest run
   ansible.builtin.file:
     src: "{{ logs_dir | basename }}"

@@ -17,11 +17,20 @@
       vars:
         raft_release_output: --output=jsonpath={.items[*].metadata.labels.name}
 
+    - name: Back up the data that may be needed
+      ansible.builtin.include_role:
+        name: ../../roles/last_backup
+      vars:
+        last_backup_context: "{{ raft_release_context }}"
+        last_backup_namespace: "{{ raft_release_namespace }}"
+        last_backup_release: "{{ raft_release_name if raft_release_given else '' }}"
+      when: raft_release_is_replaced
+
     - name: Report what will be deleted
       ansible.builtin.debug:
         msg: >-
           {{ 'Would delete' if ansible_check_mode else 'Deleting' }}
-          {{ raft_release_scope }}{{ raft_release_hint | default('') }}
+          {{ raft_release_scope }}{{ ' To keep them, add `-e lab_converge=true`.' if raft_release_is_replaced else '' }}
       changed_when: ansible_check_mode
       vars:
         raft_release_scope: "{{ raft_release_only_release if raft_release_given else raft_release_whole_namespace }}"

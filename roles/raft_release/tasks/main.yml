@@ -6,10 +6,14 @@
       ansible.builtin.import_tasks: clear.yml
       when: not raft_release_converge
       vars:
-        raft_release_hint: " To keep them, add `-e lab_converge=true`."
+        raft_release_is_replaced: true
 
     - name: Create the namespace
       ansible.builtin.import_tasks: namespace.yml
+
+- name: Mark the data as needed  # before anything can fail
+  ansible.builtin.import_tasks: mark.yml
+  when: raft_release_converge and not raft_release_new_cluster
 
 - name: Hash the chart
   ansible.builtin.find:
@@ -43,6 +47,10 @@
           raft_release_name }} in namespace {{ raft_release_namespace }}.
       changed_when: true
       when: ansible_check_mode
+
+- name: Mark the data as disposable
+  ansible.builtin.import_tasks: mark.yml
+  when: not raft_release_converge
 
 - name: Wait for the nodes  # also without a change, because an earlier run may have failed here
   ansible.builtin.import_tasks: wait.yml

@@ -4,6 +4,7 @@ raft_release_helm: [helm, "--kube-context={{ raft_release_context }}", "--namesp
 
 # Whether the lab uses a namespace that it did not create. `check_owner.yml` sets the facts.
 raft_release_given: "{{ raft_release_exists and raft_release_marks['managed-by'] != raft_release_owner }}"
+raft_release_is_replaced: false  # as opposed to being removed at the user's request
 
 # A release label that identifies the chart's contents
 raft_release_label: >-

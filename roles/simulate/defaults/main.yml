@@ -1,6 +1,5 @@
 ---
 # meta/argument_specs.yml describes these variables.
 simulate_source_dir: .
-simulate_output_file: build/simulate.out
 simulate_raft: ""
 simulate_fail_now: true

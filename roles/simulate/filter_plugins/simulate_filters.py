@@ -2,7 +2,7 @@
 
 import json
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any
 
 Result = dict[str, Any]  # the format of safety-tests.json
@@ -11,12 +11,13 @@ EVIDENCE_LINES = 3  # from the end of a traceback
 COMMAND_COLUMNS = 72
 
 
-def parse(output: str) -> Result:
-    """The result in the last line. Any other output means that the tests could not run, which is inconclusive."""
-    lines = output.splitlines() or ["no output"]
-    if lines[-1].startswith('{"code":'):
-        return dict(json.loads(lines[-1]))
+def parse(finished: Mapping[str, Any]) -> Result:
+    """The result in the command's last line. Without one, the tests could not run, which is inconclusive."""
+    last_line = finished["stdout"].rpartition("\n")[2]
+    if last_line.startswith('{"code":'):
+        return dict(json.loads(last_line))
 
+    lines = (finished["stderr"] or finished["stdout"] or "no output").splitlines()
     problem = f"`raftlab safety` ended without a result: {' '.join(line.strip() for line in lines[-EVIDENCE_LINES:])}"
     return {"code": "the code", "passed": [], "violations": [], "missing": [problem], "not_tested": []}
 
@@ -30,7 +31,7 @@ def summary(result: Result) -> str:
     if result["violations"]:
         first = result["violations"][0]
         lines = [
-            f"FAILED in the simulator: {first['failure']} ({first['rule']}).",
+            f"FAILED in the simulator, whose nodes are n1, n2, …: {first['failure']} ({first['rule']}).",
             first["what"],
             first["function"] and f"Look at {first['function']}.",
             _usual_causes(first["usual_causes"]),

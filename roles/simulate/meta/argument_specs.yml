@@ -8,9 +8,6 @@ argument_specs:
       simulate_source_dir:
         type: path
         description: Project directory.
-      simulate_output_file:
-        type: path
-        description: File that holds the output while the tests run.
       simulate_raft:
         type: str
         description: File with a Raft of your own. Empty for the built-in engine.

@@ -1,19 +1,18 @@
 ---
-- name: Start the safety tests  # included, because it sets simulate_started
-  ansible.builtin.include_tasks: start.yml
-  when: simulate_started is not defined
-
-- name: Wait for the safety tests
+- name: Run the safety tests
   ansible.builtin.command:
-    argv: "{{ simulate_background + ['wait', simulate_output_file] }}"
+    argv: "{{ [ansible_playbook_python, '-m', 'raftlab', 'safety', '--json'] + simulate_files }}"
     chdir: "{{ simulate_source_dir }}"
   register: simulate_output
   changed_when: false
+  failed_when: false
+  vars:
+    simulate_files: "{{ [simulate_raft | realpath] if simulate_raft else [] }}"
 
 - name: Store the result
   ansible.builtin.set_fact:
-    simulate_result: "{{ simulate_output.stdout | simulate_parse }}"
-    simulate_has_failed: "{{ simulate_output.stdout | simulate_parse | simulate_is_failure }}"
+    simulate_result: "{{ simulate_output | simulate_parse }}"
+    simulate_has_failed: "{{ simulate_output | simulate_parse | simulate_is_failure }}"
 
 - name: Show the result  # now, because a broken Raft may end the run before the verdict
   ansible.builtin.debug:

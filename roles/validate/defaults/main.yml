@@ -7,7 +7,6 @@ validate_path_command: ""
 validate_destroy_command: make destroy
 validate_platform: ""
 validate_context: ""
-validate_registry: ""
 validate_release: raft
 validate_namespace: raft
 validate_nodes_run: false

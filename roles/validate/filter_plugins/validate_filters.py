@@ -1,5 +1,6 @@
-"""The filter that lists what a user can do after a run that has passed."""
+"""The filters for the end of a run that has passed: its verdict, and what the user can do next."""
 
+import re
 import shlex
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -9,14 +10,19 @@ Lab = Mapping[str, Any]  # `validate_lab` in tasks/main.yml
 Step = tuple[str, str]  # the label and the command
 
 LABEL_COLUMNS = 18
-CONTINUED = " \\\n" + " " * (LABEL_COLUMNS + 4)
+# In the output of `raftlab verify`, with the indented lines that continue them
+LIMITS_AND_VERDICT = re.compile(r"^(?:Not tested: |Not checked, |Warning: |VERDICT: ).*(?:\n .*)*", re.MULTILINE)
+
+
+def summary(details: str) -> str:
+    """What the run did not test, and its verdict."""
+    return "\n".join(LIMITS_AND_VERDICT.findall(details))
 
 
 def next_steps(lab: Lab) -> str:
-    lines = ["Next steps", *(f"  {label:{LABEL_COLUMNS}}{command}" for label, command in _steps(lab))]
-    if lab["context"]:
-        lines.insert(0, f"The lab installed the Helm release {lab['release']} in namespace {lab['namespace']}.")
-    return "\n".join(lines)
+    release = f" (Helm release {lab['release']} in namespace {lab['namespace']})" if lab["context"] else ""
+    rows = [f"  {label:{LABEL_COLUMNS}}{command}" for label, command in _steps(lab)]
+    return "\n".join([f"Next steps{release}", *rows])
 
 
 def _steps(lab: Lab) -> Iterator[Step]:
@@ -38,17 +44,13 @@ def _steps(lab: Lab) -> Iterator[Step]:
 def _steps_on_kubernetes(lab: Lab) -> Iterator[Step]:
     release, namespace = lab["release"], lab["namespace"]
     pod = f"{release}-0" if "raft" in release else f"{release}-raft-0"  # as the chart names it
-    upgrade = f"helm upgrade {release} ./chart -n {namespace}"
-    registry = "" if lab["platform"] == "kind" else f"{CONTINUED}--set image.registry={lab['registry']}"
 
     yield "Select the lab", f"kubectl config use-context {shlex.quote(lab['context'])}"
     yield "Use the cluster", f"kubectl exec {pod} -n {namespace} -- raftctl status"
-    yield "Change a setting", f"{upgrade}{CONTINUED}--reset-then-reuse-values --set raft.log_level=info"
-    yield "Add a release", f"helm install demo ./chart -n demo --create-namespace{registry}"
 
 
 class FilterModule:
     """Ansible loads the filters from a class with this name."""
 
-    def filters(self) -> dict[str, Callable[[Lab], str]]:
-        return {"validate_next_steps": next_steps}
+    def filters(self) -> dict[str, Callable[..., str]]:
+        return {"validate_summary": summary, "validate_next_steps": next_steps}

@@ -21,9 +21,6 @@ argument_specs:
       validate_platform:
         type: str
         description: Platform of this run. Empty if the run only checks logs, which may come from any platform.
-      validate_registry:
-        type: str
-        description: Registry with the lab's images, for the next steps.
       validate_release:
         type: str
         description: Helm release of the lab, for the next steps.

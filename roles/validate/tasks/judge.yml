@@ -1,12 +1,7 @@
 ---
-- name: Check the logs and write the report  # at the same time, because each takes seconds
-  ansible.builtin.shell:
-    cmd: |
-      raftlab() { {{ ansible_playbook_python | quote }} -m raftlab "$1" {{ validate_dir | quote }}; }
-      raftlab report >/dev/null &
-      raftlab verify
-      verdict=$?
-      wait $! && exit $verdict
+- name: Check the logs
+  ansible.builtin.command:
+    argv: ["{{ ansible_playbook_python }}", -m, raftlab, verify, "{{ validate_dir }}"]
     chdir: "{{ validate_source_dir }}"
   environment:
     COLUMNS: "78"  # the output is indented
@@ -14,9 +9,19 @@
   changed_when: true
   failed_when: false
 
-- name: Show the result  # both commands report an unreadable directory
+- name: Show the result
   ansible.builtin.debug:
-    msg: "{{ ([validate_verdict.stdout] + validate_verdict.stderr_lines | unique) | join('\n') | trim }}"
+    msg: "{{ validate_details | validate_summary if validate_is_summarized else validate_details }}"
+  vars:
+    validate_details: "{{ [validate_verdict.stdout, validate_verdict.stderr] | select | join('\n') }}"
+    validate_is_summarized: "{{ validate_summarizes_pass | default(false) and validate_verdict.rc == 0 }}"
+
+- name: Write the report
+  ansible.builtin.command:
+    argv: ["{{ ansible_playbook_python }}", -m, raftlab, report, "{{ validate_dir }}"]
+    chdir: "{{ validate_source_dir }}"
+  changed_when: true
+  when: validate_verdict.rc != validate_unreadable_rc
 
 - name: Check that every step passed
   ansible.builtin.assert:

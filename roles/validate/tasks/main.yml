@@ -1,6 +1,8 @@
 ---
 - name: Check the logs and write the report
   ansible.builtin.import_tasks: judge.yml
+  vars:
+    validate_summarizes_pass: "{{ ansible_verbosity == 0 }}"
 
 - name: Show the next steps
   ansible.builtin.debug:
@@ -11,7 +13,6 @@
       context: "{{ validate_context }}"
       namespace: "{{ validate_namespace }}"
       release: "{{ validate_release }}"
-      registry: "{{ validate_registry }}"
       nodes_run: "{{ validate_nodes_run | bool }}"
       report_file: "{{ validate_report_file }}"
       path_command: "{{ validate_path_command }}"

@@ -1,0 +1,8 @@
+---
+# meta/argument_specs.yml describes these variables.
+last_backup_dir: artifacts
+last_backup_source_dir: .
+last_backup_local_dir: ""
+last_backup_context: kind-raft-lab
+last_backup_namespace: ""
+last_backup_release: ""

@@ -1,0 +1,8 @@
+---
+- name: Record whether a later run may delete the data without a backup
+  ansible.builtin.command:
+    argv: "{{ raft_release_kubectl + ['label', 'statefulsets', raft_release_selector, raft_release_mark] }}"
+  changed_when: false  # the release itself stays the same
+  vars:
+    raft_release_selector: --selector=app.kubernetes.io/instance={{ raft_release_name }}
+    raft_release_mark: "{{ 'raft-zmq/disposable-' if raft_release_converge else 'raft-zmq/disposable=true' }}"

@@ -1,0 +1,65 @@
+"""A command that the lab suggests acts on the same lab, with the same settings."""
+
+import json
+import shlex
+import subprocess
+
+import pytest
+import yaml
+
+from playbooks.filter_plugins.lab_commands import changed_from, destroy_command, repeat_command
+from tests.ansible.conftest import ROOT
+
+IN_FILE = yaml.safe_load((ROOT / "inventory/group_vars/lab/lab.yml").read_text())
+USUAL = IN_FILE | {"lab_platform": "auto", "lab_converge": False, "lab_raft": "", "lab_server": "", "lab_run_id": "now"}
+ODD_TEXT = 'it\'s my "raft", $HOME.py'
+
+
+def test_run_without_options_is_repeated_without_options():
+    changed = changed_from(USUAL | {"lab_nodes": "3", "lab_converge": "false"}, IN_FILE)
+
+    assert repeat_command(changed, True, "") == "make lab"
+
+
+@pytest.mark.parametrize("name", sorted(set(IN_FILE) - {"lab_run_id", "lab_chart_values"}))
+def test_every_changed_setting_is_repeated(name):
+    changed = changed_from(USUAL | {name: "mine"}, IN_FILE)
+
+    assert repeat_command(changed, True, "") == f"make lab {name}=mine"
+    assert repeat_command(changed, False, "") == f"ansible-playbook site.yml -e {name}=mine"
+
+
+def test_setting_that_overrides_an_edited_file_is_repeated():
+    assert changed_from(USUAL, IN_FILE | {"lab_converge": True}) == {"lab_converge": False}
+
+
+def test_values_for_the_chart_stay_out_of_the_command():
+    changed = {"lab_chart_values": {"auth": {"secret": "hunter2"}}}
+
+    assert repeat_command(changed, True, "run.values.json") == "make lab lab_chart_values=run.values.json"
+
+
+def test_lab_is_removed_where_it_is():
+    changed = {"lab_cluster_name": "scratch", "lab_nodes": 4}
+
+    assert destroy_command(changed, True) == "make destroy lab_cluster_name=scratch"
+
+
+def test_odd_text_reaches_ansible_whole():
+    option = shlex.split(repeat_command({"lab_raft": ODD_TEXT}, False, ""))[-1]
+
+    assert json.loads(option) == {"lab_raft": ODD_TEXT}
+
+
+@pytest.mark.slow
+def test_odd_text_reaches_ansible_whole_through_make(tmp_path):
+    (tmp_path / "site.yml").write_text("""
+        - hosts: localhost
+          gather_facts: false
+          tasks: [copy: {content: "{{ lab_raft }}", dest: found}]
+    """)
+    command = repeat_command({"lab_raft": ODD_TEXT}, True, "") + f" VENV= --file {shlex.quote(str(ROOT / 'Makefile'))}"
+
+    subprocess.run(command, shell=True, cwd=tmp_path, check=True, stdin=subprocess.DEVNULL)
+
+    assert (tmp_path / "found").read_text() == ODD_TEXT
