@@ -48,13 +48,13 @@
         tasks_from: check_raft
       when: lab_raft != "" and lab_platform_used != "local"
 
-    - name: Check your own server  # also before that
-      ansible.builtin.import_role:
-        name: ../../roles/experiment
-        tasks_from: check
-      when: lab_server != "" and lab_platform_used != "local"
-
     - name: Install missing tools
       ansible.builtin.import_role:
         name: ../../roles/tools
       when: lab_tools_needed | bool
+
+    - name: Check your own server  # also before that; rendering a chart needs the tools
+      ansible.builtin.import_role:
+        name: ../../roles/experiment
+        tasks_from: check
+      when: lab_server != "" and lab_platform_used != "local"
