@@ -56,7 +56,3 @@
 {{- end -}}
 {{- end -}}
 {{- include "raft.checkRollout" . -}}
-{{- if include "raft.preflight" . -}}
-{{- include "raft.checkSecret" . -}}
-{{- include "raft.checkQuotas" . -}}
-{{- end -}}

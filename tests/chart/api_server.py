@@ -3,7 +3,7 @@
 import contextlib
 import json
 import threading
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -18,6 +18,7 @@ KINDS = {
 KUBERNETES_VERSION = "1.34.4"
 READING = ("--is-upgrade", "--dry-run=server", "--disable-openapi-validation")  # options of `helm template`
 NOT_FOUND = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "reason": "NotFound", "code": 404}
+FORBIDDEN = NOT_FOUND | {"reason": "Forbidden", "code": 403}
 
 
 def plural(kind: str) -> str:
@@ -45,8 +46,8 @@ def respond(path: str, objects: list[dict[str, Any]]) -> dict[str, Any]:
 
 
 @contextlib.contextmanager
-def serving(objects: list[dict[str, Any]]) -> Iterator[str]:
-    """Serve these objects during a `with` block, and return the server's address."""
+def serving(objects: list[dict[str, Any]], forbidden: Collection[str] = ()) -> Iterator[str]:
+    """Serve these objects during a `with` block, and return the server's address. `forbidden` has plurals."""
 
     class Handler(BaseHTTPRequestHandler):
         # One rendering makes about 90 requests. They share a connection, and each response is a single packet.
@@ -55,7 +56,8 @@ def serving(objects: list[dict[str, Any]]) -> Iterator[str]:
         disable_nagle_algorithm = True
 
         def do_GET(self) -> None:
-            response = respond(self.path.partition("?")[0], objects)
+            path = self.path.partition("?")[0]
+            response = FORBIDDEN if path.rpartition("/")[2] in forbidden else respond(path, objects)
             body = json.dumps(response).encode()
 
             self.send_response_only(response.get("code", 200))

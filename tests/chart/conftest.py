@@ -56,9 +56,8 @@ def read_manifests(done: subprocess.CompletedProcess[str]) -> Manifests:
 
 @pytest.fixture(scope="session")
 def empty_cluster() -> Iterator[tuple[str, ...]]:
-    """Options with which Helm renders as in a first `helm install`. The namespace has only the user's own Secret."""
-    secret = {"kind": "Secret", "metadata": {"name": "our-keys", "namespace": NAMESPACE}}
-    with serving([secret]) as server:
+    """Options with which Helm renders as in a first `helm install`."""
+    with serving([]) as server:
         yield *READING[1:], f"--kube-apiserver={server}"
 
 

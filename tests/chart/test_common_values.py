@@ -20,7 +20,8 @@ ALL_OBJECTS = {"backup": {"schedule": "0 3 * * *"}, "monitoring": {"enabled": Tr
 )
 def test_all_pods_use_the_service_account(render, account, used, created):
     manifests = render({**ALL_OBJECTS, "serviceAccount": account})
-    manifests.pop(("Job", "raft-pull-images"), None)  # runs before the account exists
+    for kind in ("Job", "ServiceAccount"):
+        manifests.pop((kind, "raft-pull-images"), None)  # this hook runs before the chart's account exists
 
     pods = filter(None, map(pod_spec, manifests.values()))
     assert {pod["serviceAccountName"] for pod in pods} == {used}

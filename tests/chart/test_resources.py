@@ -11,7 +11,7 @@ from tests.chart.conftest import CHART, NAMESPACE, pod_spec
 
 KUBERNETES_VERSIONS = ("1.27", "1.34")  # the oldest supported version, and the lab's own
 POLICY = {("NetworkPolicy", "raft"), ("NetworkPolicy", "raft-clients")}
-CLIENT = {("Pod", "client"), ("Service", "client"), ("Job", "raft-pull-images")}
+CLIENT = {("Pod", "client"), ("Service", "client"), ("Job", "raft-pull-images"), ("ServiceAccount", "raft-pull-images")}
 SECRET = {("Secret", "raft-secret")}
 BACKUP = {("CronJob", "raft-backup"), ("PersistentVolumeClaim", "raft-backups")}
 ALL = {

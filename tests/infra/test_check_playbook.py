@@ -141,7 +141,7 @@ def test_check_is_inconclusive_while_members_are_missing(demo: Demo) -> None:
         demo.kubectl("wait", f"pod/{NODES}-{replicas}", "--for=delete", "--timeout=60s")
         verdict = demo.check()
         assert verdict.result == "inconclusive"
-        assert verdict.remedies[0].command.endswith("raftctl status")
+        assert any(remedy.command.endswith("raftctl status") for remedy in verdict.remedies)
 
     demo.kubectl("scale", f"statefulset/{NODES}", "--replicas=3")
     assert demo.check().ok

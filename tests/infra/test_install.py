@@ -120,16 +120,17 @@ def test_removed_pod_waits_to_be_added_again(releases: Releases) -> None:
     [
         ("image.client.repository=missing", "pull-images", 'Failed to pull image "localhost:5001/missing:'),
         ("storage.className=missing", r"pod stopped-\w+-raft-client failed", '"missing" not found'),
-        ("storage.size=2Ti", "ResourceQuota all: requests.storage: expected room for 1 times 2Ti", ""),
-        ("auth.existingSecret=missing", "expected the Secret missing", ""),
+        ("storage.size=2Ti", "post-install", "exceeded quota: all"),
+        ("auth.existingSecret=missing", "post-install", 'secret "missing" not found'),
         ("priorityClassName=missing", "no PriorityClass with name missing", ""),
     ],
 )
 def test_what_stops_an_install_is_visible(releases: Releases, option: str, error: str, event: str) -> None:
     """If Helm cannot name the cause itself, an event does."""
     name = f"stopped-{secrets.token_hex(2)}"
+    timeout = ["--timeout=40s"] if error == "post-install" else []  # these may heal, so the chart adds nothing
     with pytest.raises(AssertionError, match=error):
-        releases.helm("install", name, CHART, f"--set={SMALL},replicas=1,{option}")
+        releases.helm("install", name, CHART, f"--set={SMALL},replicas=1,{option}", *timeout)
     assert event in releases.kubectl("events")
     releases.helm("uninstall", name, "--ignore-not-found")
 

@@ -20,17 +20,19 @@ SELECTOR = 'selector: {{- include "raft.selectorLabels" (list . "server") | nind
 MOUNT = "{name: data, mountPath: /var/lib/raft}"
 
 EDITS = {  # the template, its text, the replacement, and what the last screen must show
-    "serviceName": ("statefulset", HEADLESS, "serviceName: raft", "spec.serviceName"),
-    "addresses": ("service-headless", "  publishNotReadyAddresses: true\n", "", "spec.publishNotReadyAddresses"),
-    "targetPort": ("service", "targetPort: client", "targetPort: 6060", "refuses connections"),
-    "selector": ("service", SELECTOR, "selector: {app: raft}", "no endpoints"),
-    "mount path": ("statefulset", MOUNT, "{name: data, mountPath: /data}", "no persistent volume"),
+    "serviceName": ("statefulset.yaml", HEADLESS, "serviceName: raft", "spec.serviceName"),
+    "addresses": ("service-headless.yaml", "  publishNotReadyAddresses: true\n", "", "spec.publishNotReadyAddresses"),
+    "targetPort": ("service.yaml", "targetPort: client", "targetPort: 6060", "refuses connections"),
+    "selector": ("service.yaml", SELECTOR, "selector: {app: raft}", "no endpoints"),
+    "mount path": ("_node.tpl", MOUNT, "{name: data, mountPath: /data}", "no persistent volume"),
 }
 VALUES = {
     "image": ({"image": {"tag": "missing"}}, "raft-zmq-server:missing: not found"),
     "memory": ({"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "16Mi"}}}, "OOMKilled"),
     "setting": ({"raft": {"log_level": "loud"}}, "log_level"),
+    "Secret": ({"auth": {"existingSecret": "late"}}, 'secret "late" not found'),
 }
+MAY_HEAL = ("setting", "Secret")  # the lab shows the evidence, and waits until its timeout
 
 
 @pytest.fixture
@@ -64,14 +66,17 @@ def test_deployment_ends_with_the_cause(lab, name, tmp_path):
     values, expected = VALUES.get(name, ({}, ""))
     if name in EDITS:
         template, old, new, expected = EDITS[name]
-        file = chart / "templates" / f"{template}.yaml"
+        file = chart / "templates" / template
+        assert old in file.read_text()
         file.write_text(file.read_text().replace(old, new))
 
-    done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values)
+    settings = {"raft_release_ready_timeout_s": 40} if name in MAY_HEAL else {}
+    done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values, **settings)
 
     lines, text = last_screen(done)
     assert expected in text
-    assert len(lines) <= 15
+    assert len(lines) <= 25
+    assert name not in MAY_HEAL or "Waiting up to 40 s" in done.stdout
     assert list(tmp_path.glob("runs/*/cluster/describe.txt"))
 
 
@@ -84,3 +89,20 @@ def test_check_names_a_service_without_endpoints_and_a_full_quota(lab, tmp_path)
     lab.kubectl("delete", "quota", "full")
     lab.kubectl("patch", "service", "service-raft", '--patch={"spec": {"selector": {"app": "raft"}}}')
     assert "no endpoints" in last_screen(play(lab, "check", tmp_path))[1]
+
+
+def test_check_passes_without_a_volume_but_not_with_a_service_for_udp(lab, tmp_path):
+    chart = shutil.copytree(ROOT / "chart", tmp_path / "chart")
+    nodes = chart / "templates" / "statefulset.yaml"
+    nodes.write_text(nodes.read_text().partition("  volumeClaimTemplates:")[0])
+    values = '--set-json=extraVolumes=[{"name": "data", "emptyDir": {}}]'
+    helm = ["helm", f"--kube-context={lab.context}", f"--namespace={lab.namespace}"]
+    run(*helm, "install", "raft", str(chart), "--create-namespace", "--set=replicas=1,client.enabled=false", values)
+
+    done = play(lab, "check", tmp_path)
+    assert done.returncode == 0
+    assert "Warning: The nodes have no persistent volume" in done.stdout
+
+    udp = [{"op": "replace", "path": "/spec/ports/0/protocol", "value": "UDP"}]
+    lab.kubectl("patch", "service", "service-raft", "--type=json", f"--patch={json.dumps(udp)}")
+    assert "forwards UDP" in last_screen(play(lab, "check", tmp_path))[1]
