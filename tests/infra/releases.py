@@ -9,6 +9,7 @@ import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
+from tests.ansible.conftest import PLAYBOOK_COMMAND
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import Lab, run
 from tests.infra.named_tests import ROOT
@@ -99,6 +100,15 @@ class Releases(Lab):
                 yield folder / "client.yaml"
             finally:
                 process.terminate()
+
+
+def play(lab, playbook, tmp_path, **settings):
+    """Run a playbook of the lab in another namespace, with the images that were built last."""
+    settings |= {"lab_namespace": lab.namespace, "lab_artifacts_dir": str(tmp_path / "runs"), "images_tag": ""}
+    command = [PLAYBOOK_COMMAND, f"playbooks/{playbook}.yml", "-e", json.dumps(settings)]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    print(done.stdout, done.stderr)
+    return done
 
 
 def wait_for(condition: Callable[[], bool], timeout_s: float, what: str) -> float:

@@ -4,13 +4,13 @@ import json
 import secrets
 import shlex
 import shutil
-import subprocess
 
 import pytest
 
-from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT
+from tests.ansible.conftest import ROOT
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import Lab, run
+from tests.infra.releases import play
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow]
 
@@ -40,14 +40,6 @@ def lab():
     lab = Lab(LAB_CONTEXT, f"mistake-{secrets.token_hex(3)}")
     yield lab
     lab.kubectl("delete", "namespace", lab.namespace, "--ignore-not-found")
-
-
-def play(lab, playbook, tmp_path, **settings):
-    settings |= {"lab_namespace": lab.namespace, "lab_artifacts_dir": str(tmp_path / "runs"), "images_tag": ""}
-    command = [PLAYBOOK_COMMAND, f"playbooks/{playbook}.yml", "-e", json.dumps(settings)]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    print(done.stdout, done.stderr)
-    return done
 
 
 def last_screen(done):

@@ -7,8 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.infra.releases import CHART, SMALL, empty_namespace, wait_for
-from tests.infra.test_mistakes import play
+from tests.infra.releases import CHART, SMALL, empty_namespace, play, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(600)]
 
