@@ -55,6 +55,12 @@ class Manifests:
             except SettingsError as error:
                 self._errors[file] = str(error)
 
+        # A kustomization changes its resources, and its patches are incomplete.
+        kustomized = [file.parent for file in self._rendered if file.name in KUSTOMIZATION_FILES]
+        self._plain = {
+            file: found for file, found in self._plain.items() if not any(map(file.is_relative_to, kustomized))
+        }
+
     def _read(self, file: Path) -> None:
         if _is_rendered(file):
             directory = self._name(file.parent)
@@ -65,7 +71,7 @@ class Manifests:
 
     def choose(self) -> Choice:
         """Raises DoesNotFitError, or SettingsError if the nodes may be in a file that cannot be read."""
-        choices = sorted(self._choices(), key=lambda choice: choice.nodes.rank[:1])
+        choices = sorted(self._choices(), key=lambda choice: bool(choice.nodes.problem))
         errors = [error for file, error in self._errors.items() if _may_have_nodes(file)]
         if not choices and errors:
             raise SettingsError(
@@ -89,53 +95,57 @@ class Manifests:
 
     def _choices(self) -> Iterator[Choice]:
         """In the order of preference."""
-        kustomized = [file.parent for file in self._rendered if file.name in KUSTOMIZATION_FILES]
-        plain = [file for file in self._plain if not any(map(file.is_relative_to, kustomized))]
-
-        applied = {
-            script: [file for file in applied_files(commands) if file in plain]
-            for script, commands in self._scripts.items()
-        }
-        for script, files in sorted(applied.items(), key=lambda item: -len(item[1])):
-            directories = {file.parent for file in files}
-            also = [file for others in applied.values() for file in others if file.parent in directories]
-            if self._has_nodes(files):
-                yield self._complete([*files, *also], plain, f"the files that {self._name(script)} applies")
-
-        by_directory = {file.parent: [each for each in plain if each.parent == file.parent] for file in plain}
-        with_nodes = {directory: files for directory, files in by_directory.items() if self._has_nodes(files)}
-        if not with_nodes and self._has_nodes(plain):  # each Deployment has its own directory
-            with_nodes = {self._root: plain}
-        for directory, files in with_nodes.items():
-            yield self._complete(self._in_order(files), plain, f"the directory {self._name(directory)}")
-
+        yield from self._from_scripts()
+        yield from self._from_directories()
         for file, (entry, objects) in self._rendered.items():
             if possible_nodes(objects):
                 form = "chart" if isinstance(entry, Chart) else "kustomization"
                 yield Choice([entry], objects, file.parent, f"the {form} {self._name(file.parent)}")
 
-    def _complete(self, files: Sequence[Path], plain: Sequence[Path], origin: str) -> Choice:
+    def _from_scripts(self) -> Iterator[Choice]:
+        """A script that applies the nodes, with what other scripts apply from the same directories."""
+        applied = {
+            script: [file for file in applied_files(commands) if file in self._plain]
+            for script, commands in self._scripts.items()
+        }
+        for script, files in sorted(applied.items(), key=lambda item: -len(item[1])):
+            if self._has_nodes(files):
+                directories = {file.parent for file in files}
+                also = [file for others in applied.values() for file in others if file.parent in directories]
+                yield self._complete([*files, *also], f"the files that {self._name(script)} applies")
+
+    def _from_directories(self) -> Iterator[Choice]:
+        by_directory: dict[Path, list[Path]] = {}
+        for file in self._plain:
+            by_directory.setdefault(file.parent, []).append(file)
+        if not any(map(self._has_nodes, by_directory.values())):  # each Deployment may have its own directory
+            by_directory = {self._root: list(self._plain)}
+
+        for directory, files in by_directory.items():
+            if self._has_nodes(files):
+                yield self._complete(sorted(files, key=self._order), f"the directory {self._name(directory)}")
+
+    def _complete(self, files: Sequence[Path], origin: str) -> Choice:
         """Add the files that the nodes need from elsewhere, and leave out those that the lab cannot apply with them."""
         nodes = possible_nodes(self._objects(files))[0]
-        home = next(file for file in files if nodes.workloads[0] in self._plain[file])
-        rest = sorted(set(plain) - set(files), key=lambda file: (distance(file.parent, home.parent), file))
+        main = next(file for file in files if nodes.workloads[0] in self._plain[file])
+        rest = sorted(self._plain.keys() - set(files), key=lambda file: (distance(file.parent, main.parent), file))
         needed = [file for file in rest if any(_is_needed(found, nodes) for found in self._plain[file])]
 
-        chosen = [home]
-        reasons = {file: "no script applies it" for file in rest if file.parent == home.parent}
-        for file in dict.fromkeys([*files, *needed]):
-            if file != home and (reason := _conflict(self._plain[file], self._objects(chosen))):
-                reasons |= {file: reason} if file in files else {}
-            elif file != home:
+        chosen: list[Path] = [main]
+        left_out = {file: "no script applies it" for file in rest if file.parent == main.parent}
+        for file in dict.fromkeys(each for each in [*files, *needed] if each != main):
+            if not (conflict := _conflict(self._plain[file], self._objects(chosen))):
                 chosen.append(file)
+                left_out.pop(file, None)
+            elif file in files:
+                left_out[file] = conflict
 
         ordered = [file for file in dict.fromkeys([*needed, *files]) if file in chosen]
         warnings = [
-            f"Check `manifests`: {self._name(file)} is left out, because {reason}."
-            for file, reason in reasons.items()
-            if file not in chosen
+            f"Check `manifests`: {self._name(file)} is left out, because {why}." for file, why in left_out.items()
         ]
-        return Choice([self._name(file) for file in ordered], self._objects(ordered), home.parent, origin, warnings)
+        return Choice([self._name(file) for file in ordered], self._objects(ordered), main.parent, origin, warnings)
 
     def _what_is_there(self) -> str:
         sources = {**self._plain, **{file.parent: objects for file, (_, objects) in self._rendered.items()}}
@@ -164,10 +174,8 @@ class Manifests:
     def _objects(self, files: Sequence[Path]) -> list[Object]:
         return [found for file in dict.fromkeys(files) for found in self._plain[file]]
 
-    def _in_order(self, files: Sequence[Path]) -> list[Path]:
-        return sorted(
-            files, key=lambda file: max((ORDER.get(found["kind"], 1) for found in self._plain[file]), default=1)
-        )
+    def _order(self, file: Path) -> int:
+        return max((ORDER.get(found["kind"], 1) for found in self._plain[file]), default=1)
 
     def _name(self, path: Path) -> str:
         return relative(path, self._root)
