@@ -105,6 +105,7 @@ class Releases(Lab):
 def play(lab, playbook, tmp_path, **settings):
     """Run a playbook of the lab in another namespace, with the images that were built last."""
     settings |= {"lab_namespace": lab.namespace, "lab_artifacts_dir": str(tmp_path / "runs"), "images_tag": ""}
+    settings["lab_cluster_name"] = lab.context.removeprefix("kind-")
     command = [PLAYBOOK_COMMAND, f"playbooks/{playbook}.yml", "-e", json.dumps(settings)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, stdin=subprocess.DEVNULL)
     print(done.stdout, done.stderr)

@@ -75,15 +75,16 @@ def _about_pod(objects: Objects, pod: Object) -> Finding:
     cause: Object = next((found for found in (status, *unmet) if found.get("message")), {})
     message = cause.get("message", "").partition(" preemption:")[0].removesuffix(" no new claims to deallocate,")
 
-    finding = Finding(
-        problem="A pod is not ready.",
-        target=target_of(pod),
-        evidence=_joined(status.get("phase"), cause.get("reason"), message),
-    )
-    if cause.get("reason") != "Unschedulable":
-        return replace(finding, warning=_latest_warning(objects, pod))
+    claims = _unbound_claims(objects, pod)
+    unbound = [f"the claim {name_of(claim)} is not bound" for claim in claims]
+    about_claims = (event for claim in claims for event in objects.events_about(claim))
 
-    finding = replace(finding, problem="No machine can run a pod.", warning=_warning_of_claims(objects, pod))
+    finding = Finding(
+        problem="No machine can run a pod." if cause.get("reason") == "Unschedulable" else "A pod is not ready.",
+        target=target_of(pod),
+        evidence=_joined(status.get("phase"), cause.get("reason"), message or ", ".join(unbound)),
+        warning=next(about_claims, None) or _latest_warning(objects, pod),
+    )
     if "didn't match pod anti-affinity" not in message:
         return finding
 
@@ -93,12 +94,11 @@ def _about_pod(objects: Objects, pod: Object) -> Finding:
     return replace(finding, field="spec.affinity.podAntiAffinity", fix=fix, timeout_s=timeout_s)
 
 
-def _warning_of_claims(objects: Objects, pod: Object) -> Event | None:
+def _unbound_claims(objects: Objects, pod: Object) -> list[Object]:
     volumes = pod.get("spec", {}).get("volumes", ())
     used = {volume.get("persistentVolumeClaim", {}).get("claimName") for volume in volumes}
     claims = [claim for claim in objects.of_kind("PersistentVolumeClaim") if name_of(claim) in used]
-    unbound = [claim for claim in claims if claim["status"].get("phase") == "Pending"]
-    return next((event for claim in unbound for event in objects.events_about(claim)), None)
+    return [claim for claim in claims if claim["status"].get("phase") == "Pending"]
 
 
 def _latest_warning(objects: Objects, pod: Object) -> Event | None:

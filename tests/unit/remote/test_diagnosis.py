@@ -214,6 +214,13 @@ def lacks_its_pull_secret(cluster):
         pod["spec"]["imagePullSecrets"] = [{"name": "late"}]
 
 
+def waits_for_the_provisioner(cluster):
+    """With WaitForFirstConsumer, the scheduler reports nothing."""
+    unbound(cluster)
+    cluster.pods[0]["status"] = {"phase": "Pending"}
+    del cluster.pods[1:]
+
+
 def runs(cluster):
     cluster.set_state({"running": {}})
 
@@ -226,6 +233,7 @@ UNPROVEN = {  # the change, and a part of the evidence
     "missing key": (crashes("raft-node: /etc/raft/cluster.secret does not exist.\n"), "cluster.secret does not"),
     "init container": (init_container_retries, "The init container needs-db has exited."),
     "claim": (unbound, '"fast" not found'),
+    "provisioner": (waits_for_the_provisioner, "data-ss-0 is not bound Warning ProvisioningFailed"),
     "quota": (over_the_quota, "exceeded quota: all"),
     "no CPU": (unscheduled, "Insufficient cpu"),
     "hostPort": (partial(unscheduled, message="1 node(s) didn't have free ports"), "free ports"),
