@@ -7,7 +7,10 @@ import re
 from collections.abc import Iterable
 from typing import Any
 
+from msgspec.structs import replace
+
 from raft_zmq.settings import Settings
+from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.objects import Event, Object
 
 HIDDEN = "(not collected)"
@@ -77,6 +80,7 @@ PHRASES = re.compile(
     r"|dial tcp [\d.:a-f\[\]]+ connect: [a-z ]+|statuscode: \d+|timed out|deadline exceeded"
     r"|^Failed to pull image .*|^Error: \w+$"
     r'|^MountVolume\.\w+ failed for volume "[\w.-]+"|no space left on device|[\w.]+ "[\w.-]+" not found'
+    r"|executable file not found|no such file or directory|permission denied|couldn't find key [\w.-]+ in \w+ [\w./-]+"
     r"|(?:exceeded|failed) quota: .*|violates PodSecurity .*|(?:maximum|minimum) \w+ usage per .*"
     r"""|ValidatingAdmissionPolicy '[\w.-]+'|admission webhook "[\w.-]+" denied"""
 )
@@ -106,7 +110,16 @@ def allowed_values(values: Object) -> Object:
 def allowed_event(event: Event) -> Event:
     if event.reason in WHOLE_EVENTS.split():
         return event
-    return Event(event.reason, " … ".join(PHRASES.findall(event.message)) or HIDDEN)
+    return Event(event.reason, _allowed_phrases(event.message))
+
+
+def allowed_finding(finding: Finding) -> Finding:
+    message = finding.message and _allowed_phrases(finding.message)
+    return replace(finding, message=message, warning=finding.warning and allowed_event(finding.warning))
+
+
+def _allowed_phrases(message: str) -> str:
+    return " … ".join(PHRASES.findall(message)) or HIDDEN
 
 
 def _pick(source: Any, paths: Iterable[str]) -> Any:

@@ -8,14 +8,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.gather import FAULTS_FOLDER
 from raftlab.checker.manifest import LogFile, Manifest, Period, _Diagnosis, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence._cluster_state import state_files
-from raftlab.evidence.allowed import allowed_event
+from raftlab.evidence.allowed import allowed_finding
 from raftlab.evidence.container_log import save_log
 from raftlab.evidence.containers import (
     CLUSTER_FOLDER,
@@ -104,7 +102,7 @@ def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | Non
     if not findings:
         return None
 
-    allowed = [replace(found, warning=found.warning and allowed_event(found.warning)) for found in findings]
+    allowed = list(map(allowed_finding, findings))
     saved = DeploymentError(release, allowed)
     (folder / _DIAGNOSIS_FILE).write_text(f"{saved}\n", encoding="utf-8")
     return _Diagnosis(summary=allowed[0].sentence(), command=saved.command)

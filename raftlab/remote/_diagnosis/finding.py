@@ -25,6 +25,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     target: str
     field: str = ""
     evidence: str = ""
+    message: str = ""  # from the status of a container; like a warning, it may quote a command with a password
     warning: Event | None = None
     log: tuple[str, ...] = ()
     fix: str = ""
@@ -46,7 +47,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
 
     def sentence(self) -> str:
         place = ", ".join(filter(None, (self.target, self.field)))
-        facts = [self.evidence, str(self.warning or ""), *(f"Log: {line}" for line in self.log[:1])]
+        facts = [self.evidence, self.message, str(self.warning or ""), *(f"Log: {line}" for line in self.log[:1])]
         said = " ".join(f"{_printable(fact).rstrip('. ')}." for fact in facts if fact)
         return f"{self.problem} {place}: {said} {self.fix}".strip()
 
@@ -75,6 +76,7 @@ def _paragraph(group: list[Finding]) -> list[str]:
         *_row("Object", ", ".join(dict.fromkeys(finding.target for finding in group)), 1),
         *_row("Field", first.field, 1),
         *_row("Evidence", first.evidence, 5),
+        *_row("Message", first.message, 4),
         *_row("Warning", str(first.warning or ""), 6),
         *log,
         *_row("Fix", first.fix, 3),

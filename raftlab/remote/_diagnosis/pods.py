@@ -126,6 +126,7 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
         problem=f"The {kind} {name} {problem}.",
         target=target_of(pod),
         evidence=_describe_state(status, end),
+        message=(end or state.get("waiting", {})).get("message", ""),
         warning=_latest_warning(objects, pod),
         log=_last_lines(objects.log(name_of(pod), name)) if has_run else (),
         look=("logs", name_of(pod), f"--container={name}") if end else (),
@@ -141,11 +142,10 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
 
 
 def _describe_state(status: Object, end: Object) -> str:
-    waiting = status["state"].get("waiting", {})
     if not end:
-        return _joined(waiting.get("reason"), waiting.get("message")) or "Running"
+        return str(status["state"].get("waiting", {}).get("reason", "Running"))
 
-    exit_code = _joined(f"Last exit code {end.get('exitCode')}", end.get("reason"), end.get("message"))
+    exit_code = _joined(f"Last exit code {end.get('exitCode')}", end.get("reason"))
     return f"{exit_code}. Restarts: {status.get('restartCount', 0)}"
 
 
@@ -167,7 +167,8 @@ def _without_image(finding: Finding, pod: Object, status: Object) -> Finding:
 
     image = status.get("image", "")
     reason = message.rpartition(image)[2].lstrip('": ') if image else ""  # the message repeats the name several times
-    finding = replace(finding, problem="An image cannot be pulled.", evidence=_joined(image, reason or message))
+    evidence = _joined(image, reason or message)
+    finding = replace(finding, problem="An image cannot be pulled.", evidence=evidence, message="")
 
     may_get_access = bool(pod.get("spec", {}).get("imagePullSecrets"))
     if waiting["reason"] == "ErrImageNeverPull":
@@ -197,7 +198,7 @@ def _with_cause_of_exit(finding: Finding, pod: Object, status: Object, end: Obje
         timeout_s = CERTAIN if keeps_failing else finding.timeout_s
     elif end.get("reason") == "StartError" and 'exec: "' in message:
         field, fix = "command", "Correct the command. The image must contain it as an executable file."
-        finding = replace(finding, evidence=message.rpartition("container process: ")[2], warning=None)
+        finding = replace(finding, message=message.rpartition("container process: ")[2], warning=None)
     elif NO_LOADER.search(last_line):
         field = "image"
         fix = (

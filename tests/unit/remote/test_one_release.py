@@ -11,12 +11,15 @@ from raftlab.experiments.describe import Step
 from raftlab.experiments.pod_deletion import PodDeletion
 from raftlab.experiments.targets import Fault
 from raftlab.remote import _pod_logs
+from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.objects import Event
+from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._pod_logs import NodeLogs
 from raftlab.remote.pods import find_nodes
 from raftlab.remote.release import Release
+from tests.unit.remote.fake_cluster import FakeCluster
 
 # Like the real one, it honors selectors. Files in its folder hold the objects, and switch on known quirks.
 KUBECTL = r"""
@@ -120,6 +123,32 @@ def test_run_folder_has_no_secret_and_no_other_workload(namespace):
     assert "raft-0: Liveness probe failed … timed out" in files["events.txt"]
     assert "raft-0: Started" in files["events.txt"]
     assert "replicas: 3" in files["values.yaml"]
+
+
+NO_PROGRAM = 'exec: "ship --token s3cret": executable file not found in $PATH'
+
+
+@pytest.mark.parametrize(
+    ("state", "saved"),
+    [
+        ({"terminated": {"exitCode": 128, "reason": "StartError", "message": NO_PROGRAM}}, "executable file not found"),
+        ({"terminated": {"exitCode": 3, "reason": "Error", "message": "token s3cret is wrong"}}, "exit code 3"),
+        ({"waiting": {"reason": "PostStartHookError", "message": "[ship s3cret] failed"}}, "PostStartHookError"),
+    ],
+    ids=["command", "termination message", "hook"],
+)
+def test_message_about_a_container_is_shown_but_not_saved(namespace, state, saved):
+    cluster = FakeCluster()
+    cluster.set_state(state)
+    cause = DeploymentError(cluster, diagnose(read_objects(cluster, "")))
+
+    collect(Release("prod"), "demo", namespace / "run", namespace / "removed", cause=cause)
+
+    assert "s3cret" in str(cause)
+    for name in ("diagnosis.txt", "evidence.json"):
+        text = (namespace / "run" / name).read_text()
+        assert saved in text
+        assert "s3cret" not in text
 
 
 def delete(folder, quirk):
