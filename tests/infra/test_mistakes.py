@@ -62,13 +62,13 @@ def test_deployment_ends_with_the_cause(lab, name, tmp_path):
         assert old in file.read_text()
         file.write_text(file.read_text().replace(old, new))
 
-    settings = {"raft_release_ready_timeout_s": 40} if name in MAY_HEAL else {}
+    settings = {"raft_release_ready_timeout_s": 60} if name in MAY_HEAL else {}
     done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values, **settings)
 
     lines, text = last_screen(done)
     assert expected in text
     assert len(lines) <= 25
-    assert name not in MAY_HEAL or "Waiting up to 40 s" in done.stdout
+    assert name not in MAY_HEAL or "Waiting up to 60 s" in done.stdout
     assert list(tmp_path.glob("runs/*/cluster/describe.txt"))
 
 

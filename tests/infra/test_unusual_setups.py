@@ -82,7 +82,7 @@ def test_lab_waits_for_an_init_container_and_ignores_other_objects(home, tmp_pat
     pod = {"restartPolicy": "Never", "containers": [{"name": "init", "image": f"{IMAGE}:typo"}]}
     create(home, "batch/v1", "Job", "old", {"template": {"metadata": {"labels": labels}, "spec": pod}}, labels=labels)
     create(home, "v1", "Service", "later", {"selector": {"app": "later"}, "ports": [{"port": 80}]}, labels=labels)
-    retries = init_container("echo run >>/data/runs; echo database is starting up; [ $(wc -l </data/runs) -gt 3 ]")
+    retries = init_container("echo run >>/data/runs; echo database is starting up; [ $(wc -l </data/runs) -gt 4 ]")
 
     values = small | {"extraInitContainers": [retries]}
     done = play(home, "deploy", tmp_path, lab_nodes=1, lab_chart_values=values, lab_converge=True)

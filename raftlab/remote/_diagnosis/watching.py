@@ -1,5 +1,6 @@
 """Repeat the diagnosis during a wait, and end the wait once a finding has lasted longer than its timeout."""
 
+import math
 import shlex
 import time
 from collections.abc import Callable, Sequence
@@ -13,7 +14,7 @@ from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote.release import Release
 
 INTERVAL_S = 4.0  # a diagnosis takes CPU time from the pods
-SILENCE_S = 20.0  # a normal start takes less; after this time, show what the pods wait for
+SILENCE_S = 20.0  # each stage of a normal start takes less; show what the pods still wait for after this time
 
 
 class PodsError(RaftLabError):
@@ -44,7 +45,7 @@ def watch(
     """
     began_s = time.monotonic()
     first_seen_s: dict[tuple[str, str, bool], float] = {}
-    shown: set[str] = set()
+    show_at_s: dict[str, float] = {}  # by gist; never reset, because a crash loop alternates between states
     while True:
         next_s = time.monotonic() + INTERVAL_S
         has_happened = is_done(INTERVAL_S)
@@ -61,9 +62,10 @@ def watch(
 
         if now_s - began_s > timeout_s:
             raise DeploymentError(release, findings) if findings else _timed_out(release, timeout_s)
-        if now_s - began_s > SILENCE_S and (news := [found for found in findings if _gist(found) not in shown]):
+
+        if news := [found for found in findings if now_s >= show_at_s.setdefault(_gist(found), now_s + SILENCE_S)]:
             show(f"Waiting up to {timeout_s:g} s. So far:\n{explain(news)}")
-            shown.update(map(_gist, news))
+            show_at_s |= dict.fromkeys(map(_gist, news), math.inf)
         time.sleep(max(0.0, next_s - now_s))
 
 

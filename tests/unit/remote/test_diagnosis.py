@@ -265,6 +265,25 @@ def test_evidence_is_shown_while_waiting_and_at_the_timeout(cluster, name, capsy
         assert len(output.splitlines()) <= 12
 
 
+def test_slow_start_is_silent_while_it_makes_progress(cluster, capsys):
+    unbound(cluster)
+    cluster.changes = {15: partial(waiting("ContainerCreating"), cluster), 30: partial(runs, cluster)}
+    heal(cluster, 45)
+
+    assert deploy(cluster) == []
+    assert capsys.readouterr().out == ""
+
+
+def test_crash_loop_is_shown_although_its_state_keeps_changing(cluster, capsys):
+    states = (crashes("panic: no peers\n"), runs)
+    runs(cluster)
+    cluster.changes = {at_s: partial(states[at_s // 10 % 2], cluster) for at_s in range(0, 60, 10)}
+    heal(cluster, 60)
+
+    assert deploy(cluster) == []
+    assert "has exited" in capsys.readouterr().out
+
+
 def test_warning_about_a_config_map_that_has_come_is_not_shown(cluster):
     without_its_config_map(cluster)
     cluster.config_maps.add("peers")
