@@ -366,3 +366,31 @@ def test_converging_runs_apply_only_changes_and_keep_the_data(play: Run, tmp_pat
         assert b"kept" in backup.read_bytes()
     finally:
         kubectl("delete", "namespace", namespace, "--ignore-not-found")
+
+
+def test_subchart_with_an_alias_is_backed_up(play: Run, tmp_path: Path) -> None:
+    parent = tmp_path / "shop"
+    shutil.copytree(ROOT / "chart", parent / "charts" / "raft")
+    dependency = {"name": "raft", "version": "*", "alias": "store"}
+    chart = {"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [dependency]}
+    (parent / "Chart.yaml").write_text(json.dumps(chart))
+
+    (tmp_path / "roles").symlink_to(ROOT / "roles")  # roles find each other relative to the playbook
+    (tmp_path / "playbooks").mkdir()
+    playbook = write_playbook(tmp_path / "playbooks", [{"ansible.builtin.include_role": {"name": "last_backup"}}])
+
+    namespace = "aliased"
+    helm = ["helm", f"--kube-context={LAB_CONTEXT}", f"--namespace={namespace}"]
+    values = "--set=store.replicas=1,store.client.enabled=false,store.resources.requests.cpu=10m"
+    settings = {
+        "last_backup_context": LAB_CONTEXT,
+        "last_backup_namespace": namespace,
+        "last_backup_dir": str(tmp_path),
+    }
+    try:
+        run(*helm, "install", "shop", str(parent), values, "--create-namespace", "--wait")
+        done = play(playbook, **settings)
+    finally:
+        kubectl("delete", "namespace", namespace, "--ignore-not-found")
+
+    assert list(tmp_path.glob(f"*-{namespace}.shop.backup")), done.output

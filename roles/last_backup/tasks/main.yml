@@ -9,7 +9,7 @@
       - get
       - statefulsets
       - --selector={{ last_backup_labels | select | join(',') }}
-      - --output=jsonpath={range .items[*]}{.metadata.namespace}/{.metadata.labels.app\.kubernetes\.io/instance} {end}
+      - --output=jsonpath={{ last_backup_each_release }}
   register: last_backup_listed
   changed_when: false
   failed_when: false
