@@ -42,8 +42,12 @@ def unready_pods(objects: Objects) -> Iterator[Finding]:
 
 
 def _is_done(objects: Objects, pod: Object) -> bool:
+    """The phase follows the containers' exits by some seconds."""
+    exit_codes = {status["state"].get("terminated", {}).get("exitCode") for status in statuses_of(pod)}
+    has_succeeded = exit_codes == {0} and pod.get("spec", {}).get("restartPolicy") != "Always"
+
     job_status = (objects.owner_of(pod) or {}).get("status", {})
-    return pod.get("status", {}).get("phase") == "Succeeded" or bool(job_status.get("succeeded"))
+    return has_succeeded or pod.get("status", {}).get("phase") == "Succeeded" or bool(job_status.get("succeeded"))
 
 
 def _is_outdated(objects: Objects, pod: Object) -> bool:

@@ -14,7 +14,7 @@ from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote.release import Release
 
 INTERVAL_S = 4.0  # a diagnosis takes CPU time from the pods
-SILENCE_S = 20.0  # each stage of a normal start takes less; show what the pods still wait for after this time
+SILENCE_S = 30.0  # each stage of a normal start takes less; show what the pods still wait for after this time
 
 
 class PodsError(RaftLabError):

@@ -267,8 +267,8 @@ def test_evidence_is_shown_while_waiting_and_at_the_timeout(cluster, name, capsy
 
 def test_slow_start_is_silent_while_it_makes_progress(cluster, capsys):
     unbound(cluster)
-    cluster.changes = {15: partial(waiting("ContainerCreating"), cluster), 30: partial(runs, cluster)}
-    heal(cluster, 45)
+    cluster.changes = {25: partial(waiting("ContainerCreating"), cluster), 50: partial(runs, cluster)}
+    heal(cluster, 75)
 
     assert deploy(cluster) == []
     assert capsys.readouterr().out == ""
@@ -282,6 +282,13 @@ def test_crash_loop_is_shown_although_its_state_keeps_changing(cluster, capsys):
 
     assert deploy(cluster) == []
     assert "has exited" in capsys.readouterr().out
+
+
+def test_job_is_no_evidence_between_its_exit_and_its_completion(cluster):
+    cluster.add_workload("Job", "init", {"state": {"terminated": {"exitCode": 0, "reason": "Completed"}}})
+    cluster.pods[-1]["spec"]["restartPolicy"] = "Never"
+
+    assert pod_states.why_not_ready(cluster, "", 4) == ""
 
 
 def test_warning_about_a_config_map_that_has_come_is_not_shown(cluster):
