@@ -106,8 +106,15 @@ class Applied:
         system.kubectl("apply", "--filename=-", text=json.dumps(record))
 
     def _apply(self, objects: Sequence[Object]) -> None:
-        if objects:
-            self._kubectl("apply", "--filename=-", text="\n".join(map(json.dumps, objects)))
+        try:
+            if objects:
+                self._kubectl("apply", "--filename=-", text="\n".join(map(json.dumps, objects)))
+        except RejectedManifestError as error:
+            if len(objects) == 1:
+                name = field_of(objects[0], "metadata", "name")
+                raise RejectedManifestError(f"{objects[0]['kind']} {name}: {error}") from None
+            for found in objects:  # kubectl does not always say which object it is
+                self._apply([found])
 
     def _kubectl(self, *arguments: str, text: str | None = None) -> str:
         try:

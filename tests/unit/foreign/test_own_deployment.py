@@ -126,6 +126,17 @@ def test_only_a_working_cluster_can_reject_a_manifest(kubectl, errors, is_proven
     assert isinstance(raised.value, RejectedManifestError) == is_proven
 
 
+def test_rejected_object_is_named(kubectl, monkeypatch):
+    def reject_services(*arguments, text=None, **options):
+        if arguments[1] == "apply" and '"kind": "Service"' in text:
+            raise RaftLabError("cannot unmarshal string")
+        return kubectl(*arguments, text=text, **options)
+
+    monkeypatch.setattr(Release, "kubectl", reject_services)
+    with pytest.raises(RejectedManifestError, match=r"^Service peers: .*cannot unmarshal"):
+        kubectl.deploy(nodes(), made("Service", "peers"))
+
+
 def test_kind_that_needs_an_operator_is_no_failure(kubectl):
     kubectl.errors = {"create": 'no matches for kind "ServiceMonitor"'}
     with pytest.raises(RaftLabError, match="has no operators") as raised:
