@@ -219,22 +219,22 @@ def test_client_that_has_exited_with_0_is_not_blamed(monkeypatch, phase, expecte
     assert text.removeprefix("your client: ").startswith(expected)
 
 
-@pytest.mark.parametrize(("pull_s", "waited_s"), [(5, 65), (130, 190)])
-def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_s, waited_s):
+@pytest.mark.parametrize(("pull_s", "restarts", "waited_s"), [(5, 0, 65), (130, 0, 190), (50, 3, 60)])
+def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_s, restarts, waited_s):
     clock = MagicMock(now_s=0.0)
     clock.time = clock.monotonic = lambda: clock.now_s
     monkeypatch.setattr(starting, "time", clock)
-    monkeypatch.setattr(starting, "read_log", lambda *_: ("no leader in term 812\n", ""))
     node = pod("kv-0", ready=False)
+    node["status"]["startTime"] = "1970-01-01T00:00:00Z"
 
     def wait(_selector, _count, timeout_s):
         clock.now_s += timeout_s
         if clock.now_s > pull_s:
             state = {"running": {"startedAt": f"1970-01-01T00:{pull_s // 60:02}:{pull_s % 60:02}Z"}}
-            node["status"]["containerStatuses"] = [{"name": "kv", "ready": False, "state": state}]
-        raise PodsError("Found no cause.")
+            node["status"]["containerStatuses"] = [{"ready": False, "restartCount": restarts, "state": state}]
+        raise PodsError("Log: no leader in term 812")
 
     applied = MagicMock(start_nodes=wait, wait_for_nodes=wait, release=release_with([node]))
-    with pytest.raises(RaftLabError, match=r"(?s)kv-0 has been running for 60 s.*start_timeout_s.*term 812"):
+    with pytest.raises(RaftLabError, match=r"(?s)not ready 60 s after.*start_timeout_s.*term 812"):
         starting.start_nodes(applied, DESCRIPTION, 3)
     assert clock.now_s == waited_s
