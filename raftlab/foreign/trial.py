@@ -33,7 +33,6 @@ from raftlab.foreign.operation_trial import try_operations
 POLL_S = 0.1
 ANSWER_S = 3.0
 SHOW_S = 5.0  # after this time, report what is not working yet
-READ_S = 5.0  # time for a node that serves stale reads to catch up
 LINES = 8  # from both the start and the end of a program's output; some print the reason first
 LINE_MAX = 400  # characters; some nodes print their whole log in each line
 REASON = re.compile(r"\b(?:error|fatal|panic|panicked|assertion)\b|\wException\b", re.IGNORECASE)
@@ -100,6 +99,7 @@ class Trial:
     def __init__(self, cluster: Cluster, folder: Path, tag: str) -> None:
         self._cluster, self._nodes, self._folder, self._tag = cluster, cluster.nodes, folder, tag
         self._names = [node.name for node in cluster.nodes]
+        self._catch_up_s = cluster.behavior.recovery_timeout_s  # for a node that serves stale reads
         self._number = self._requests = 0
         self._responded: set[str] = set()  # the nodes that have worked
         self._acknowledged: dict[str, history.Operation] = {}  # the write of each key
@@ -198,7 +198,7 @@ class Trial:
         self._number += 1
         writes = {name: self._ask(name, "put", name) for name in self._names}
         self.forwards = sum(write.result == "ok" for write in writes.values()) > 1
-        until_s = time.monotonic() + READ_S
+        until_s = time.monotonic() + self._catch_up_s
         self._read(writes)  # reading twice reveals whether a read destroys the value
         while (found := self._read(writes)).is_behind() and time.monotonic() < until_s:
             time.sleep(POLL_S)
@@ -238,7 +238,7 @@ class Trial:
             return msgspec.convert(clients.ask(node, op, key, value, ANSWER_S, expected), Answer)
 
         def read(key: str, wanted: str) -> str | None:
-            until_s = time.monotonic() + READ_S
+            until_s = time.monotonic() + self._catch_up_s
             while (value := ask("get", key, "", "").value) != wanted and time.monotonic() < until_s:
                 time.sleep(POLL_S)
             return value

@@ -92,5 +92,6 @@ REMOVED = {
         "raftlab.fault_scenario.proofs:truncation.term",
         "raftlab.fault_scenario.watch:checked_logs",
     ),
+    "the smoke test waits for a lagging node as long as the server file says": ("raftlab.foreign.trial:READ_S",),
     "the safety tests say what they leave untested": ("raftlab.fault_scenario.run:LEFT_TO_EXPERIMENTS",),
 }

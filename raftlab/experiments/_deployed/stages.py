@@ -8,7 +8,7 @@ _SAFE = Expectations(lost_writes=0, linearizable=True)
 
 THROUGH_SERVICE = Experiment(
     name="through-service",
-    lesson="Clients write and read through the Service, and at each pod.",
+    lesson="Clients write and read at each pod, and through the Service if `service` names one.",
     steps=(),
     reach=("read_after_write",),
     expect=_SAFE,

@@ -214,19 +214,20 @@ def test_wrong_value_is_reported_without_the_time_for_a_slow_start(tmp_path, clo
     assert clock.now_s < 10
 
 
-def test_experiments_wait_until_all_nodes_have_the_data(tmp_path, clock):
-    """A node that copies each write two seconds late answers reads with old data. This is left to the experiments."""
+@pytest.mark.parametrize(("lag_s", "behavior"), [(2.0, Behavior()), (15.0, Behavior(recovery_timeout_s=20))])
+def test_experiments_wait_until_all_nodes_have_the_data(tmp_path, clock, lag_s, behavior):
+    """A node that copies each write late answers reads with old data. This is left to the experiments."""
     data = {}
 
     def answer(node, op, key, value):
         if op == "put":
             data[key] = value, clock.now_s
         found, at_s = data.get(key, (None, 0.0))
-        is_known = op == "get" and (node == "n1" or clock.now_s > at_s + 2.0)
+        is_known = op == "get" and (node == "n1" or clock.now_s > at_s + lag_s)
         return Answer("ok", found if is_known else None)
 
-    assert run_trial(tmp_path, answer)[0] == ""
-    assert clock.now_s > 2.0
+    assert run_trial(tmp_path, answer, behavior=behavior)[0] == ""
+    assert clock.now_s > lag_s
 
 
 def test_node_without_the_data_is_named(tmp_path, clock):
