@@ -146,18 +146,24 @@ class DeployedPods(RunningPods):
 
     def stop_clients(self) -> None:
         needs_service = self.experiment.name == THROUGH_SERVICE.name and self._server.service
-        has_used_service = not needs_service or wait(self._has_used_service, SERVICE_S, POLL_S)
+        if needs_service:
+            wait(self._has_used_service, SERVICE_S, POLL_S)
 
         super().stop_clients()
         if crashes := self._exit_codes():
             self._crashes = crashes
             self._recovery = self._deployment.check_recovery(self._responses())
-        elif not has_used_service and self._recovery.status == "passed":
+        elif needs_service and self._recovery.status == "passed" and self._only_service_fails():
             self._recovery = Recovery(
                 "inconclusive",
                 f"the pods work, but no write and read succeeded through the Service {self._server.service}. Check "
                 "`service` in the server file, and the Service's selector, ports and sessionAffinity",
             )
+
+    def _only_service_fails(self) -> bool:
+        """If the pods acknowledge hardly any writes, the incomplete warm-up is the reason to report."""
+        writes = sum(1 for _ in self.seen().acknowledged())
+        return writes >= self.limits.warm_up_writes and not self._has_used_service()
 
     def _has_used_service(self) -> bool:
         operations = self.seen().operations

@@ -20,6 +20,7 @@ from raftlab.experiments.describe import schedule
 from raftlab.experiments.foreign import ServerPlatform
 from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import NOT_RUN, Row
+from raftlab.experiments.situations import Limits, Seen
 from raftlab.foreign.trial import ServerFailedError
 from raftlab.remote._diagnosis.finding import Finding
 from raftlab.remote._diagnosis.watching import DeploymentError, PodsError
@@ -238,3 +239,19 @@ def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_
     with pytest.raises(RaftLabError, match=r"(?s)not ready 60 s after.*start_timeout_s.*term 812"):
         starting.start_nodes(applied, DESCRIPTION, 3)
     assert clock.now_s == waited_s
+
+
+@pytest.mark.parametrize(
+    ("node", "writes", "status"), [("kv-0", 30, "inconclusive"), ("kv-0", 3, "passed"), ("service/kv", 30, "passed")]
+)
+def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, node, writes, status):
+    operations = [operation("c1", 1, op, 0, 1, node=node) for op in ["get", *["put"] * writes]]
+    platform = platform_with([pod("kv-0")])
+    platform.experiment, platform.limits = THROUGH_SERVICE, Limits(warm_up_writes=30)
+    platform.seen, platform._recovery = lambda: Seen(operations, None), Recovery("passed", "")
+    monkeypatch.setattr("raftlab.experiments._deployed.pods.SERVICE_S", 0)
+    monkeypatch.setattr(ServerPlatform, "stop_clients", lambda _: None)
+
+    platform.stop_clients()
+
+    assert platform._recovery.status == status
