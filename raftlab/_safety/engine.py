@@ -84,6 +84,9 @@ def _unguarded() -> Iterator[Scenario]:
         yield Scenario(seed.name, partial(_run_core, seed.plan()))
     for name, fault in NODE_FAULTS.items():
         yield Scenario(name, partial(_run_nodes, fault))
+    for seed in progress.SEEDS:
+        options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
+        yield Scenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
 
 
 def _guarded(run: Callable[[], object]) -> None:

@@ -150,6 +150,13 @@ class OwnRaft:
                 scenario = msgspec.structs.replace(scenario, brief=True, ignored=NOT_SAFETY)
                 yield Scenario(f"Lesson{lesson}{scenario.name}", partial(self._attempt, lesson, scenario, None))
 
+        for seed in progress.SEEDS:
+            yield Scenario(f"BareMajority{seed}", partial(self.bare_majority, seed))
+
+    def bare_majority(self, seed: int) -> None:
+        options = Options(servers=progress.servers_for(seed))
+        self._simulate(partial(progress.bare_majority, options=options, ignored=IGNORED, seed=seed), is_cluster=True)
+
     def _changes_members(self) -> bool:
         fixtures = lab.Lab(self._program, MEMBERSHIP, LESSONS[MEMBERSHIP - 1].probe())
         with contextlib.suppress(ProgramError, RuleBrokenError):

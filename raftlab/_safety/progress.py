@@ -1,77 +1,134 @@
-"""The one demand on liveness: a healthy majority commits a command."""
+"""The scenarios for liveness: a majority commits after failovers, and from whatever state random faults have left."""
 
-from raft_zmq.core.interface import RaftFactory
-from raft_zmq.core.messages import EntryKind
-from raftlab import rules
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from random import Random
+
+from raft_zmq.core.interface import RaftFactory, Role
 from raftlab._safety.scenario import with_details
-from raftlab.simulator._violated import violated
+from raftlab.simulator import network
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain
+from raftlab.simulator.liveness import demand_commit
+from raftlab.simulator.network import NORMAL, Conditions
 from raftlab.simulator.options import Options
 from raftlab.simulator.world import World, noop_command
 
-COMMIT_S_MAX = 30.0  # at least 50 election timeouts, so that a slow design passes
-RETRY_S = 0.5
-STEP_S = 0.05
+SEEDS = range(1, 13)
+ROUNDS = 3  # of faults in one seed, each with a commit at its end
+FAULTS = (1, 3)  # the least and the most in a round
+RECOVERY_S_MAX = 1.5
+COMMANDS_MAX = 6  # to one leader at a time
+COMMAND_BYTES = (0, 0, 0, 1500)  # a leader may fill its requests by size
+ROUGH = Conditions(loss=0.15, duplication=0.2, straggler=0.15, straggler_s=0.5)
+ECHOING = Conditions(loss=0.1, duplication=0.5, straggler=0.3, straggler_s=0.2)
+SLOW = Conditions(delay_s_min=0.1, delay_s_max=0.3)  # longer than the spread of the election timeouts
+
+
+def servers_for(seed: int) -> int:
+    """Many sound designs cannot run as a single server, so the smallest cluster has three."""
+    return 5 if seed % 4 == 0 else 3
 
 
 def healthy_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[str]) -> None:
     """Commit with all servers, after a failover, with a server that must catch up, and after a restart of all."""
-    world = World(0, options, make_raft)
+    with _started(World(0, options, make_raft), ignored) as world:
+        _commit(world, "after the start")
+        for situation in ("after the leader crashed", "after the next leader crashed and the first one returned"):
+            leader = world.run(until=world.leader)
+            for name in world.servers:
+                world.restart(name)
+            world.crash(leader.node_id)
+            _commit(world, situation)
+
+        for name, server in world.servers.items():
+            if server.up:
+                world.crash(name)
+            world.restart(name)
+        _commit(world, "after all servers restarted")
+
+
+def bare_majority(make_raft: RaftFactory, options: Options, ignored: frozenset[str], seed: int) -> None:
+    """After random faults, connect only a bare majority. A restart would reset the state that is stuck."""
+    rng = Random(f"{seed}/bare majority")
+    with _started(World(seed, options, make_raft), ignored) as world:
+        for _ in range(ROUNDS):
+            for _ in range(rng.randint(*FAULTS)):
+                _inject_fault(world, rng)
+
+            names = list(world.servers)
+            majority = sorted(rng.sample(names, len(names) // 2 + 1))
+            world.partition([majority, *([name] for name in names if name not in majority)])
+            world.network.conditions = ECHOING  # whatever goes wrong while the majority recovers can last
+            world.run_for(rng.uniform(0.0, RECOVERY_S_MAX))
+
+            world.network.conditions = NORMAL
+            demand_commit(world, majority, "after random faults")
+
+
+@contextmanager
+def _started(world: World, ignored: frozenset[str]) -> Iterator[World]:
     world.checker.ignored = ignored
     try:
         world.start()
-        _fail_over(world)
+        yield world
     except ViolationError as error:
         raise with_details(error, why=explain(error.violation, world).why) from None
 
 
-def _fail_over(world: World) -> None:
-    commit(world, "after the start")
-    for situation in ("after the leader crashed", "after the next leader crashed and the first one returned"):
-        leader = world.run(until=world.leader)
-        for name in world.servers:
-            world.restart(name)
-        world.crash(leader.node_id)
-        commit(world, situation)
-
-    for name, server in world.servers.items():
-        if server.up:
-            world.crash(name)
-        world.restart(name)
-    commit(world, "after all servers restarted")
+def _commit(world: World, situation: str) -> None:
+    demand_commit(world, [name for name, server in world.servers.items() if server.up], situation)
 
 
-def commit(world: World, situation: str) -> None:
-    """Send a command to each leader until it is committed."""
-    command = noop_command(situation)
-    seen = world.checker.seen
-    first = seen.commit_index + 1
-    deadline_s = world.now_s + COMMIT_S_MAX
-    retry_at_s = 0.0
-
-    def is_committed() -> bool:
-        slots = (
-            seen.entries.get((index, entry.entry_term or 0))
-            for index, entry in enumerate(seen.committed, 1)
-            if index >= first
-        )
-        return any(slot and slot[1:] == (EntryKind.COMMAND, command) for slot in slots)
-
-    while not is_committed():
-        if world.now_s > deadline_s:
-            raise violated(rules._MAJORITY_COMMITS, _no_commit(world, situation))
-        if world.leader() and world.now_s >= retry_at_s:
-            world.propose(command)
-            retry_at_s = world.now_s + RETRY_S
-        world.run_for(STEP_S)
-
-
-def _no_commit(world: World, situation: str) -> str:
-    running = sum(server.up for server in world.servers.values())
+def _inject_fault(world: World, rng: Random) -> None:
+    """The old leader gets commands that it may never commit, and so does any new one."""
     leader = world.leader()
-    state = f"{leader.node_id} is the leader." if leader else "There is no leader."
-    return (
-        f"{running} of {len(world.servers)} servers were running and connected {situation}, but committed no command "
-        f"within 50 election timeouts. {state}"
-    )
+    victim = leader.node_id if leader and rng.random() < 0.7 else rng.choice(list(world.servers))
+    world.network.conditions = ROUGH
+    rng.choice(_FAULTS)(world, victim, rng)
+
+    for _ in range(2):
+        _propose_to_leaders(world, rng)
+        world.run_for(rng.uniform(0.05, 0.6))
+
+
+def _propose_to_leaders(world: World, rng: Random) -> None:
+    for name, server in world.servers.items():
+        if server.core.status().role is Role.LEADER:
+            sizes_bytes = rng.choices(COMMAND_BYTES, k=rng.randint(1, COMMANDS_MAX))
+            world.propose(*(noop_command(f"{rng.random()}".ljust(size)) for size in sizes_bytes), to=name)
+
+
+def _isolate(world: World, victim: str, rng: Random) -> None:
+    """Cut off a minority that includes the victim."""
+    others = [name for name in world.servers if name != victim]
+    minority = [victim, *rng.sample(others, rng.randrange(len(others) // 2))]
+    world.partition([minority, [name for name in others if name not in minority]])
+
+
+def _cut_one_way(world: World, victim: str, rng: Random) -> None:
+    world.network.cut(network.one_way(victim, list(world.servers), deaf=rng.random() < 0.5), keep_in_flight=True)
+
+
+def _split_votes(world: World, victim: str, _rng: Random) -> None:
+    """The others start their elections before they hear of each other's."""
+    world.network.cut(network.isolate(victim, list(world.servers)))
+    world.network.conditions = SLOW
+
+
+def _restart(world: World, victim: str, _rng: Random) -> None:
+    world.crash(victim)
+    world.restart(victim)
+
+
+def _heal(world: World, _victim: str, _rng: Random) -> None:
+    world.heal()
+
+
+_FAULTS: tuple[Callable[[World, str, Random], None], ...] = (
+    *[_isolate] * 4,
+    *[_split_votes] * 2,
+    _cut_one_way,
+    _restart,
+    _heal,
+)

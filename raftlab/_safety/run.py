@@ -91,7 +91,7 @@ def outcome_of(scenario: Scenario) -> Outcome:
         with _cpu_limit():
             scenario.run()
     except ViolationError as error:
-        causes = usual_causes(error.rule)
+        causes = error.violation.usual_causes or usual_causes(error.rule)
         found = msgspec.structs.replace(error.violation, ts="", simulated=True, usual_causes=causes)
         return Outcome(scenario.name, violation=msgspec.convert(msgspec.to_builtins(found, enc_hook=str), Violation))
     except NotReachedError as error:

@@ -36,6 +36,7 @@ CHECKS: dict[Rule, Check] = {
     **CHECKS_OF_EVENTS,
     rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
     rules.ACKNOWLEDGED_BY_A_MAJORITY: fault_scenario.writes_need_majority,
+    rules._MAJORITY_COMMITS: fault_scenario.majority_commits,
     rules.ACKNOWLEDGED_WRITES: clients.acknowledged_writes,
     rules.LINEARIZABILITY: clients.linearizability,
     rules.CLIENT_SCENARIO: clients.scenario,

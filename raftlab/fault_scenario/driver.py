@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from raft_zmq.node.process_faults import RESPONSE_S
 from raft_zmq.wire.client_messages import NodeStatus
+from raftlab import rules
 from raftlab.actions import ActionName
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.verdict import Violation, of
@@ -20,6 +21,7 @@ from raftlab.experiments.targets import Fault, links
 from raftlab.fault_scenario import proofs
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.situations import Situation
+from raftlab.fault_scenario.stall import Statuses, find_stall
 from raftlab.fault_scenario.watch import BrokenError, _Watch
 from raftlab.rules import Rule
 
@@ -31,6 +33,7 @@ SITUATION_S = 5.0  # minimum timeout for a situation
 SITUATION_ELECTIONS = 10  # the same in election timeouts
 ELECTION_TIMEOUT_S_MAX = 5.0  # assumed until the logs show the nodes' own
 RECOVERY_S = 60.0  # timeout for what a correct cluster always does; DNS may keep a deleted pod's address for 30 s
+STALL_ELECTIONS_MIN = 20  # in election timeouts; a correct Raft may need several rounds
 RESTART_S = 300.0  # a new pod may have to wait for its volume and its image
 
 
@@ -40,6 +43,10 @@ class MissedError(Exception):
 
 class _NotYetError(Exception):
     """The cluster has not yet done what every correct one does."""
+
+
+class _TimedOutError(BrokenError):
+    """The cluster did not do it in time."""
 
 
 class Driver:
@@ -136,10 +143,10 @@ class Driver:
 
     def write(self) -> None:
         """Write until a write is acknowledged, which may take a failover."""
-        self._insist("No write was acknowledged", lambda: _check_reply(self.control.write()))
+        self._insist_on_progress("No write was acknowledged", lambda: _check_reply(self.control.write()))
 
     def connect_to_leader(self) -> None:
-        self._insist("No session was opened", lambda: _check_reply(self.control.connect_to_leader()))
+        self._insist_on_progress("No session was opened", lambda: _check_reply(self.control.connect_to_leader()))
 
     @contextmanager
     def load(self) -> Iterator[None]:
@@ -178,7 +185,7 @@ class Driver:
 
     def wait_for_successor(self, leader: NodeStatus) -> None:
         """Wait until a majority has elected a leader in a later term, as every correct cluster does."""
-        self._insist("The majority elected no leader", lambda: self._check_successor(leader))
+        self._insist_on_progress("The majority elected no leader", lambda: self._check_successor(leader))
 
     def _check_successor(self, leader: NodeStatus) -> None:
         current = leader_of(self.control.statuses())
@@ -254,19 +261,41 @@ class Driver:
 
     def _insist(self, otherwise: str, attempt: Callable[[], T], timeout_s: float = RECOVERY_S) -> T:
         """Repeat the attempt while it raises _NotYetError. Raises BrokenError."""
+        return self._repeat(otherwise, attempt, timeout_s, self.logs)  # the logs may already show the cause
+
+    def _insist_on_progress(self, otherwise: str, attempt: Callable[[], None]) -> None:
+        """The same for an attempt that needs a working majority. A proven stall is a violation."""
+        samples: list[tuple[float, Statuses]] = []
+        logs: list[proofs.Logs] = []
+
+        def observe() -> None:
+            logs[1:] = [self.logs()]  # keeps the first reading and the latest one
+            samples.append((self.cluster.now_s(), self.control.statuses()))
+
+        try:
+            self._repeat(otherwise, attempt, RECOVERY_S, observe)
+        except _TimedOutError:
+            is_long = samples[-1][0] - samples[0][0] >= STALL_ELECTIONS_MIN * self.election_timeout_s
+            stall = find_stall([statuses for _, statuses in samples], logs[0], logs[-1], self.cluster.active)
+            if not (stall and is_long):
+                raise
+            self.scenario.violations.append(of(rules._MAJORITY_COMMITS, replace(stall, ts=utc(self.cluster.now_s()))))
+            raise BrokenError(stall.what) from None
+
+    def _repeat(self, otherwise: str, attempt: Callable[[], T], timeout_s: float, observe: Callable[[], object]) -> T:
         until_s = self.cluster.now_s() + timeout_s
-        read_logs_s = self.cluster.now_s() + LOGS_S
+        observe_at_s = self.cluster.now_s() + LOGS_S
         while True:
             try:
                 return attempt()
             except _NotYetError as error:
                 problem = error
 
-            if self.cluster.now_s() > read_logs_s:
-                self.logs()  # they may already show the cause
-                read_logs_s = self.cluster.now_s() + LOGS_S
+            if self.cluster.now_s() > observe_at_s:
+                observe()
+                observe_at_s = self.cluster.now_s() + LOGS_S
             if self.cluster.now_s() > until_s:
-                raise BrokenError(f"{otherwise} within {timeout_s:g} s: {problem}")
+                raise _TimedOutError(f"{otherwise} within {timeout_s:g} s: {problem}")
             self.cluster.wait_until(self.cluster.now_s() + POLL_S)
 
 

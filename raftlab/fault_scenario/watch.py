@@ -80,6 +80,12 @@ def _parse(node: str, text: str) -> NodeLog:
     return read_node_log(node, ((f"{node}.log:{number}", line) for number, line in enumerate(text.split("\n"), 1)))
 
 
+def crash_in(node: str, text: str) -> str:
+    """A sentence about the error with which this log ends; "" if there is none."""
+    reason = last_error(_parse(node, text), text)
+    return f"{node} crashed: {reason}" if reason else ""
+
+
 def last_error(log: NodeLog, text: str) -> str:
     """The error with which the log ends; "" if it ends with an ordinary event."""
     last = log.events[-1].event if log.events else None

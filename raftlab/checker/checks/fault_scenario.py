@@ -85,6 +85,12 @@ def writes_need_majority(run: Run) -> Checked | None:
     return Checked(len(situations), "writes were kept from a majority", violations)
 
 
+def majority_commits(run: Run) -> Checked | None:
+    """Report a stall that the scenario has proven. Without one, `completed` covers the cluster's progress."""
+    stalls = _observed(run.fault_scenario, rules._MAJORITY_COMMITS) if run.fault_scenario else []
+    return Checked(len(stalls), "a running, connected majority was observed", stalls) if stalls else None
+
+
 def _observed(scenario: FaultScenario, rule: Rule) -> list[Violation]:
     return [found for found in scenario.violations if found.rule_id == rule.id]
 

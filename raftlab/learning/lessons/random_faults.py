@@ -9,6 +9,8 @@ import msgspec
 
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.learning.lessons.lab import Lab
+from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.liveness import demand_commit
 from raftlab.simulator.network import Conditions
 from raftlab.simulator.shrink import fewest
 from raftlab.texts import Text
@@ -48,7 +50,7 @@ class Random(msgspec.Struct, frozen=True):
         return [Step(rng.choice(self.actions), rng.random(), rng.expovariate(1 / pause_s)) for _ in range(STEPS)]
 
     def play(self, steps: Sequence[Step], lab: Lab) -> None:
-        """Run the steps, clear all faults, and check that the cluster agrees."""
+        """Run the steps, and check that a bare majority makes progress. Then clear all faults, and expect agreement."""
         grows = "add_member" in self.actions
         servers = 5 if lab.scenario.seed % 3 == 0 and not grows else 3
         cluster = lab.cluster(servers, **self.options)
@@ -60,6 +62,9 @@ class Random(msgspec.Struct, frozen=True):
             cluster.wait(step.pause_s)
 
         cluster.reliable()
+        if not grows:  # otherwise, the servers may disagree on what a majority is
+            self._continue_with_bare_majority(cluster, lab.scenario.seed)
+
         cluster.restart(*cluster.names)
         if grows:  # the faults may have prevented every change
             _add_remaining_members(cluster)
@@ -67,6 +72,25 @@ class Random(msgspec.Struct, frozen=True):
             cluster.finish()
         else:
             cluster.leader()
+
+    def _continue_with_bare_majority(self, cluster: Cluster, seed: int) -> None:
+        """Running servers come first, because a restart would reset whatever state is stuck."""
+        shuffled = random.Random(seed).sample(cluster.names, len(cluster.names))
+        by_preference = sorted(shuffled, key=cluster.is_up, reverse=True)
+        size = len(by_preference) // 2 + 1
+        majority = sorted(by_preference[:size])
+        cluster.disconnect(*sorted(by_preference[size:]))
+        cluster.restart(*majority)  # starts only those that are down, and connects all
+
+        if not self.replicates:
+            cluster.leader()
+            return
+        try:
+            demand_commit(cluster.world, majority, Text("after random faults"))
+        except ViolationError as error:
+            for evidence in error.violation.why:
+                cluster.note(evidence)
+            raise
 
 
 def shrink(steps: Sequence[Any], fails: Callable[[Sequence[Any]], bool]) -> Sequence[Any]:

@@ -1,13 +1,20 @@
 ---
 - name: Run the client  # without `async`, which rejects paths with spaces
-  ansible.builtin.shell:
-    cmd: >-
-      exec {{ ansible_playbook_python | quote }} -m client run
-      --config {{ scenario_local_dir | quote }}/client.yaml
-      --history {{ scenario_local_dir | quote }}/history.jsonl
-      --deadline-s {{ scenario_timeout_s }}
-      --kill-leader {{ scenario_kill_leader | quote }}
-      > {{ scenario_local_dir | quote }}/client.log 2>&1
+  ansible.builtin.command:
+    argv:
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab.fault_scenario.local_client
+      - "{{ scenario_local_dir }}"
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - client
+      - run
+      - --config={{ scenario_local_dir }}/client.yaml
+      - --history={{ scenario_local_dir }}/history.jsonl
+      - --deadline-s={{ scenario_timeout_s }}
+      - --kill-leader={{ scenario_kill_leader }}
+    expand_argument_vars: false  # the client sets $LEADER
     chdir: "{{ scenario_source_dir }}"
   register: scenario_run
   changed_when: true
@@ -23,6 +30,6 @@
   ansible.builtin.set_fact:
     scenario_output: "{{ lookup('ansible.builtin.file', scenario_local_dir ~ '/client.log') }}"
     scenario_client_failure: >-
-      {{ '' if scenario_run.rc == 0 else
+      {{ '' if scenario_run.rc == 0 else scenario_run.stderr or
          'The client failed with exit code ' ~ scenario_run.rc ~
          '. Its full output is in ' ~ scenario_local_dir ~ '/client.log.' }}

@@ -15,6 +15,9 @@ MISTAKES = {
     },
     "longer log wins": {_UP_TO_DATE: "request.last_log_index >= self.log[-1].index"},
     "last term alone wins": {_UP_TO_DATE: "request.last_log_term >= self.log[-1].term"},
+    "needs the later term and the longer log": {
+        _UP_TO_DATE: "request.last_log_term >= self.log[-1].term and request.last_log_index >= self.log[-1].index"
+    },
     "skips the consistency check": {
         "if not self.matches(request.prev_log_index, request.prev_log_term):": (
             "if request.prev_log_index > self.log[-1].index:"

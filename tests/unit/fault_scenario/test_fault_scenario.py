@@ -48,7 +48,8 @@ def candidate(at_s, term):
 def test_each_guarantee_is_tested_by_a_local_lab():
     possible, _ = plan(3, has_pods=False, is_new=True)
     tested = {rule for phase in possible for situation in phase.situations for rule in situation.tests}
-    assert tested == {rule for rule in CHECKS if rule.section not in ("inputs", "experiment file")}
+    guarantees = {rule for rule in CHECKS if rule.section not in ("inputs", "experiment file")}
+    assert tested == guarantees - {rules._MAJORITY_COMMITS}  # it has a row only if it fails
 
 
 def test_existing_data_is_never_put_at_risk():

@@ -13,7 +13,7 @@ import pytest
 import raftlab
 from raft_zmq.events import EVENTS
 from raft_zmq.sentences import REASONS
-from raftlab import texts
+from raftlab import rules, texts
 from raftlab.actions import ACTIONS
 from raftlab.checker.client_words import DONE, FOUND_NOTHING, GAVE
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
@@ -84,7 +84,7 @@ def of_lessons() -> Iterator[str]:
         yield from (text for text in found if isinstance(text, str) and re.match(r"[\w§{].* ", text))
     for scenario in (scenario for lesson in (*LESSONS, SERVICE_LESSON) for scenario in lesson.scenarios()):
         yield from (scenario.rule, scenario.hint)
-    for rule in (*invariants.RULES.values(), LINEARIZABILITY):
+    for rule in (*invariants.RULES.values(), LINEARIZABILITY, rules._MAJORITY_COMMITS):
         yield from (rule.title, rule.section, rule.claim, rule.hint)
 
 

@@ -1,0 +1,119 @@
+"""Explain why a running, connected majority commits nothing: what keeps repeating, and on which servers.
+
+The simulator and the lab's real nodes share this explanation, so it uses only what both can observe.
+"""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from raftlab.texts import Text
+
+REPEATS_MIN = 3  # one or two elections are normal after a fault
+
+
+class Position(NamedTuple):
+    """A server's state at the end of the stall."""
+
+    node: str
+    is_leader: bool
+    term: int
+    last_log_term: int
+    last_log_index: int
+    commit_index: int
+
+
+class Elections(NamedTuple):
+    """What happened during the stall. `votes` counts by (voter, candidate), and the others by server."""
+
+    started: Counter[str]
+    won: Counter[str]
+    votes: Counter[tuple[str, str]]
+
+
+class Stall(NamedTuple):
+    """One sentence on what repeats, the facts behind it, and the mistakes that usually cause it."""
+
+    summary: Text
+    evidence: tuple[Text, ...]
+    usual_causes: tuple[Text, ...]
+
+
+def explain_stall(majority: Sequence[Position], elections: Elections) -> Stall:
+    leader = max((each for each in majority if each.is_leader), key=lambda each: each.term, default=None)
+    positions = tuple(map(_describe, majority))
+
+    if elections.won.total() >= REPEATS_MIN:
+        return _deposed_leaders(elections, positions)
+    if leader and any(_log(each) != _log(leader) for each in majority):
+        return _failed_replication(leader, majority, positions)
+    if leader:
+        return _no_commit(leader, positions)
+    if elections.started.total() >= REPEATS_MIN:
+        return _failed_elections(majority, elections, positions)
+    return _no_elections(positions)
+
+
+def _log(server: Position) -> tuple[int, int]:
+    """A key that is greater for a more up-to-date log (§5.4.1)."""
+    return server.last_log_term, server.last_log_index
+
+
+def _describe(server: Position) -> Text:
+    template = "{0} is in term {1}, with a log up to entry {2} (term {3}) and commit index {4}."
+    return Text(template, server.node, server.term, server.last_log_index, server.last_log_term, server.commit_index)
+
+
+def _deposed_leaders(elections: Elections, positions: tuple[Text, ...]) -> Stall:
+    summary = Text("Leaders keep losing their term: {0} elections were won.", elections.won.total())
+    cause = Text("The leader sends no heartbeats, or a follower does not restart its election timer when it gets one.")
+    return Stall(summary, (*_candidacies(elections), *positions), (cause,))
+
+
+def _failed_replication(leader: Position, majority: Sequence[Position], positions: tuple[Text, ...]) -> Stall:
+    followers = ", ".join(each.node for each in majority if _log(each) != _log(leader))
+    summary = Text("{0} leads term {1}, but its entries do not reach {2}.", leader.node, leader.term, followers)
+    causes = (
+        Text("After a rejection, or a late or duplicated reply, nextIndex does not move to an entry that matches."),
+        Text("The leader does not send a lost request again, or keeps its progress from an earlier term."),
+    )
+    return Stall(summary, positions, causes)
+
+
+def _no_commit(leader: Position, positions: tuple[Text, ...]) -> Stall:
+    summary = Text("{0} leads term {1} and a majority has its log, but it commits nothing.", leader.node, leader.term)
+    causes = (
+        Text("The leader does not advance matchIndex, or no longer accepts commands."),
+        Text("The commit rule needs more than a majority, or stops at an entry from an earlier term."),
+    )
+    return Stall(summary, positions, causes)
+
+
+def _failed_elections(majority: Sequence[Position], elections: Elections, positions: tuple[Text, ...]) -> Stall:
+    summary = Text("Elections keep failing: {0} were started.", elections.started.total())
+    causes = (
+        Text("The voter refuses a log that is at least as up to date as its own, or keeps its vote in a new term."),
+        Text("The only server that can win does not start an election, or its timeout is not random."),
+        Text("The candidate needs more than a majority, or loses count of its votes."),
+    )
+    return Stall(summary, (*_refusals(majority, elections), *_candidacies(elections), *positions), causes)
+
+
+def _refusals(majority: Sequence[Position], elections: Elections) -> Iterator[Text]:
+    """Only the refusals that the election restriction does not justify."""
+    for candidate in majority:
+        asks_often = elections.started[candidate.node] >= REPEATS_MIN
+        for voter in majority:
+            may_grant = voter != candidate and _log(candidate) >= _log(voter)
+            if asks_often and may_grant and not elections.votes[voter.node, candidate.node]:
+                yield Text("{0} never voted for {1}, whose log is at least as up to date.", voter.node, candidate.node)
+
+
+def _candidacies(elections: Elections) -> Iterator[Text]:
+    for node, count in sorted(elections.started.items()):
+        yield Text("Elections that {0} started: {1}.", node, count)
+
+
+def _no_elections(positions: tuple[Text, ...]) -> Stall:
+    cause = Text("The election timer is not restarted after a failed election, or after a leader steps down.")
+    return Stall(Text("There is no leader, and no server starts another election."), positions, (cause,))

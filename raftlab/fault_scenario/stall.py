@@ -1,0 +1,86 @@
+"""Prove that a majority of the real nodes was running and connected during a wait, and committed nothing."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from itertools import combinations, permutations
+
+from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, PeerConnected, PeerLost, VoteGranted
+from raft_zmq.wire.client_messages import NodeStatus
+from raftlab.checker.stall import Elections, Position, explain_stall
+from raftlab.checker.verdict import Violation
+from raftlab.checker.words import listed
+from raftlab.experiments.targets import Fault
+from raftlab.fault_scenario.proofs import Logs
+
+Statuses = Mapping[str, NodeStatus]
+
+
+def find_stall(samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[Fault]) -> Violation | None:
+    """None unless there is proof. The logs were read with the first and the last sample, and `faults` were active."""
+    if _commit_index(samples[-1]) > _commit_index(samples[0]):
+        return None
+
+    healthy = [node for node in after if _was_healthy(node, samples) and not _has_fault(node, faults)]
+    sizes = range(len(healthy), len(after) // 2, -1)  # the largest first, so that it has the leader if there is one
+    groups = (group for size in sizes for group in combinations(healthy, size))
+    cut = {link for fault in faults for link in fault.links}
+    majority = next((group for group in groups if _were_connected(group, before, after, cut)), None)
+    if majority is None:
+        return None
+
+    first, last = samples[0][majority[0]], samples[-1][majority[0]]
+    stall = explain_stall([_position(samples[-1][node]) for node in majority], _elections(majority, before, after))
+    what = (
+        f"{len(majority)} of {len(after)} nodes ({listed(majority)}) were running and connected, but committed nothing "
+        f"for {last.uptime_s - first.uptime_s:.0f} s. {stall.summary}"
+    )
+    return Violation(what=what, why=stall.evidence, usual_causes=stall.usual_causes)
+
+
+def _commit_index(statuses: Statuses) -> int:
+    return max((status.commit_index for status in statuses.values()), default=0)
+
+
+def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
+    """One process responded every time, as a voter with a good disk and enough memory."""
+    if not all(node in statuses for statuses in samples):
+        return False
+
+    statuses = [each[node] for each in samples]
+    uptimes_s = [status.uptime_s for status in statuses]
+    is_able = all(node in each.voters and (each.disk, each.memory) == ("usable", "good") for each in statuses)
+    return is_able and uptimes_s == sorted(uptimes_s)
+
+
+def _has_fault(node: str, faults: Sequence[Fault]) -> bool:
+    """A partition affects only its links."""
+    return any(node in fault.nodes and not fault.links for fault in faults)
+
+
+def _were_connected(group: Sequence[str], before: Logs, after: Logs, cut: set[tuple[str, str]]) -> bool:
+    """Each node had connected to each other one before the wait, and has not lost that connection since."""
+    for node, peer in permutations(group, 2):
+        kinds = (PeerConnected, PeerLost)
+        earlier, all_changes = (
+            [line.event for line in logs[node] if isinstance(line.event, kinds) and line.event.peer == peer]
+            for logs in (before, after)
+        )
+        if (node, peer) in cut or all_changes != earlier or not (earlier and isinstance(earlier[-1], PeerConnected)):
+            return False
+    return True
+
+
+def _position(status: NodeStatus) -> Position:
+    is_leader = status.role == "leader"
+    return Position(
+        status.node_id, is_leader, status.term, status.last_log_term, status.last_log_index, status.commit_index
+    )
+
+
+def _elections(nodes: Iterable[str], before: Logs, after: Logs) -> Elections:
+    events = [(node, line.event) for node in nodes for line in after[node][len(before[node]) :]]
+    return Elections(
+        started=Counter(node for node, event in events if isinstance(event, BecameCandidate | BecamePreCandidate)),
+        won=Counter(node for node, event in events if isinstance(event, BecameLeader)),
+        votes=Counter((node, event.candidate_id) for node, event in events if isinstance(event, VoteGranted)),
+    )

@@ -1,0 +1,42 @@
+"""A stall fails the lab only if a majority was provably running and connected."""
+
+import pytest
+
+from raftlab import rules
+from raftlab.fault_scenario import driver, run
+from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
+from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
+from tests.simulation.nodes.simulated_lab import SimulatedLab
+
+
+@pytest.fixture(autouse=True)
+def short_wait(monkeypatch):
+    monkeypatch.setattr(driver, "RECOVERY_S", 20.0)
+
+
+def verdict_of(phase, monkeypatch, folder, raft=None):
+    monkeypatch.setattr(run, "PHASES", [PHASES[1]._replace(run=phase)])
+    return SimulatedLab(folder, 3, raft).verdict()[1]
+
+
+def test_elections_that_keep_failing_are_a_violation(monkeypatch, tmp_path):
+    raft = example_with(MISTAKES["needs the later term and the longer log"])
+
+    (stall,) = verdict_of(diverge_and_repair, monkeypatch, tmp_path, raft).violations
+
+    assert stall.rule_id == rules._MAJORITY_COMMITS.id
+    assert "Elections keep failing" in stall.what
+    assert stall.why[0].endswith("whose log is at least as up to date.")
+    assert "The voter refuses a log" in stall.usual_causes[0]
+
+
+@pytest.mark.parametrize("action", ["partition", "pause"])
+def test_correct_raft_without_a_majority_is_not_accused(monkeypatch, tmp_path, action):
+    def lose_the_majority(lab):
+        for node in lab.nodes[:2]:
+            lab.hold(action, [node])
+        lab.write()
+
+    verdict = verdict_of(lose_the_majority, monkeypatch, tmp_path)
+
+    assert (verdict.result, verdict.violations) == ("inconclusive", ())
