@@ -80,8 +80,8 @@ def _unguarded() -> Iterator[Scenario]:
     for size in (3, 4):
         options = Options(servers=size, **TIMEOUTS)
         yield Scenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
-    for seed in CORE_SEEDS:
-        yield Scenario(seed.name, partial(_run_core, seed.plan()))
+    for core_seed in CORE_SEEDS:
+        yield Scenario(core_seed.name, partial(_run_core, core_seed.plan()))
     for name, fault in NODE_FAULTS.items():
         yield Scenario(name, partial(_run_nodes, fault))
     for seed in progress.SEEDS:

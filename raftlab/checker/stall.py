@@ -60,8 +60,14 @@ def _log(server: Position) -> tuple[int, int]:
 
 
 def _describe(server: Position) -> Text:
-    template = "{0} is in term {1}, with a log up to entry {2} (term {3}) and commit index {4}."
-    return Text(template, server.node, server.term, server.last_log_index, server.last_log_term, server.commit_index)
+    return Text(
+        "{0} is in term {1}, with a log up to entry {2} (term {3}) and commit index {4}.",
+        server.node,
+        server.term,
+        server.last_log_index,
+        server.last_log_term,
+        server.commit_index,
+    )
 
 
 def _deposed_leaders(elections: Elections, positions: tuple[Text, ...]) -> Stall:
