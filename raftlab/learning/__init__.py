@@ -8,7 +8,8 @@ from typing import Annotated, Protocol
 
 import msgspec
 
-Natural = Annotated[int, msgspec.Meta(ge=0)]
+NUMBER_MAX = 2**63 - 1  # the largest term or index that the nodes can exchange
+Natural = Annotated[int, msgspec.Meta(ge=0, le=NUMBER_MAX)]
 
 
 class Configuration(msgspec.Struct, frozen=True, tag=True):

@@ -14,8 +14,9 @@ import msgspec
 
 from raft_zmq.errors import RaftLabError
 from raftlab.learning import Configuration, Entry, Message, Node
+from raftlab.learning.runtime import translate
 from raftlab.learning.runtime.limits import PRINTED_CHARACTERS_MAX, PRINTED_LINES_MAX
-from raftlab.texts import Text
+from raftlab.texts import Text, said
 
 
 class ReportedState(msgspec.Struct, kw_only=True):
@@ -239,7 +240,7 @@ class Program(Remote):
             case Send():
                 self._decided({"sent": action.lines})
                 self._count(action, event, received)
-                self._node.send(action.to, action.message)
+                self._send(action)
             case SetTimer():
                 self._decided({"timer": action.lines})
                 self._set_timer(action.seconds)
@@ -252,6 +253,14 @@ class Program(Remote):
                 self._node.snapshot(action.to)
             case _:
                 assert_never(action)
+
+    def _send(self, action: Send) -> None:
+        """Refuse a malformed message. Only a Python class has had it checked in its own call."""
+        try:
+            translate.check_entries(action.message)
+        except ValueError as error:
+            raise ProgramError(said(error)) from None
+        self._node.send(action.to, action.message)
 
     def _set_timer(self, seconds: float) -> None:
         self._node.set_timer(seconds)

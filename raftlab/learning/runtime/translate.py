@@ -9,7 +9,7 @@ from typing import assert_never
 import msgspec
 
 from raft_zmq.core import messages as core
-from raftlab.learning import AppendEntries, AppendReply, Entry, Message, RequestVote, VoteReply
+from raftlab.learning import NUMBER_MAX, AppendEntries, AppendReply, Entry, Message, RequestVote, VoteReply
 from raftlab.learning.runtime.log import to_core, to_learner
 from raftlab.texts import Text
 
@@ -28,7 +28,7 @@ def checked(message: Message) -> Message:
         )
     try:
         message = _decoder.decode(_encoder.encode(message))
-    except (TypeError, msgspec.ValidationError) as error:
+    except (TypeError, OverflowError, msgspec.ValidationError) as error:
         entries = message.entries if isinstance(message, AppendEntries) else ()
         for entry in entries if isinstance(entries, list | tuple) else ():
             if not isinstance(entry, Entry):
@@ -36,18 +36,24 @@ def checked(message: Message) -> Message:
                     Text("node.send: expected entries to contain Entry objects, found {0}", f"{entry!r:.80}")
                 ) from None
         raise TypeError(Text("node.send: this {0} is invalid: {1}", kind, error)) from None
-    if isinstance(message, AppendEntries) and message.entries:
-        first, previous = message.entries[0].index, message.prev_log_index
-        if first != previous + 1:
-            raise ValueError(
-                Text(
-                    "node.send: entries[0].index is {0}; expected {1}, because prev_log_index is {2}",
-                    first,
-                    previous + 1,
-                    previous,
-                )
-            )
+    check_entries(message)
     return message
+
+
+def check_entries(message: Message) -> None:
+    """Raise ValueError unless a follower can store the message's entries. Their types are checked elsewhere."""
+    if not isinstance(message, AppendEntries):
+        return
+
+    previous = message.prev_log_index
+    for position, entry in enumerate(message.entries):
+        expected = previous + 1 + position
+        if entry.index != expected:
+            problem = "node.send: entries[{0}].index is {1}; expected {2}, because prev_log_index is {3}"
+            raise ValueError(Text(problem, position, entry.index, expected, previous))
+        if not 0 <= entry.term <= NUMBER_MAX:
+            problem = "node.send: entries[{0}].term is {1}; expected a number from 0 to {2}"
+            raise ValueError(Text(problem, position, entry.term, NUMBER_MAX))
 
 
 def shortened(request: AppendEntries, bytes_max: int) -> AppendEntries:
