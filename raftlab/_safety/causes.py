@@ -1,11 +1,17 @@
 """The mistakes that most often break each rule."""
 
+from msgspec.structs import replace
+
 from raftlab import rules
 from raftlab.rules import Rule
 
+# Narrower cases of a rule, for a script that can tell the cause
+STORES_WHAT_WAS_SENT = replace(rules.LOG_MATCHING, hint="Store each entry as it arrives, with its own term.")
+COMMITS_WHAT_ALL_HAVE = replace(rules._MAJORITY_COMMITS, hint="Check the commit rule for leaders.")
+
 _VOTE = (
+    "A candidate does not record its own vote, or a vote is granted without checking or recording votedFor.",
     "The vote is cleared when the server becomes a follower, although the term has not changed.",
-    "A vote is granted without checking or recording votedFor, or a candidate does not record its own vote.",
 )
 _DELETION = ("The follower truncates its log after prevLogIndex even if no entry conflicts (AppendEntries, step 3).",)
 _UNSAVED_LOG = ("The log is changed without being saved, or an entry counts before its sync has finished.",)
@@ -57,10 +63,15 @@ USUAL_CAUSES: dict[Rule, tuple[str, ...]] = {
         "No election ends: a timer is not restarted or not random, or the vote is not cleared in a new term.",
         "The leader does not retry with earlier entries, or needs more than a majority.",
     ),
+    STORES_WHAT_WAS_SENT: ("The follower gives an entry the term of the request, instead of the entry's own term.",),
+    COMMITS_WHAT_ALL_HAVE: (
+        "The search for N stops at an entry from an earlier term, instead of skipping it.",
+        "matchIndex is not updated, or commitIndex is never set.",
+    ),
     rules._SAFETY_TESTS: ("The code does not expect a late or duplicated message, or an index beyond its log.",),
 }
 
 
 def usual_causes(rule: Rule) -> tuple[str, ...]:
-    known = next((causes for each, causes in USUAL_CAUSES.items() if each.id == rule.id), ())
-    return known or (rule.hint or f"A change broke this guarantee: {rule.claim}",)
+    general = next((causes for each, causes in USUAL_CAUSES.items() if each.id == rule.id), ())
+    return USUAL_CAUSES.get(rule) or general or (rule.hint or f"A change broke this guarantee: {rule.claim}",)

@@ -12,7 +12,8 @@ import msgspec
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.wire.commands import Get
 from raftlab import rules
-from raftlab._safety.peers import EVENTS_MAX, HEARTBEAT_S, REACTION_S, Peers, Terms
+from raftlab._safety.causes import COMMITS_WHAT_ALL_HAVE
+from raftlab._safety.peers import ELECTION_S, EVENTS_MAX, HEARTBEAT_S, REACTION_S, Peers, Terms
 from raftlab._safety.scenario import NotReachedError, with_details
 from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import ViolationError
@@ -323,6 +324,24 @@ def leaders_own_replica(stage: Stage) -> None:
     peers.acknowledge(["n2"], peers.command())
 
 
+def commit_after_earlier_terms(stage: Stage) -> None:
+    """Leaders: an entry from the current term is committed, also behind uncommitted entries from earlier terms."""
+    peers = stage.in_role("leader")
+    term = peers.term
+    peers.follow()
+    index = peers.command()
+    if peers.wait(ELECTION_S, lambda: peers.checker.seen.commit_index >= index):
+        return
+
+    _require(peers.is_leader and peers.term == term, "n1 did not remain the leader.")
+    _require(index > len(LOG) and peers.have_stored(index), "n1 did not send a command to its peers.")
+    what = (
+        f"All servers have acknowledged entry {index} from n1's term {term}, but n1 did not commit it within 50 "
+        f"election timeouts. Entries 1 to {len(LOG)} are from earlier terms."
+    )
+    raise violated(COMMITS_WHAT_ALL_HAVE, what)
+
+
 # -- reads (§8) --------------------------------------------------------------------------------------------------------
 
 
@@ -386,5 +405,6 @@ SCRIPTS = (
     second_leadership,
     deposed_leader,
     leaders_own_replica,
+    commit_after_earlier_terms,
     stale_reads,
 )

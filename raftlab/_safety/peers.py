@@ -30,6 +30,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raftlab import rules
+from raftlab._safety.causes import STORES_WHAT_WAS_SENT
 from raftlab._safety.scenario import NotReachedError
 from raftlab.rules import Rule
 from raftlab.simulator._violated import violated
@@ -63,6 +64,7 @@ class Peers(World):
         self.events: list[str] = []
 
         self._sent: list[tuple[str, PeerMessage]] = []
+        self._are_following = False
         self._votes_given: dict[int, str] = {}  # n1's candidate, by term
         self._votes_received: dict[int, set[str]] = defaultdict(set)  # by term
 
@@ -153,6 +155,7 @@ class Peers(World):
         if before[:after] != log[:after]:
             what = f"n1 accepted AppendEntries, although it has no entry {after} from term {log[after - 1]}."
             _check(not accepted and self.log == before[: len(self.log)], SENDS_WHAT_MATCHES, what)
+        self._check_stored(before, log, term, range(after, through))
         if accepted:
             what = f"n1 accepted AppendEntries from term {term}, but stays in term {self.term}."
             _check(self.term >= term, rules._NEWER_TERM_IS_ADOPTED, what)
@@ -204,6 +207,14 @@ class Peers(World):
         shared = _shared(before, leaders)
         what = f"n1 deleted entry {_shared(self.log, leaders) + 1}, although it is the same as the leader's."
         _check(self.log[:shared] == before[:shared], rules.TRUNCATES_ONLY_A_CONFLICT, what)
+
+    def _check_stored(self, before: Terms, leaders: Terms, term: int, positions: range) -> None:
+        """Name this cause of a wrong log before the acknowledgment shows its effect."""
+        for position, stored in enumerate(self.log):
+            if position in positions and stored == term and before[position : position + 1] != (term,):
+                sent = leaders[position]
+                what = f"n1 stored entry {position + 1} with term {term}, but it was sent with term {sent}."
+                _check(sent == term, STORES_WHAT_WAS_SENT, what)
 
     def _check_acknowledged(self, index: int, before: Terms, leaders: Terms) -> None:
         log = self.log
@@ -281,6 +292,26 @@ class Peers(World):
         if not self.wait(HEARTBEAT_S, lambda: self.checker.seen.commit_index >= index):
             raise NotReachedError("n1 did not commit an entry that all servers had acknowledged.")
 
+    def follow(self) -> None:
+        """From now on, all peers accept each request, as if they had the log that n1 was elected with."""
+        self.events.append("All peers accept and acknowledge every request.")
+        self._are_following = True
+        for peer in self.names:
+            for request in self._requests(peer):
+                self._accept(peer, request)
+
+    def _accept(self, peer: str, request: AppendEntries) -> None:
+        index = _last_index(request)
+        disk = self.servers[peer].disk
+        if index > disk.log.last_index:
+            disk.log.entries = list(_entries(self.log[:index]))
+        reply = AppendReply(term=request.term, ok=True, match_index=index, read_token=request.read_token)
+        self.at(MESSAGE_S, self.deliver, peer, reply)
+
+    def have_stored(self, index: int) -> bool:
+        """Whether all peers have stored n1's log up to this index."""
+        return all(self.servers[peer].disk.log.last_index >= index for peer in self.names)
+
     def reject(self, peers: Sequence[str], term: int) -> None:
         """These peers reject the latest request that they have received."""
         for peer in peers:
@@ -341,6 +372,8 @@ class Peers(World):
             _check((message.last_log_term, message.last_log_index) <= _end(self.log), rules._ELECTION_RESTRICTION, what)
         elif isinstance(message, AppendEntries) and self.is_leader and message.term == self.term:
             self._check_request(message)
+            if self._are_following:
+                self._accept(to, message)
 
     def _check_vote(self, term: int, candidate: str) -> None:
         first = self._votes_given.setdefault(term, candidate)

@@ -125,6 +125,7 @@ class InvariantChecker:
         disk = server.disk
         self._check(invariants.term_never_goes_back, before, after)
         self._check(invariants.vote_never_changes, before, after)
+        self._check(invariants.candidate_records_its_vote, after, (*ready.messages, *ready.messages_after_sync))
         self._check(invariants.election_safety, seen, after)
         self._check(invariants.commit_index_never_goes_back, before, after)
         self._check_entries(before, after, ready, disk.log)
@@ -153,7 +154,7 @@ class InvariantChecker:
         elif entries:
             self._check(invariants.truncates_only_a_conflict, after.node_id, log, entries)
             self._check(invariants.committed_entries_stay, before, entries)
-        self._check(invariants.leader_append_only, before, after, entries)
+        self._check(invariants.leader_append_only, before, after, log, entries)
 
     def _check_membership(
         self, server: CheckedServer, after: View, in_use: Membership, ready: Ready
@@ -202,7 +203,8 @@ class InvariantChecker:
             end = ready.entries[-1].index, ready.entries[-1].term
         elif ready.reset_log_to is not None:
             end = ready.reset_log_to
-        self._check(invariants.memory_equals_disk, server.node_id, (log.last_index, log.last_term), end)
+        if not getattr(log, "may_save_late", False):
+            self._check(invariants.memory_equals_disk, server.node_id, (log.last_index, log.last_term), end)
         if ready.hard_state is not None:
             self._check(invariants.durable_term_never_goes_back, server.node_id, disk.hard_state, ready.hard_state)
 

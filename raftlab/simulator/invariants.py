@@ -18,6 +18,7 @@ from raftlab.rules import Rule
 from raftlab.simulator.disk import Log
 from raftlab.texts import Text
 
+CANDIDATE = "candidate"
 LEADER = "leader"
 
 Invariant = TypeVar("Invariant", bound=Callable[..., Iterator[str]])
@@ -97,6 +98,15 @@ def one_vote_per_term(seen: Seen, node_id: str, incarnation: str, hard_state: Ha
         yield Text("{0} voted in term {1} for {2} and again for {3}.", node_id, key[2], candidate, hard_state.voted_for)
 
 
+@checks(msgspec.structs.replace(rules.ONE_VOTE_PER_TERM, decided="sent"))
+def candidate_records_its_vote(after: View, sent: Iterable[tuple[str, PeerMessage]]) -> Iterator[str]:
+    if after.role != CANDIDATE or after.voted_for:
+        return
+    if any(isinstance(each, VoteRequest) and not each.pre_vote and each.term == after.term for _, each in sent):
+        problem = "{0} requested votes in term {1} without recording its own vote, so it can vote again in that term."
+        yield Text(problem, after.node_id, after.term)
+
+
 @checks(rules.WON_BY_A_MAJORITY)
 def won_by_a_majority(node_id: str, term: int, membership: Membership, votes: Iterable[str]) -> Iterator[str]:
     given = set(votes)
@@ -152,8 +162,9 @@ def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple
 
 
 @checks(rules.LEADER_APPEND_ONLY)
-def leader_append_only(before: View, after: View, written: Sequence[Entry]) -> Iterator[str]:
-    overwrites = after.last_index < before.last_index or (written and written[0].index != before.last_index + 1)
+def leader_append_only(before: View, after: View, synced: LogView, written: Sequence[Entry]) -> Iterator[str]:
+    """`written` must continue `synced`, which may be shorter than the log in memory (thesis 10.2.1)."""
+    overwrites = after.last_index < before.last_index or (written and written[0].index != synced.last_index + 1)
     if overwrites and _remains_leader(before, after):
         yield Text(
             "{0}, the leader in term {1}, modified its log at or before index {2}.",

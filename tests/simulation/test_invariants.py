@@ -44,6 +44,10 @@ def entries(*terms: int, start: int = 1, data: bytes = b"") -> list[Entry]:
     return [Entry(start + offset, term, EntryKind.COMMAND, data) for offset, term in enumerate(terms)]
 
 
+def campaign() -> list[tuple[str, VoteRequest]]:
+    return [("n2", VoteRequest(term=2, last_log_index=3, last_log_term=2, pre_vote=False, transfer=False))]
+
+
 def members(*names: str) -> tuple[Member, ...]:
     return tuple(Member(name, incarnation=f"{name}.1") for name in names)
 
@@ -72,10 +76,14 @@ ONE_STEP = [
     (invariants.durable_term_never_goes_back, ("n1", HardState(2), HardState(1)), "term decreased from 2 to 1"),
     (invariants.pre_vote_changes_nothing, ("n1", (2, ""), (2, "")), None),
     (invariants.pre_vote_changes_nothing, ("n1", (2, ""), (3, "")), "pre-vote"),
-    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=4), entries(2, start=4)), None),
-    (invariants.leader_append_only, (LEADER, view(term=3), entries(3, start=2)), None),
-    (invariants.leader_append_only, (LEADER, LEADER, entries(2, start=3)), "modified its log"),
-    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=2), []), "modified its log"),
+    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=4), LOG, entries(2, start=4)), None),
+    (invariants.leader_append_only, (LEADER, LEADER, log_of(1), entries(2, 2, start=2)), None),
+    (invariants.leader_append_only, (LEADER, view(term=3), LOG, entries(3, start=2)), None),
+    (invariants.leader_append_only, (LEADER, LEADER, LOG, entries(2, start=3)), "modified its log"),
+    (invariants.leader_append_only, (LEADER, view(role="leader", last_index=2), LOG, []), "modified its log"),
+    (invariants.candidate_records_its_vote, (view(role="candidate", voted_for="n1"), campaign()), None),
+    (invariants.candidate_records_its_vote, (view(role="candidate", term=3), campaign()), None),
+    (invariants.candidate_records_its_vote, (view(role="candidate"), campaign()), "without recording its own vote"),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(2, start=4)), None),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(3, start=2)), None),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(1, start=2)), "entry 2 from term 1 with an identical"),

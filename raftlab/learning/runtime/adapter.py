@@ -71,6 +71,7 @@ class Adapter:
         self.learner = new_raft.__new__(new_raft)
         self.log = Log(self.learner, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
+        self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
         self.learner.__init__(  # type: ignore[misc]  # it may already call this node
             config.node_id,
@@ -99,6 +100,9 @@ class Adapter:
         translated = translate.outgoing(translate.checked(message), request, self._transfer)
         if isinstance(translated, core.AppendEntries):
             outbox[:] = [each for each in outbox if each[0] != to or not translate.repeats(translated, each[1])]
+            if not waits:  # the follower may act on it at once
+                announced = min(translated.leader_commit, self.learner.commit_index)
+                self._settled_commit_index = max(self._settled_commit_index, announced)
         outbox.append((to, translated))
 
     def set_timer(self, seconds: float) -> None:
@@ -130,7 +134,7 @@ class Adapter:
     def answer_read(self, read: int) -> None:
         """Grant a read at the current commit index."""
         if self._reads.pop(read, None) is not None:
-            self._ready.reads.append(ReadGranted(read, self._commit_index()))
+            self._ready.reads.append(ReadGranted(read, max(self.learner.commit_index, self._restored_index)))
 
     def snapshot(self, to: str) -> None:
         """Send the next snapshot chunk, or resend the last one."""
@@ -161,6 +165,10 @@ class Adapter:
             ready.hard_state = self._written = self._saved
         ready.reset_log_to = ready.reset_log_to or self.log.pending_reset()
         ready.entries = self.log.begin_write()
+        if self._observer.role is Role.LEADER and self._commit_index() < self.learner.commit_index:
+            # The commit takes effect in the next round, and so do the messages that announce it.
+            self._ready.messages += ready.messages_after_sync
+            ready.messages_after_sync = []
         last = min(self._commit_index(), self._last_applied + COMMITTED_ENTRIES_MAX)
         ready.committed = self.log.entries(self._last_applied + 1, last)
         self._last_applied = max(self._last_applied, last)
@@ -199,11 +207,20 @@ class Adapter:
         return self._writing or self._saved != self._written or self.log.has_to_write()
 
     def _commit_index(self) -> int:
-        """The class's commit index, excluding entries that have not been synced yet."""
-        index = max(self.learner.commit_index, self._restored_index)
-        if self._has_to_write() and index <= self.log.last_index:
-            return min(index, self.log.stable_index)
-        return index
+        """The class's commit index. For the class, `save` is done when it returns, so a commit may await its sync."""
+        index = self.learner.commit_index
+        if self._has_to_write() and self.log.stable_index < index <= self.log.last_index:
+            index = self._settled_commit_index
+        return max(index, self._restored_index)
+
+    def _save_committed_entries(self) -> None:
+        """A node applies only entries that are on its disk, but a class may commit on the others' copies alone.
+
+        The commit does not wait for this write, so the simulator notices if it has counted an unsaved copy.
+        """
+        if self.learner.commit_index > self.log.saved_index:
+            self._settled_commit_index = self.learner.commit_index
+            self.save()
 
     def _handle_events(self) -> None:
         while self._events and not (self._has_to_write() or self._incoming.complete):
@@ -255,11 +272,13 @@ class Adapter:
     def _call(self, method: Callable[..., Any], *arguments: Any) -> Any:
         """Call the class and report what it has changed."""
         self._commit_index_before = self.learner.commit_index
+        self._settled_commit_index = self._commit_index()
         self.calling = (method.__name__, arguments)
         result = method(*arguments)
         self.calling = None
         if self._save_always:
             self.save()
+        self._save_committed_entries()
         self._ready.events += self._observer.changes(*arguments[-1:])
         if self._reads and self._observer.role is not Role.LEADER:
             for ticket in self._reads:

@@ -11,6 +11,8 @@ from raftlab.learning import Configuration, Entry, LearnerRaft
 class Log:
     """Reads `raft.log`, which the class may change at any time, and compares it with the state at the last save."""
 
+    may_save_late = True  # tells the simulator that a write need not include the latest changes
+
     def __init__(self, raft: LearnerRaft, stored: list[Entry], snapshot_index: int) -> None:
         self._raft = raft
         self._saved = stored  # stored[0] is the sentinel, as in raft.log
@@ -37,13 +39,20 @@ class Log:
     @property
     def stable_index(self) -> int:
         """The last entry known to be synced, as of the latest `advance`."""
-        return min(self._stable_index, self.last_index)
+        return min(self._stable_index, self.saved_index)
+
+    @property
+    def saved_index(self) -> int:
+        """The last entry that has not changed since the last save, whose sync may still be pending."""
+        log, saved = self._raft.log, self._saved
+        index = min(log[-1].index, saved[-1].index)
+        while index > log[0].index and _term_at(log, index) != _term_at(saved, index):
+            index -= 1
+        return index
 
     def term_at(self, index: int) -> int | None:
         """The term of an entry, or of the sentinel. None if the log does not contain it."""
-        log = self._raft.log
-        position = index - log[0].index
-        return log[position].term if 0 <= position < len(log) else None
+        return _term_at(self._raft.log, index)
 
     def entries(self, first: int, last: int) -> list[CoreEntry]:
         """The entries from `first` to `last`, inclusive."""
@@ -110,6 +119,11 @@ def to_learner(entry: CoreEntry) -> Entry:
     if entry.kind == EntryKind.CONFIGURATION:
         return Entry(entry.index, entry.term, Configuration(decode(entry.data).node_ids(), entry.data))
     return Entry(entry.index, entry.term, entry.data)
+
+
+def _term_at(log: list[Entry], index: int) -> int | None:
+    position = index - log[0].index
+    return log[position].term if 0 <= position < len(log) else None
 
 
 def _memberships(entries: Iterable[Entry]) -> list[tuple[int, Membership]]:
