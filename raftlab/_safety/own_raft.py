@@ -42,8 +42,6 @@ USUAL_TIMEOUT_S = 0.375  # the scenarios are written for election timeouts of 0.
 TIMEOUT_S_MAX = 60.0
 TIMEOUT_SAMPLES = 4
 IGNORED = NOT_SAFETY | lab.REWRITES
-# A class cannot say which entries it considers synced. The scripts check what it acknowledges and commits instead.
-IGNORED_IN_SCRIPTS = IGNORED | {rules.COUNTS_ONLY_WHAT_IS_SYNCED.id, rules.MEMORY_EQUALS_DISK.id}
 EVENTS_MAX = 6
 COUNTS = (rules.WON_BY_A_MAJORITY, rules.COMMITTED_IS_DURABLE)
 
@@ -215,7 +213,7 @@ class OwnRaft:
 
 
 def _play(script: Callable[[figure_2.Stage], None], make_raft: RaftFactory) -> None:
-    figure_2.Stage(make_raft, Options(), IGNORED_IN_SCRIPTS).play(script)
+    figure_2.Stage(make_raft, Options(), IGNORED).play(script)
 
 
 def _election_timeout_s(program: Any) -> float:
