@@ -17,6 +17,7 @@ import msgspec
 from raft_zmq.events import NodeStarted, StorageRepaired, name_of
 from raftlab.checker.lines import TextLine, read_lines
 from raftlab.checker.node_events import decode_line
+from raftlab.checker.timestamps import in_utc
 
 _EVENT_BEGIN = '{"ts":'
 _FIELDS = {name: re.compile(rf'"{name}": ?"([^"]+)"') for name in ("ts", "node", "event")}
@@ -55,7 +56,7 @@ class _Sorter:
 
     def add_event(self, line: TextLine) -> None:
         _, text = line
-        ts = _field("ts", text)
+        ts = in_utc(_field("ts", text))
         if text in self._run_of and not self._is_same_instant(ts):
             self._return_to(self._run_of[text], ts)
             return

@@ -1,7 +1,7 @@
 """Read a run's files into facts, without checking them."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -19,6 +19,7 @@ from raftlab.checker.history_files import find_histories, read_histories, reject
 from raftlab.checker.lines import TextLine, event_time, json_object, matching, read_lines, text_problem
 from raftlab.checker.manifest import Manifest, read_manifest
 from raftlab.checker.node_events import decode_line
+from raftlab.checker.timestamps import in_utc, with_times_in_utc
 
 Kind = TypeVar("Kind", bound=msgspec.Struct)
 
@@ -56,7 +57,7 @@ def gather(folder: Path, initial_value: str | None = None, allow_stale_reads: bo
 
 def _read_folder(folder: Path, run: Run) -> None:
     run.manifest = read_manifest(folder)
-    run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario)), None)
+    run.fault_scenario = next(iter(_decode_lines(folder / SITUATIONS_FILE, FaultScenario, with_times_in_utc)), None)
     run.logs = _read_node_logs(node_files(folder), run.manifest, run.fault_scenario)
     if not run.manifest and not any(log.events for log in run.logs):  # otherwise such files are unrelated: nohup.out
         run.outputs = {path.stem: path for path in sorted(folder.glob(f"*{OUTPUT}"))}
@@ -78,7 +79,7 @@ def _read_folder(folder: Path, run: Run) -> None:
 
     if (folder / EXPERIMENT_FILE).exists():
         experiment = json_object(read_text(folder / EXPERIMENT_FILE)) or {}
-        run.zero_ts = str(experiment.get("zero_ts", ""))
+        run.zero_ts = in_utc(str(experiment.get("zero_ts", "")))
     if (folder / REPEAT_FILE).exists():
         run.repeat = read_text(folder / REPEAT_FILE).strip()
 
@@ -90,7 +91,7 @@ def read_output(path: Path) -> Iterator[dict[str, Any]]:
             ts, _, text = line.rstrip().partition(" ")
             fields = (json_object(text) if text.startswith("{") else None) or {}
             text = str(fields.get("msg") or fields.get("message") or text)
-            yield {**fields, "ts": ts, "node": path.stem, "event": name_of(Message), "text": text}
+            yield {**fields, "ts": in_utc(ts), "node": path.stem, "event": name_of(Message), "text": text}
 
 
 def node_files(folder: Path) -> list[Path]:
@@ -197,15 +198,15 @@ def read_node_log(node: str, lines: Iterable[TextLine], container_starts: Collec
 
 def read_faults(folder: Path) -> list[Fault]:
     """Read an experiment's faults in chronological order."""
-    return sorted(_decode_lines(folder / FAULTS_FILE, Fault), key=lambda fault: fault.ts)
+    return sorted(_decode_lines(folder / FAULTS_FILE, Fault, with_times_in_utc), key=lambda fault: fault.ts)
 
 
-def _decode_lines(path: Path, kind: type[Kind]) -> list[Kind]:
+def _decode_lines(path: Path, kind: type[Kind], prepare: Callable[[str], str] = str) -> list[Kind]:
     """Decode each line; empty if the file does not exist. Raises SettingsError."""
     found = []
     for place, text in read_lines(path) if path.exists() else []:
         try:
-            found.append(msgspec.json.decode(text, type=kind))
+            found.append(msgspec.json.decode(prepare(text), type=kind))
         except (msgspec.DecodeError, UnicodeEncodeError, RecursionError) as error:
             raise SettingsError(
                 text_problem(place, text)

@@ -10,6 +10,7 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import HEAD_BYTES, check_unpacked, encoding_of, not_text, read_text
+from raftlab.checker.timestamps import in_utc
 
 # `kubectl logs --timestamps` adds this prefix to each line: RFC 3339, then a space.
 _STAMP = re.compile(r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d) ")
@@ -45,7 +46,7 @@ def _without_prefixes(line: str) -> str:
 def event_time(text: str) -> str:
     """The time of the event in a node's line, without decoding it; "" for any other line."""
     found = _EVENT_TIME.search(text)
-    return found[1] if found else ""
+    return in_utc(found[1]) if found else ""
 
 
 def once(lines: Iterable[TextLine]) -> Iterator[TextLine]:

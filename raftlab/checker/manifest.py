@@ -10,6 +10,7 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import read_text
+from raftlab.checker.timestamps import with_times_in_utc
 
 MANIFEST_FILE = "evidence.json"
 
@@ -87,7 +88,7 @@ def read_manifest(folder: Path) -> Manifest | None:
     if not path.exists():
         return None
     try:
-        return msgspec.json.decode(read_text(path), type=Manifest)
+        return msgspec.json.decode(with_times_in_utc(read_text(path)), type=Manifest)
     except (msgspec.DecodeError, RecursionError) as error:
         raise SettingsError(f"Cannot read {path}: {error}. Collect the logs again, or delete this file.") from None
 

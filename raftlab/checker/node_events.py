@@ -6,6 +6,7 @@ import msgspec
 
 from raft_zmq.events import EVENTS, Event
 from raftlab.checker.lines import json_object
+from raftlab.checker.timestamps import in_utc
 
 E = TypeVar("E", bound=Event)
 E_co = TypeVar("E_co", bound=Event, covariant=True)
@@ -21,7 +22,7 @@ class _Head(msgspec.Struct):
 
 
 class Line(msgspec.Struct, Generic[E_co]):
-    """A log line. `place` is its file name and line number, and `raw` contains all its fields.
+    """A log line. `place` is its file name and line number, `ts` is in UTC, and `raw` has all fields as logged.
 
     `process` numbers the node's processes from 1; it is 0 if the log starts after the process did. `incarnation` is the
     ID of the node's data directory, if the log contains it.
@@ -51,4 +52,4 @@ def decode_line(text: str) -> Line[Event] | None:
         return None
     head = msgspec.convert(fields, _Head)
     event = msgspec.convert(fields, EVENTS.get(head.event, Event))
-    return Line(head.ts, head.node, head.term, event, fields)
+    return Line(in_utc(head.ts), head.node, head.term, event, fields)

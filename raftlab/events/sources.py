@@ -13,6 +13,7 @@ from raftlab.checker.facts import Fault
 from raftlab.checker.fault_words import describe
 from raftlab.checker.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.lines import json_object
+from raftlab.checker.timestamps import in_utc
 from raftlab.checker.words import in_order
 from raftlab.remote.pods import _node_pods, find_nodes
 from raftlab.remote.release import Release
@@ -54,14 +55,14 @@ class LogReader:
             event = {"ts": self.latest, "event": "message", "text": text}
             if not self.latest:
                 return  # before the first event, the time is unknown
-        self.latest = str(event["ts"])
+        self.latest = in_utc(str(event["ts"]))
         if event["event"] == "leader_elected" and event.get("leader_id") == self.node:
             return  # redundant after became_leader
         if event["event"] == "node_started" and self._runs:
             yield {"ts": self.latest, "event": "killed", "node": self.node}
         if event["event"] in ("node_started", "node_stopped"):
             self._runs = event["event"] == "node_started"
-        yield {**event, "node": self.node}
+        yield {**event, "ts": self.latest, "node": self.node}
 
 
 def follow(commands: Mapping[str, Sequence[str]]) -> Generator[list[Event]]:
