@@ -3,7 +3,7 @@
 To check a rule after every step of a simulated server, add a function to raftlab/simulator/invariants.py and call it
 from raftlab/simulator/checker.py. To check it against node logs, add a function to raftlab/checker/checks and register
 it in raftlab/checker/check.py. To check it in a scripted safety test, raise it in raftlab/_safety, and list its usual
-causes in causes.py there.
+causes in causes.py there. A rule that only measures efficiency also belongs in NOT_SAFETY, in scenario.py there.
 """
 
 import msgspec
@@ -359,6 +359,38 @@ _MAJORITY_COMMITS = Rule(
     "§2, §5.6",
     "The cluster commits commands as long as a majority of the servers is running and connected.",
     failure="a healthy majority committed nothing",
+)
+RECOVERS_FROM_FAULTS = Rule(
+    "recovers_from_faults",
+    "The cluster recovers",
+    "§2, §5.5",
+    "While a majority is running and connected, it has a leader, its servers catch up, and requests are answered.",
+    "Look for a timer that is not restarted, a message that is not repeated, or a request that is never answered.",
+    failure="the cluster stopped making progress",
+)
+
+# -- the built-in engine -----------------------------------------------------------------------------------------------
+
+ENGINE_GUARANTEES = Rule(
+    "engine_guarantees",
+    "Guarantees of the engine",
+    "§8, thesis 4.2.3, 6.3 and 6.4",
+    "The engine keeps what it promises beyond Figure 3, such as the rules for votes, leases, sessions and watches.",
+    failure="the engine broke one of its guarantees",
+)
+APPLYING_YIELDS = Rule(
+    "applying_yields",
+    "Applying does not block a node",
+    "§5.6",
+    "A node keeps reading its messages while it applies a backlog of entries.",
+    failure="a node applied entries for too long without reading its messages",
+)
+NEEDED_ENTRIES_ARE_KEPT = Rule(
+    "needed_entries_are_kept",
+    "Followers catch up from the log",
+    "§7",
+    "A leader keeps the entries that a follower needs, unless there are too many.",
+    failure="a leader compacted entries that a follower needed",
 )
 
 # -- the run itself ----------------------------------------------------------------------------------------------------

@@ -10,18 +10,19 @@ from msgspec.structs import replace
 
 from raft_zmq.core.raft import Raft
 from raft_zmq.errors import InvariantError
+from raftlab import rules
 from raftlab._safety import figure_2, progress
 from raftlab._safety.scenario import NOT_SAFETY, NotReachedError, Scenario, crashed, name_of, with_details
 from raftlab.node_simulator import run as nodes
-from raftlab.rules import RULES
 from raftlab.simulator import _scenarios
+from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.failure import explain
 from raftlab.simulator.faults import Faults
 from raftlab.simulator.options import Options
 from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.run import CLIENTS_S, check_linearizable
-from raftlab.simulator.simulation import TooSlowError
+from raftlab.simulator.simulation import TooSlowError, UndecidedError
 from raftlab.simulator.world import World
 
 NOT_TESTED = "Most combinations of faults, because only a few seeds ran. `raftlab simulate` runs hundreds."
@@ -63,7 +64,11 @@ CORE_SEEDS = (
     CoreSeed("OverwrittenMembership", 9, NO_CHECK_QUORUM, ("add_learner", "demote", "lonely_leader", "split")),
     CoreSeed("LostDisks", 6, {"servers": 1, "grow_to": 3, "established": False}, ("wipe", "crash")),
 )
-NODE_FAULTS = {"NodesWithFailedSyncs": "failed_sync", "NodesWithIsolatedLeaders": "isolate_leaders"}  # by scenario
+NODE_PLANS: dict[str, dict[str, Any]] = {  # by scenario: the fields that differ from the seed's plan
+    "NodesWithFailedSyncs": {"faults": ("failed_sync",)},
+    "NodesWithIsolatedLeaders": {"faults": ("isolate_leaders",)},
+    "NodesWithSlowApply": {"faults": ("transfer",), "slow_followers": True},  # for reads at a new leader
+}
 NODE_SEED = 1
 
 
@@ -82,20 +87,25 @@ def _unguarded() -> Iterator[Scenario]:
         yield Scenario(f"HealthyMajority{size}", partial(progress.healthy_majority, Raft, options, NOT_SAFETY))
     for core_seed in CORE_SEEDS:
         yield Scenario(core_seed.name, partial(_run_core, core_seed.plan()))
-    for name, fault in NODE_FAULTS.items():
-        yield Scenario(name, partial(_run_nodes, fault))
+    for name, fields in NODE_PLANS.items():
+        yield Scenario(name, partial(_run_nodes, fields))
     for seed in progress.SEEDS:
         options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
         yield Scenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
 
 
 def _guarded(run: Callable[[], object]) -> None:
+    """Whatever a simulator finds is a violation. Its checks of efficiency, NOT_SAFETY, are switched off."""
     try:
         run()
     except (ViolationError, NotReachedError):
         raise
-    except (InvariantError, TooSlowError) as error:  # the simulators also check efficiency
+    except UndecidedError as error:
         raise NotReachedError(str(error)) from None
+    except InvariantError as error:
+        raise violated(rules.ENGINE_GUARANTEES, str(error)) from None
+    except TooSlowError as error:
+        raise violated(rules.RECOVERS_FROM_FAULTS, f"A wait timed out: {str(error).splitlines()[0]}.") from None
     except Exception as error:  # noqa: BLE001 - the user may have edited the engine
         raise crashed(error) from None
 
@@ -121,13 +131,8 @@ def _run_core(plan: Plan) -> None:
         raise with_details(error, why=explain(error.violation, world).why) from None
 
 
-def _run_nodes(fault: str) -> None:
+def _run_nodes(fields: dict[str, Any]) -> None:
     """Run whole nodes, because the core's simulator has neither their storage nor their order of syncs and replies."""
     drawn = nodes.draw(NODE_SEED, "light")
-    plan = replace(drawn, nodes=3, faults=(fault,), settings=drawn.settings | TIMEOUTS)
-    result, _ = nodes.run_plan(plan)
-
-    if result.violation and result.violation.rule_id not in NOT_SAFETY:
-        raise ViolationError(next(rule for rule in RULES if rule.id == result.violation.rule_id), result.violation)
-    if result.failure:
-        raise NotReachedError(result.failure.splitlines()[0])
+    plan = replace(drawn, nodes=3, settings=drawn.settings | TIMEOUTS, **fields)
+    nodes.check_plan(plan, ignored=NOT_SAFETY)

@@ -14,8 +14,15 @@ from raftlab.checker.verdict import Violation
 from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import ViolationError
 
-# A Raft that breaks only these rules is slow or wasteful, but safe.
-NOT_SAFETY = frozenset((rules.MAJORITY_MAKES_A_LEADER.id, rules.COMPACTION_IS_BOUNDED.id))
+# These rules measure efficiency: a Raft that breaks only them is slow or wasteful, but safe. All other checks count.
+NOT_SAFETY = frozenset(
+    (
+        rules.MAJORITY_MAKES_A_LEADER.id,
+        rules.COMPACTION_IS_BOUNDED.id,
+        rules.APPLYING_YIELDS.id,
+        rules.NEEDED_ENTRIES_ARE_KEPT.id,
+    )
+)
 
 
 class NotReachedError(RaftLabError):

@@ -4,12 +4,13 @@ import asyncio
 from contextlib import suppress
 
 from raft_zmq.client.async_client import AsyncClient
-from raft_zmq.errors import InvariantError
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.wire.commands import Operation
+from raftlab import rules
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
+from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import Steps
 
 TURN_S_MAX = 0.1  # well below the election timeout
@@ -17,20 +18,24 @@ IMPORTED_KEYS = 100
 _POLL_S = 0.05
 
 
-def apply_slowly(node: SimulatedNode, operation_s: float, duration_s: float) -> Steps:
-    """Make each operation of the running process take this long. Raises InvariantError if a turn does not yield."""
+def apply_slowly(cluster: SimulatedCluster, node: SimulatedNode, operation_s: float, duration_s: float) -> Steps:
+    """Make each operation of the running process take this long. Raises ViolationError if a turn does not yield."""
     machine, host, running = node.state_machine, node.host, node.node
     assert isinstance(machine, KeyValueStore)
     assert host is not None
     assert running is not None
+    must_yield = rules.APPLYING_YIELDS.id not in cluster.ignored
     turn, spent_s = -1, 0.0
 
     def execute(operation: Operation) -> bytes:
         nonlocal turn, spent_s
         current = sum(running._measures.turn_s.counts)
         turn, spent_s = current, (spent_s + operation_s if current == turn else 0.0)
-        if spent_s > TURN_S_MAX and not running._installation.running:
-            raise InvariantError(f"{node.name} has applied entries for {spent_s:.2f} s without reading its messages")
+        if must_yield and spent_s > TURN_S_MAX and not running._installation.running:
+            raise violated(
+                rules.APPLYING_YIELDS,
+                f"{node.name} has applied entries for {spent_s:.2f} s without reading its messages",
+            )
 
         host.sleep(operation_s)
         return KeyValueStore.execute(machine, operation)

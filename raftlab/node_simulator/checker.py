@@ -48,6 +48,7 @@ class Checker:
     def __init__(self, cluster: SimulatedCluster) -> None:
         self.cluster = cluster
         self.rules = InvariantChecker()
+        self.rules.ignored = cluster.ignored
         self.model = Model()
         self.before_receive: list[Callable[[SimulatedNode, inputs.Received], None]] = []
         self.disks: dict[tuple[str, str], Durable] = {}  # by node and incarnation
@@ -254,12 +255,15 @@ class CheckedRaft(Raft):
         disk = self._node.disk
         if node is None or disk.damage or disk.is_filled or disk.capacity_bytes < math.inf:
             return
+        if rules.NEEDED_ENTRIES_ARE_KEPT.id in self._checker.cluster.ignored:
+            return
 
         for follower in self.status().followers:
             is_dropped = 0 < follower.needs_from < first_index
             if is_dropped and node._storage.wal.bytes_from(follower.needs_from) <= self.state.config.inflight_bytes_max:
-                raise InvariantError(
-                    f"{self.node_id} drops entry {follower.needs_from}, which {follower.node_id} needs"
+                raise violated(
+                    rules.NEEDED_ENTRIES_ARE_KEPT,
+                    f"{self.node_id} drops entry {follower.needs_from}, which {follower.node_id} needs",
                 )
 
     def _step_message(self, now_s: float, item: inputs.Received) -> None:

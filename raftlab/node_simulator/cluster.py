@@ -71,6 +71,7 @@ class SimulatedCluster:
         self.scheduler = Scheduler()
         self.network = Network(self.scheduler, self.random("network"), network_bytes_per_s)
         self.nodes: dict[str, SimulatedNode] = {}
+        self.ignored: frozenset[str] = frozenset()  # IDs of rules that are not checked
         self._invariants = Invariants()
         self._hardware = disk_bytes, disk_bytes_per_s, memory_limit_bytes
         self._machine = machine

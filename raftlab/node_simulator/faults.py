@@ -113,6 +113,12 @@ class Faults:
 
         self.cluster.scheduler.play(steps())
 
+    def slow_down_followers(self, duration_s: float) -> None:
+        cluster = self.cluster
+        for node in cluster:
+            if node.name != cluster.current_leader():
+                cluster.scheduler.play(apply_slowly(cluster, node, max(_OPERATION_S), duration_s))
+
     def end(self) -> None:
         """Wait until all faults have ended."""
         self._waiting.clear()
@@ -294,7 +300,7 @@ class Faults:
         if node.node is None:
             self._missed("slow_apply", node)
         else:
-            yield from apply_slowly(node, self.rng.choice(_OPERATION_S), self._duration_s())
+            yield from apply_slowly(self.cluster, node, self.rng.choice(_OPERATION_S), self._duration_s())
 
     @_fault
     def bulk_import(self, node: SimulatedNode) -> Steps:

@@ -10,8 +10,6 @@ from typing import Any
 import msgspec
 
 from raft_zmq.errors import InvariantError
-from raftlab import rules
-from raftlab.checker.verdict import Violation
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.cluster import SimulatedCluster
 from raftlab.node_simulator.corruption import check_damage_is_detected
@@ -23,8 +21,6 @@ from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
 from raftlab.node_simulator.workloads import WORKLOADS, Workload, Writes
-from raftlab.simulator._violated import violated
-from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError
 from raftlab.simulator.trace import Line
 
@@ -87,6 +83,7 @@ class Plan(msgspec.Struct, frozen=True):
     fault_interval_s: float
     client_timeout_s: float
     settings: dict[str, Any]
+    slow_followers: bool = False  # they apply slowly during the faults, so that a new leader starts with a backlog
 
 
 class Result(msgspec.Struct):
@@ -96,7 +93,6 @@ class Result(msgspec.Struct):
     failure: str = ""
     counts: Counter[str] = msgspec.field(default_factory=Counter)  # of faults and situations
     simulated_s: float = 0.0
-    violation: Violation | None = None  # if the failure broke a rule of raftlab/rules.py
 
 
 def draw(seed: int, load: str = "") -> Plan:
@@ -138,28 +134,37 @@ def run_seed(seed: int) -> Result:
 
 def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
     """Run the plan to completion or to its first failure. Returns the result and all events."""
-    limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
-    options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
     result = Result(plan.seed)
 
-    with SimulatedCluster(plan.seed, plan.nodes, start=False, **options) as cluster:
+    with _new_cluster(plan) as cluster:
         situations = Situations(cluster)
         try:
             _run(plan, cluster)
-        except ViolationError as error:
+        except InvariantError as error:
             result.failure = f"InvariantError: {error}"
-            result.violation = error.violation
-        except (InvariantError, TooSlowError) as error:
-            result.failure = f"{type(error).__name__}: {error}"
+        except TooSlowError as error:
+            result.failure = f"TooSlowError: {error}"
         except Exception as error:  # noqa: BLE001  # any exception in a node or client fails the run
             frame = traceback.extract_tb(error.__traceback__)[-1]
             result.failure = f"{type(error).__name__}: {error} at {frame.filename}:{frame.lineno}"
-            result.violation = violated(rules._SAFETY_TESTS, f"The engine raised {result.failure}").violation
 
         faults = {what: count for what, count in cluster.scheduler.counts.items() if what.startswith("fault ")}
         result.counts = situations.counts() + Counter(faults)
         result.simulated_s = cluster.now_s
         return result, cluster.scheduler.trace
+
+
+def check_plan(plan: Plan, ignored: frozenset[str]) -> None:
+    """Run the plan without checking the rules with these IDs, and raise its first failure."""
+    with _new_cluster(plan) as cluster:
+        cluster.ignored = ignored
+        _run(plan, cluster)
+
+
+def _new_cluster(plan: Plan) -> SimulatedCluster:
+    limit_bytes = MEMORY_LIMIT_BYTES if plan.load == "filling" else 0
+    options = {"network_bytes_per_s": NETWORK_BYTES_PER_S, "memory_limit_bytes": limit_bytes, **plan.settings}
+    return SimulatedCluster(plan.seed, plan.nodes, start=False, **options)
 
 
 def _run(plan: Plan, cluster: SimulatedCluster) -> None:
@@ -175,6 +180,8 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
     restores = cluster.start_workload(Restores(checker)) if plan.load == "store" else None
 
     until_s = cluster.now_s + OTHER_FAULTS_S.get(plan.load, FAULTS_S)
+    if plan.slow_followers:
+        faults.slow_down_followers(until_s - cluster.now_s)
     while cluster.now_s < until_s:
         cluster.run_for(faults.rng.uniform(0, 2 * plan.fault_interval_s))
         cluster.wake_clients(BURST_S)

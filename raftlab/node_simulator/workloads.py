@@ -23,6 +23,7 @@ from raftlab import rules
 from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.history import Operation, begin
 from raftlab.simulator._violated import violated
+from raftlab.simulator.simulation import UndecidedError
 from raftlab.workload.clients import Keys
 from raftlab.workload.history import result_of, to_history
 
@@ -75,7 +76,7 @@ class RandomOperations(Workload):
         for verdict in check_history(self.history):
             if verdict.outcome is not SearchOutcome.LINEARIZABLE:
                 problem = f"Linearizability: the history of {verdict.key} is {verdict.outcome.value}"
-                raise violated(rules.LINEARIZABILITY, problem) if verdict.explanation else InvariantError(problem)
+                raise violated(rules.LINEARIZABILITY, problem) if verdict.explanation else UndecidedError(problem)
 
     def _execute(self, client: RaftClient, name: str, number: int, invocation: Invocation) -> None:
         position = len(self.history)

@@ -17,6 +17,7 @@ from raftlab.simulator.failure import explain
 from raftlab.simulator.faults import Faults
 from raftlab.simulator.plan import Plan, draw
 from raftlab.simulator.server import Server
+from raftlab.simulator.simulation import UndecidedError
 from raftlab.simulator.trace import utc
 from raftlab.simulator.world import World, noop_command
 
@@ -149,4 +150,4 @@ def check_linearizable(world: World, steps_max: int = STEPS_MAX) -> None:
             violation = not_linearizable(verdict.explanation, lambda moment_ns: utc(moment_ns / 1e9))
             raise ViolationError(LINEARIZABILITY, violation)
         if verdict.outcome is not SearchOutcome.LINEARIZABLE:
-            raise InvariantError(f"the history of {verdict.key} is undecided after {verdict.steps} steps")
+            raise UndecidedError(f"the history of {verdict.key} is undecided after {verdict.steps} steps")

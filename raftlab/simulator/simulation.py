@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from raft_zmq.errors import RaftLabError
+from raft_zmq.errors import InvariantError, RaftLabError
 from raftlab.simulator.trace import Line
 
 Steps = Iterator[float]  # a generator that runs in simulated time and yields how many seconds to wait
@@ -13,6 +13,10 @@ Steps = Iterator[float]  # a generator that runs in simulated time and yields ho
 
 class TooSlowError(RaftLabError):
     """A condition was not met before its deadline in simulated time."""
+
+
+class UndecidedError(InvariantError):
+    """The search for a linearization gave up. A seed must be checkable, but this proves nothing about the code."""
 
 
 class Simulation:
