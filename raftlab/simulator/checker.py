@@ -154,7 +154,7 @@ class InvariantChecker:
         elif entries:
             self._check(invariants.truncates_only_a_conflict, after.node_id, log, entries)
             self._check(invariants.committed_entries_stay, before, entries)
-        self._check(invariants.leader_append_only, before, after, log, entries)
+        self._check(invariants.leader_append_only, before, after, entries, log)
 
     def _check_membership(
         self, server: CheckedServer, after: View, in_use: Membership, ready: Ready

@@ -162,9 +162,12 @@ def pre_vote_changes_nothing(node_id: str, before: tuple[int, str], after: tuple
 
 
 @checks(rules.LEADER_APPEND_ONLY)
-def leader_append_only(before: View, after: View, synced: LogView, written: Sequence[Entry]) -> Iterator[str]:
-    """`written` must continue `synced`, which may be shorter than the log in memory (thesis 10.2.1)."""
-    overwrites = after.last_index < before.last_index or (written and written[0].index != synced.last_index + 1)
+def leader_append_only(
+    before: View, after: View, written: Sequence[Entry], synced: LogView | None = None
+) -> Iterator[str]:
+    """`written` must continue the log on disk: `synced`, which may lag (thesis 10.2.1), or else the log of `before`."""
+    last_index = before.last_index if synced is None else synced.last_index
+    overwrites = after.last_index < before.last_index or (written and written[0].index != last_index + 1)
     if overwrites and _remains_leader(before, after):
         yield Text(
             "{0}, the leader in term {1}, modified its log at or before index {2}.",
