@@ -28,7 +28,7 @@ import click
 import yaml
 
 HERE = Path(__file__).parent
-RELEASES = ("a38d18e7", "a5a3668f", "fb44c36f")
+RELEASES = ("a38d18e7", "a5a3668f", "fb44c36f", "15bab09a")
 PACKAGES = ("raft_zmq", "raftlab", "client")
 PROGRAMS = {
     "raftctl": "raft_zmq.cli.ctl:raftctl",
@@ -114,6 +114,8 @@ def python_names(root: Path) -> Iterator[Name]:
     for file in sorted(file for package in PACKAGES for file in (root / package).rglob("*.py")):
         module = ".".join(file.relative_to(root).with_suffix("").parts).removesuffix(".__init__")
         if file.stem == "__main__" or not file.with_name("__init__.py").exists():  # programs, which run on import
+            continue
+        if "._" in module:  # private, like the names in other modules that start with an underscore
             continue
         yield Name(module)
         for name in dict.fromkeys(_defined(ast.parse(file.read_bytes()).body, file.stem == "__init__")):

@@ -11,6 +11,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from raftlab import rules
 from raftlab.checker.check import CHECKS, check_run
 from raftlab.checker.facts import RaftLog, Run, Simulated
 from raftlab.checker.times import seconds, with_run_times
@@ -22,6 +23,7 @@ from raftlab.rules import ACKNOWLEDGED_BY_A_MAJORITY, EXPECTATION, FAULT_SCENARI
 from tests.unit.verify_samples import Sample
 
 OF_OTHER_RUNS = (SIMULATOR, EXPECTATION, FAULT_SCENARIO, STATE_SURVIVES_RESTARTS, ACKNOWLEDGED_BY_A_MAJORITY)
+OF_OTHER_RUNS += (rules._MAJORITY_COMMITS,)
 
 
 def page_of(folder: Path) -> str:
