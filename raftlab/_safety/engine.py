@@ -70,6 +70,7 @@ NODE_PLANS: dict[str, dict[str, Any]] = {  # by scenario: the fields that differ
     "NodesWithSlowApply": {"faults": ("transfer",), "slow_followers": True},  # for reads at a new leader
 }
 NODE_SEED = 1
+BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
 
 
 def scenarios() -> Iterator[Scenario]:
@@ -89,7 +90,7 @@ def _unguarded() -> Iterator[Scenario]:
         yield Scenario(core_seed.name, partial(_run_core, core_seed.plan()))
     for name, fields in NODE_PLANS.items():
         yield Scenario(name, partial(_run_nodes, fields))
-    for seed in progress.SEEDS:
+    for seed in BARE_MAJORITY_SEEDS:
         options = replace(VARIANTS[seed % len(VARIANTS)], servers=progress.servers_for(seed // len(VARIANTS)))
         yield Scenario(f"BareMajority{seed}", partial(progress.bare_majority, Raft, options, NOT_SAFETY, seed))
 

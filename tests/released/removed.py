@@ -93,5 +93,6 @@ REMOVED = {
         "raftlab.fault_scenario.watch:checked_logs",
     ),
     "the smoke test waits for a lagging node as long as the server file says": ("raftlab.foreign.trial:READ_S",),
+    "check_plan raises a violation instead of returning it": ("raftlab.node_simulator.run:Result.violation",),
     "the safety tests say what they leave untested": ("raftlab.fault_scenario.run:LEFT_TO_EXPERIMENTS",),
 }
