@@ -1,6 +1,7 @@
 """The checks judge what a Raft did, and not when it saved, sent or committed.
 
-RAFTLAB_ALL_DESIGNS=1 tests every combination of the choices instead of every pair, and adds the lessons' random runs.
+RAFTLAB_ALL_DESIGNS=1 tests every combination of the choices instead of every pair. It also adds the random runs of the
+safety tests and of the lessons, which take most of the time.
 """
 
 import os
@@ -10,7 +11,10 @@ from pathlib import Path
 import pytest
 
 from raftlab import rules
-from raftlab._safety.run import run_tests
+from raftlab._safety.figure_2 import SCRIPTS
+from raftlab._safety.run import outcome_of, run_tests, scenarios_for
+from raftlab._safety.scenario import Outcome
+from raftlab._safety.scenario import name_of as script_name
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
@@ -60,6 +64,14 @@ def assert_passes_safety(file):
     assert not tests.not_tested[0].startswith("The rest of the simulated")
 
 
+def assert_passes_scripts(file):
+    names = [script_name(script) for script in SCRIPTS]
+    with scenarios_for(file) as (scenarios, _):
+        outcomes = [outcome_of(scenario) for scenario in scenarios if scenario.name in names]
+
+    assert outcomes == [Outcome(name) for name in names]
+
+
 def lost_points(file, lessons, *, random_runs=True):
     raft = load(file)
     results = (
@@ -76,7 +88,10 @@ def lost_points(file, lessons, *, random_runs=True):
 def test_correct_design_is_not_accused(design, tmp_path):
     file = write(design, tmp_path)
 
-    assert_passes_safety(file)
+    if IS_EXHAUSTIVE:
+        assert_passes_safety(file)
+    else:
+        assert_passes_scripts(file)
     assert lost_points(file, FIGURE_2_LESSONS, random_runs=IS_EXHAUSTIVE) == []
 
 
