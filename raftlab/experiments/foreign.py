@@ -339,14 +339,15 @@ class ServerPlatform(LivePlatform):
 
         run = gather(self.folder)
         self.histories = run.histories
-        recovery = with_primaries(self._recovery, self._primaries, bool(run.histories.explanations), self._asked_s)
+        have_diverged = bool(run.histories.explanations)
+        self._recovery = with_primaries(self._recovery, self._primaries, have_diverged, self._asked_s)
         looks_for_snapshots = "snapshot_catch_up" in self.experiment.situations
         outputs = run.outputs if looks_for_snapshots else {}
         return Evidence(
             histories=run.histories,
             installs=[*find_installs(outputs, self.behavior.snapshot_message, self.faults)],
-            recovery=(recovery.status, recovery.detail),
-            findings=recovery.findings,
+            recovery=(self._recovery.status, self._recovery.detail),
+            findings=self._recovery.findings,
             nodes=() if run.primary else self._names,
             forwards=self._forwards,
             primary=run.primary,

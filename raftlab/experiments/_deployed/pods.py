@@ -1,6 +1,6 @@
 """What the platform for running pods does in addition when the lab has deployed them itself."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -170,9 +170,8 @@ class DeployedPods(RunningPods):
         return {op.op for op in operations if op.result == "ok" and op.node.startswith(SERVICE)} >= {"put", "get"}
 
     def has_only_stale_reads(self, row: Row) -> bool:
-        """Whether the stage failed, but left the cluster intact. Stale reads can also make a key fit no order."""
-        kinds = {type(finding) for finding in row.findings}
-        return kinds - {NotLinearizable} == {StaleRead} and self._recovery.status == "passed"
+        """Whether the stage failed, but left the cluster intact."""
+        return _are_stale_reads(row.findings) and self._recovery.status == "passed"
 
     def measurements(self, row: Row) -> list[str]:
         """What a stage has shown besides its result."""
@@ -195,7 +194,14 @@ class DeployedPods(RunningPods):
             causes += [about_volumes(pod) for pod in self._pods().values()][:1]
         if self.has_only_stale_reads(row):
             causes.append(STALE_BY_DESIGN)
+        elif _are_stale_reads(row.findings):  # which the row names, although they are the lesser problem
+            causes.append(f"Besides: {self._recovery.detail}.")
         return causes
+
+
+def _are_stale_reads(findings: Sequence[object]) -> bool:
+    """Stale reads can also make a key fit no order."""
+    return {type(finding) for finding in findings} - {NotLinearizable} == {StaleRead}
 
 
 def about_volumes(pod: Object) -> str:

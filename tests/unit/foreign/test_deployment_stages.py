@@ -10,6 +10,7 @@ import yaml
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError
+from raftlab.checker.facts import Promises
 from raftlab.checker.findings import LostWrite, NotLinearizable, StaleRead
 from raftlab.experiments._deployed import run, starting, their_client
 from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
@@ -193,6 +194,25 @@ def test_stages_continue_after_a_stale_read_while_the_cluster_works(staged, find
 
     assert [row["status"] for row in result["experiments"]] == ["passed", "failed", *[later] * 5]
     assert result["result"] == "failed"
+
+
+def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
+    monkeypatch.setattr("raftlab.experiments.foreign.gather", MagicMock())
+    monkeypatch.setattr("raftlab.experiments._deployed.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.experiments._deployed.pods.diagnose", lambda _: [])
+    platform = MagicMock(
+        folder=tmp_path, faults=[], _recovery=Recovery("passed", ""), _primaries=["a", "b"], _asked_s=1
+    )
+    platform._deployment.primary, platform.promises = None, Promises
+    platform.has_only_stale_reads = partial(DeployedPods.has_only_stale_reads, platform)
+    row = Row(STAGES[2], "failed", findings=[StaleRead(READ, ())])
+
+    DeployedPods.evidence(platform)
+
+    assert not platform.has_only_stale_reads(row)
+    assert DeployedPods.causes(platform, row) == [
+        "Besides: a and b still acknowledged writes after the last fault (split brain)."
+    ]
 
 
 def test_rolling_update_that_would_replace_no_pod_is_not_tested(staged):
