@@ -13,7 +13,8 @@ WORKLOAD_KINDS = ("StatefulSet", "Deployment")
 NODE_COUNTS = range(3, 10)  # fewer cannot lose one
 POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name"  # Kubernetes adds it to the pods of a StatefulSet
 NODES_RULE = "The nodes must be the pods of one StatefulSet, or of one Deployment each."
-BUILT_IN_GROUPS = (  # besides those without a dot, such as apps
+BUILT_IN_GROUPS = (  # without the suffix .k8s.io
+    *("", "apps", "autoscaling", "batch", "policy"),
     *("admissionregistration", "apiextensions", "apiregistration", "certificates", "coordination", "discovery"),
     *("flowcontrol.apiserver", "networking", "node", "rbac.authorization", "resource", "scheduling", "storage"),
 )
@@ -32,10 +33,22 @@ def name_of(found: Object) -> str:
     return str(field_of(found, "metadata", "name"))
 
 
+def has_name(found: Object) -> bool:
+    return bool(field_of(found, "metadata", "name"))
+
+
 def is_built_in(found: Object) -> bool:
     """Whether a cluster without operators has the object's API group."""
-    group = str(found["apiVersion"]).rpartition("/")[0]
-    return "." not in group or group.removesuffix(".k8s.io") in BUILT_IN_GROUPS
+    return _group_of(found).removesuffix(".k8s.io") in BUILT_IN_GROUPS
+
+
+def may_be_custom(found: Object) -> bool:
+    """Whether an operator could add the object's API group. Its name must have a dot."""
+    return "." in _group_of(found) and not is_built_in(found)
+
+
+def _group_of(found: Object) -> str:
+    return str(found["apiVersion"]).rpartition("/")[0]
 
 
 def namespaces_of(objects: Sequence[Object]) -> list[str]:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.foreign._manifests import Object, field_of, is_built_in, mapping_at
+from raftlab.foreign._manifests import Object, field_of, mapping_at, may_be_custom
 from raftlab.foreign.node_pods import workload_of
 from raftlab.foreign.rendering import Manifest, objects_of
 from raftlab.remote._diagnosis.objects import Objects, is_ready, name_of, statuses_of
@@ -35,7 +35,7 @@ class Applied:
     def __init__(self, release: Release, manifests: Sequence[Manifest], pods: str = "", service: str = "") -> None:
         self.release = release
         self._pods, self._service = pods, service.partition(":")[0]
-        self._has_custom_kinds = not all(map(is_built_in, objects_of(manifests)))
+        self._has_custom_kinds = any(map(may_be_custom, objects_of(manifests)))
         objects = [found for manifest in manifests if manifest.objects for found in self._as_json(manifest)]
         for metadata in (found.setdefault("metadata", {}) for found in objects):
             if "generateName" in metadata:  # `apply` needs a name, and so does the next run's deletion

@@ -9,6 +9,9 @@ from raftlab.foreign.draft.files import join, text_of
 NAME = re.compile(r"(?:(.+)[._-])?(?:docker|container)file(?:[._-](?!.*(?:ignore|md)$)(.+))?", re.IGNORECASE)
 COPY = re.compile(r"^\s*(?:COPY|ADD)\s+(?!.*--from)(.+)", re.IGNORECASE | re.MULTILINE)
 FROM = re.compile(r"^\s*FROM\s+(?:--\S+\s+)*(\S+)(?:\s+AS\s+(\S+))?", re.IGNORECASE | re.MULTILINE)
+USES_GO = re.compile(
+    r"\bgo (?:build|install)\b|^\s*(?i:FROM)\s.*\bgolang\b", re.MULTILINE
+)  # `make` may hide the command
 COMMENT = re.compile(r"^[ \t]*#.*\n?", re.MULTILINE)
 PROJECT_FILES = (
     *("go.mod", "Cargo.toml", "package.json", "pyproject.toml", "requirements.txt"),
@@ -32,14 +35,14 @@ class Dockerfile:
         self.variant = (name[1] or name[2] or "") if name else path.name  # "client" for Dockerfile.client
         self.bases = [base for base, _ in FROM.findall(self._text)]
         self.stages = [stage for _, stage in FROM.findall(self._text) if stage]
-        self.compiles_go = bool(re.search(r"\bgo (?:build|install)\b", self._text))
+        self.compiles_go = bool(USES_GO.search(self._text))
 
     def copies(self) -> Iterator[tuple[str, str]]:
         """The source and target of each file that is copied by its exact name."""
         for arguments in COPY.findall(self._text):
             plain = [word for word in arguments.split() if not word.startswith("--")]
             words = re.findall(r'"([^"]*)"', arguments) or plain
-            yield from ((source, words[-1]) for source in words[:-1] if not re.search(r"[*?$]|://|<<", source))
+            yield from ((source, words[-1]) for source in words[:-1] if not re.search(r"[*?[$]|://|<<", source))
 
     def final_stages(self) -> list[str]:
         """The stages that no other stage uses, each of which is meant to be an image."""

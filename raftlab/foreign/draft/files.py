@@ -13,14 +13,11 @@ TEXT_BYTES_MAX = 1 << 20
 
 
 def list_files(root: Path) -> list[Path]:
-    """The visible files outside dependencies, nearest first. Chart.yaml stands for all files of a chart."""
+    """The visible files outside dependencies, nearest first. Chart.yaml stands for a chart's templates."""
     files: list[Path] = []
     waiting = deque([root])
     while waiting and len(files) + len(waiting) < ENTRIES_MAX:
-        directory = waiting.popleft()
-        entries = entries_of(directory)
-        if directory / CHART_FILE in entries and directory != root:
-            entries = [directory / CHART_FILE]
+        entries = entries_of(waiting.popleft())
         files += filter(os.path.isfile, entries)
         waiting += (path for path in entries if os.path.isdir(path) and not path.is_symlink())  # noqa: PTH112
     return files

@@ -216,8 +216,8 @@ def _conflict(objects: Sequence[Object], chosen: Sequence[Object]) -> str:
     defined = {(found["kind"], name_of(found)) for found in chosen}
     if any((found["kind"], name_of(found)) in defined for found in objects):
         return "it repeats an object of another file"
-    if custom := [found["kind"] for found in objects if not is_built_in(found)]:
-        return f"the lab's cluster does not know the kind {custom[0]}"
+    if unknown := [found for found in objects if not is_built_in(found)]:
+        return f"the lab's cluster does not know the kind {unknown[0]['kind']} of {unknown[0]['apiVersion']}"
     if len(namespaces_of([*chosen, *objects])) > 1:
         return "it uses another namespace"
     return ""

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raftlab.foreign import go_client
-from raftlab.foreign._manifests import Object, field_of, name_of, namespaces_of
+from raftlab.foreign._manifests import Object, field_of, has_name, name_of, namespaces_of
 from raftlab.foreign.contract import Chart
 from raftlab.foreign.draft.addresses import Port, add_addresses
 from raftlab.foreign.draft.files import list_files, relative, text_of
@@ -45,7 +45,7 @@ def describe_folder(folder: Path) -> Draft:
     _add_manifests(draft, choice, commands)
     _add_namespace(draft, choice.objects, choice.nodes)
     _add_pods(draft, choice)
-    port = add_addresses(draft, choice.nodes, choice.objects)
+    port = add_addresses(draft, choice.nodes, list(filter(has_name, choice.objects)))
     _add_storage(draft, choice.nodes)
     _add_images(draft, choice, Builds(root, files, commands), root)
     _add_client(draft, files, port)
@@ -56,6 +56,9 @@ def _add_manifests(draft: Draft, choice: Choice, commands: Sequence[Command]) ->
     draft.add()
     for warning in choice.warnings:
         draft.warn(warning)
+    for found in choice.objects:
+        if not has_name(found) and not field_of(found, "metadata", "generateName"):
+            draft.warn(f"Add metadata.name to the {found['kind']} that has none, or Kubernetes rejects it.")
 
     chart = choice.entries[0]
     if not isinstance(chart, Chart):

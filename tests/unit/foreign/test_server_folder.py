@@ -104,9 +104,30 @@ def test_volume_means_that_data_must_survive():
     assert not described({"nodes.json": nodes(volumeClaimTemplates=[{"metadata": {"name": "data"}}])}).in_memory
 
 
-def test_dockerfile_that_compiles_needs_no_command():
-    dockerfile = "FROM golang\nCOPY . .\nRUN go build -o /srv\nFROM scratch\nCOPY --from=0 /srv /bin/node\n"
-    assert described({"kv/Dockerfile": dockerfile}).images[IMAGE].build == ""
+@pytest.mark.parametrize(("base", "command"), [("tools", "go build -o /srv"), ("docker.io/golang:alpine", "make")])
+def test_dockerfile_that_compiles_needs_no_command(base, command):
+    dockerfile = f"FROM {base}\nCOPY go.su[m] .\nCOPY . .\nRUN {command}\nFROM scratch\nCOPY --from=0 /srv /bin/kv\n"
+    makefile = "all:\n\tgo build -o srv ./code/cmd/srv"
+    server, said = drafted({"nodes.json": nodes(), "Dockerfile": dockerfile, "Makefile": makefile})
+    assert (server.images[IMAGE].directory, server.images[IMAGE].build) == (".", "")
+    assert "`build`" not in said
+
+
+def test_dockerfile_in_the_directory_of_a_chart_is_found(monkeypatch):
+    monkeypatch.setenv("PATH", "")  # no Helm: the plain manifests have the nodes
+    server = drafted({"nodes.json": nodes(), "kv/Chart.yaml": "name: kv", "kv/Dockerfile": "FROM scratch"})[0]
+    assert server.images[IMAGE].directory == "kv"
+
+
+def test_settings_of_another_tool_are_no_manifest():
+    skaffold = "apiVersion: skaffold/v4beta1\nkind: Config\nmetadata: {name: kv}"
+    assert "skaffold.yaml" not in described({"skaffold.yaml": skaffold}).manifests
+
+
+def test_service_without_a_name_is_reported_and_not_used():
+    server, said = drafted(PROJECT | {"front.json": service(None)})
+    assert server.service == "peers"
+    assert "Add metadata.name to the Service" in said
 
 
 @pytest.mark.parametrize("comment", ["# First: go build -o srv", "  # go install ./cmd/srv \\"])
