@@ -276,7 +276,8 @@ class Driver:
             self._repeat(otherwise, attempt, RECOVERY_S, observe)
         except _TimedOutError:
             is_long = samples[-1][0] - samples[0][0] >= STALL_ELECTIONS_MIN * self.election_timeout_s
-            stall = find_stall([statuses for _, statuses in samples], logs[0], logs[-1], self.cluster.active)
+            statuses = [each for _, each in samples]
+            stall = find_stall(statuses, logs[0], logs[-1], self.cluster.active, self.election_timeout_s)
             if not (stall and is_long):
                 raise
             self.scenario.violations.append(of(rules._MAJORITY_COMMITS, replace(stall, ts=utc(self.cluster.now_s()))))

@@ -2,9 +2,17 @@
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import combinations, permutations
+from itertools import combinations, permutations, product
 
-from raft_zmq.events import BecameCandidate, BecameLeader, BecamePreCandidate, PeerConnected, PeerLost, VoteGranted
+from raft_zmq.events import (
+    BecameCandidate,
+    BecameLeader,
+    BecamePreCandidate,
+    PeerConnected,
+    PeerLost,
+    SlowDisk,
+    VoteGranted,
+)
 from raft_zmq.wire.client_messages import NodeStatus
 from raftlab.checker.stall import Elections, Position, explain_stall
 from raftlab.checker.verdict import Violation
@@ -14,18 +22,27 @@ from raftlab.fault_scenario.proofs import Logs
 
 Statuses = Mapping[str, NodeStatus]
 
+SYNCS_PER_ELECTION = 2  # the candidate's and then the voter's; both must fit in an election timeout (§5.6)
 
-def find_stall(samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[Fault]) -> Violation | None:
+
+def find_stall(
+    samples: Sequence[Statuses], before: Logs, after: Logs, faults: Sequence[Fault], election_timeout_s: float
+) -> Violation | None:
     """None unless there is proof. The logs were read with the first and the last sample, and `faults` were active."""
     if _commit_index(samples[-1]) > _commit_index(samples[0]):
         return None
 
-    healthy = [node for node in after if _was_healthy(node, samples) and not _has_fault(node, faults)]
-    sizes = range(len(healthy), len(after) // 2, -1)  # the largest first, so that it has the leader if there is one
-    groups = (group for size in sizes for group in combinations(healthy, size))
+    sync_s_max = election_timeout_s / SYNCS_PER_ELECTION
+    fast = [node for node in after if _slowest_sync_s(node, before, after) < sync_s_max]
+    healthy = [node for node in fast if _was_healthy(node, samples) and not _has_fault(node, faults)]
     cut = {link for fault in faults for link in fault.links}
-    majority = next((group for group in groups if _were_connected(group, before, after, cut)), None)
-    if majority is None:
+    running = set(after) - _stopped(samples, faults)
+
+    sizes = range(len(healthy), len(after) // 2, -1)
+    groups = (group for size in sizes for group in combinations(healthy, size))
+    undisturbed = (group for group in groups if _were_undisturbed(group, running, cut))
+    majority = next((group for group in undisturbed if _were_connected(group, before, after, cut)), None)
+    if majority is None or any(_is_idle_leader(samples[-1][node]) for node in majority):
         return None
 
     first, last = samples[0][majority[0]], samples[-1][majority[0]]
@@ -39,6 +56,11 @@ def find_stall(samples: Sequence[Statuses], before: Logs, after: Logs, faults: S
 
 def _commit_index(statuses: Statuses) -> int:
     return max((status.commit_index for status in statuses.values()), default=0)
+
+
+def _slowest_sync_s(node: str, before: Logs, after: Logs) -> float:
+    events = (line.event for line in after[node][len(before[node]) :])
+    return max((event.sync_s for event in events if isinstance(event, SlowDisk)), default=0.0)
 
 
 def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
@@ -55,6 +77,22 @@ def _was_healthy(node: str, samples: Sequence[Statuses]) -> bool:
 def _has_fault(node: str, faults: Sequence[Fault]) -> bool:
     """A partition affects only its links."""
     return any(node in fault.nodes and not fault.links for fault in faults)
+
+
+def _stopped(samples: Sequence[Statuses], faults: Sequence[Fault]) -> set[str]:
+    """The nodes that a fault has stopped for the whole wait. A pause may end before it."""
+    targets = {node for fault in faults if fault.step.kind.stops for node in fault.nodes}
+    return targets.difference(*samples)
+
+
+def _were_undisturbed(group: Sequence[str], running: set[str], cut: set[tuple[str, str]]) -> bool:
+    """No other node could reach them. It might be a leader that cannot commit, or a candidate that deposes theirs."""
+    return cut.issuperset(product(running.difference(group), group))
+
+
+def _is_idle_leader(status: NodeStatus) -> bool:
+    """Nothing proves that it was sent a command that it had to accept."""
+    return status.role == "leader" and status.commit_index == status.last_log_index
 
 
 def _were_connected(group: Sequence[str], before: Logs, after: Logs, cut: set[tuple[str, str]]) -> bool:

@@ -12,6 +12,7 @@ from tests.simulation.nodes.simulated_lab import SimulatedLab
 @pytest.fixture(autouse=True)
 def short_wait(monkeypatch):
     monkeypatch.setattr(driver, "RECOVERY_S", 20.0)
+    monkeypatch.setattr(driver, "ELECTION_TIMEOUT_S_MAX", 0.5)  # otherwise, the wait is too short to accuse anybody
 
 
 def verdict_of(phase, monkeypatch, folder, raft=None):
@@ -38,5 +39,29 @@ def test_correct_raft_without_a_majority_is_not_accused(monkeypatch, tmp_path, a
         lab.write()
 
     verdict = verdict_of(lose_the_majority, monkeypatch, tmp_path)
+
+    assert (verdict.result, verdict.violations) == ("inconclusive", ())
+
+
+def deafen_the_leader(lab):
+    """Its heartbeats still arrive, so by Figure 2 the others start no election."""
+    lab.hold("partition", [lab.leader().node_id], direction="to")
+    lab.write()
+
+
+def send_no_command(lab):
+    lab.wait_for_successor(lab.leader())
+
+
+def sync_slower_than_elections(lab):
+    """The disks are slow by themselves, so the lab does not know of a fault."""
+    lab.hold("partition", [lab.leader().node_id])
+    lab.cluster.active.remove(lab.hold("slow_disk", lab.nodes, latency="0.4s"))
+    lab.write()
+
+
+@pytest.mark.parametrize("phase", [deafen_the_leader, send_no_command, sync_slower_than_elections])
+def test_majority_that_had_no_chance_to_commit_is_not_accused(monkeypatch, tmp_path, phase):
+    verdict = verdict_of(phase, monkeypatch, tmp_path, example_with({}))
 
     assert (verdict.result, verdict.violations) == ("inconclusive", ())
