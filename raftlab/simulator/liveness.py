@@ -14,7 +14,7 @@ from raftlab.simulator.trace import Line, utc
 from raftlab.simulator.world import World, noop_command
 from raftlab.texts import Text
 
-COMMIT_S_MAX = 30.0  # at least 50 election timeouts, so that a slow design passes
+COMMIT_S_MAX = 30.0  # at least 60 of the usual election timeouts, so that a slow design passes
 RETRY_S = 0.5
 STEP_S = 0.05
 
@@ -51,12 +51,13 @@ def _stalled(world: World, servers: Sequence[Server], trace: Sequence[Line], sit
     names = [server.node_id for server in servers]
     stall = explain_stall([_position(server) for server in servers], _elections(trace, names))
     what = Text(
-        "{0} of {1} servers ({2}) were running and connected {3}, but committed no command for 50 election "
-        "timeouts. {4}",
+        "{0} of {1} servers ({2}) were running and connected {3}, but did not commit a new command within {4} s of "
+        "simulated time. {5}",
         len(servers),
         len(world.servers),
         ", ".join(names),
         situation,
+        round(COMMIT_S_MAX),
         stall.summary,
     )
     why = (*_rejections(trace), *stall.evidence)

@@ -79,4 +79,4 @@ def test_random_run_of_a_lesson_fails_for_a_stall(tmp_path, monkeypatch):
     graded = CliRunner().invoke(raftlab, ["grade", str(file), "--lesson", "2", "--only", "Random1"])
 
     assert graded.exit_code == 1
-    assert "connected after random faults, but committed no command" in " ".join(graded.output.split())
+    assert "connected after random faults, but did not commit a new command" in " ".join(graded.output.split())
