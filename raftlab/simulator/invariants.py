@@ -100,7 +100,7 @@ def one_vote_per_term(seen: Seen, node_id: str, incarnation: str, hard_state: Ha
 
 @checks(msgspec.structs.replace(rules.ONE_VOTE_PER_TERM, decided="sent"))
 def candidate_records_its_vote(after: View, sent: Iterable[tuple[str, PeerMessage]]) -> Iterator[str]:
-    if after.role != CANDIDATE or after.voted_for:
+    if after.role != CANDIDATE or after.voted_for or after.term == 0:  # a request with term 0 is a pre-vote
         return
     if any(isinstance(each, VoteRequest) and not each.pre_vote and each.term == after.term for _, each in sent):
         problem = "{0} requested votes in term {1} without recording its own vote, so it can vote again in that term."
