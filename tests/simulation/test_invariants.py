@@ -51,8 +51,8 @@ def entries(*terms: int, start: int = 1, data: bytes = b"") -> list[Entry]:
     return [Entry(start + offset, term, EntryKind.COMMAND, data) for offset, term in enumerate(terms)]
 
 
-def campaign() -> list[tuple[str, VoteRequest]]:
-    return [("n2", VoteRequest(term=2, last_log_index=3, last_log_term=2, pre_vote=False, transfer=False))]
+def campaign(term: int = 2) -> list[tuple[str, VoteRequest]]:
+    return [("n2", VoteRequest(term=term, last_log_index=3, last_log_term=2, pre_vote=False, transfer=False))]
 
 
 def members(*names: str) -> tuple[Member, ...]:
@@ -89,6 +89,7 @@ ONE_STEP = [
     (invariants.leader_append_only, (LEADER, LEADER, entries(2, start=3)), "modified its log"),
     (invariants.leader_append_only, (LEADER, view(role="leader", last_index=2), []), "modified its log"),
     (invariants.candidate_records_its_vote, (view(role="candidate", voted_for="n1"), campaign()), None),
+    (invariants.candidate_records_its_vote, (view(role="candidate", term=0), campaign(term=0)), None),
     (invariants.candidate_records_its_vote, (view(role="candidate", term=3), campaign()), None),
     (invariants.candidate_records_its_vote, (view(role="candidate"), campaign()), "without recording its own vote"),
     (invariants.truncates_only_a_conflict, ("n1", LOG, entries(2, start=4)), None),
