@@ -71,6 +71,7 @@ class Adapter:
         self.learner = new_raft.__new__(new_raft)
         self.log = Log(self.learner, log, stored.snapshot_index)
         self._commit_index_before = 0  # before the current call
+        self._acknowledged_term = 0  # of the latest successful AppendReply
         self._settled_commit_index = 0  # it does not depend on a pending write
         self.calling: tuple[str, tuple[Any, ...]] | None = None  # the current call and its arguments
         self.learner.__init__(  # type: ignore[misc]  # it may already call this node
@@ -103,6 +104,8 @@ class Adapter:
             if not waits:  # the follower may act on it at once
                 announced = min(translated.leader_commit, self.learner.commit_index)
                 self._settled_commit_index = max(self._settled_commit_index, announced)
+        elif isinstance(translated, core.AppendReply) and translated.ok:
+            self._acknowledged_term = translated.term
         outbox.append((to, translated))
 
     def set_timer(self, seconds: float) -> None:
@@ -218,9 +221,14 @@ class Adapter:
 
         The commit does not wait for this write, so the simulator notices if it has counted an unsaved copy.
         """
-        if self.learner.commit_index > self.log.saved_index:
+        if self.learner.commit_index > self.log.saved_index and not self._acts_in_unsaved_term():
             self._settled_commit_index = self.learner.commit_index
             self.save()
+
+    def _acts_in_unsaved_term(self) -> bool:
+        """No correct class leads or acknowledges then. Saving for such a class would hide its mistake from a crash."""
+        led_term = self.learner.current_term if self.learner.role == "leader" else 0
+        return max(led_term, self._acknowledged_term) > self._saved.current_term
 
     def _handle_events(self) -> None:
         while self._events and not (self._has_to_write() or self._incoming.complete):
