@@ -29,6 +29,7 @@ MOVED = {  # functions, classes and constants, keyed by the current name of thei
         f"raft_zmq.storage.errors.{reason}Error": "raft_zmq.storage.errors.RestartError"
         for reason in ("LostEntries", "OutdatedData", "Recovery", "Restored")
     },
+    "raft_zmq.node.loop.JOIN_HINT_S": "raft_zmq.node.announcements.JOIN_HINT_S",
     "raft_zmq.node.memory_watch.limit_files": "raft_zmq.node.memory_gauge.limit_files",
     "raft_zmq.state_machine.kv.UNREADABLE": "raft_zmq.wire.commands.UNREADABLE",
     "raft_zmq.storage.errors.Repair": "raft_zmq.events.StorageRepaired",

@@ -33,6 +33,7 @@ class DiskWatch:
 
     def __init__(self, wal: Wal, raft: RaftCore, log: EventLog, faults: Faults, slow_s: float) -> None:
         self.state = "usable"
+        self.awaits_space = False  # for the next record, without which the loop cannot continue
         self._wal = wal
         self._raft = raft
         self._log = log

@@ -29,9 +29,9 @@ def apply_slowly(cluster: SimulatedCluster, node: SimulatedNode, operation_s: fl
 
     def execute(operation: Operation) -> bytes:
         nonlocal turn, spent_s
-        current = sum(running._measures.turn_s.counts)
+        current = sum(running.parts.measures.turn_s.counts)
         turn, spent_s = current, (spent_s + operation_s if current == turn else 0.0)
-        if must_yield and spent_s > TURN_S_MAX and not running._installation.running:
+        if must_yield and spent_s > TURN_S_MAX and not running.parts.installation.running:
             raise violated(
                 rules.APPLYING_YIELDS,
                 f"{node.name} has applied entries for {spent_s:.2f} s without reading its messages",

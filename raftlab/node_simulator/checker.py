@@ -71,7 +71,7 @@ class Checker:
             self.model.compare(node.name, node.replica, with_values=True)
 
         def is_idle(node: SimulatedNode) -> bool:
-            if node.node is None or node.node._admission.pending:
+            if node.node is None or node.node.parts.admission.pending:
                 return False
             return not cast(Raft, node.core).state.uncommitted_bytes
 
@@ -82,7 +82,7 @@ class Checker:
 
         for node in self.cluster:
             assert node.node is not None
-            bulk = node.node._requests._writes.bulk
+            bulk = node.node.parts.requests._writes.bulk
             if leaked_bytes := bulk.waiting_bytes or bulk._in_log_bytes:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of bulk writes")
 
@@ -228,7 +228,7 @@ class CheckedRaft(Raft):
             raise violated(rules.READ_IS_FRESH, f"{successor} can become leader while {self.node_id} has a lease")
 
     def _awaited_command(self, index: int) -> bytes | None:
-        pending = self._node.node._requests._in_log.get(index) if self._node.node else None
+        pending = self._node.node.parts.requests._in_log.get(index) if self._node.node else None
         return pending.request.command if pending and isinstance(pending.request, Write) else None
 
     def _check_read_back(self, entry: Entry) -> None:
@@ -237,7 +237,7 @@ class CheckedRaft(Raft):
         The check reads it directly, because few seeds have a follower that requests it.
         """
         assert self._node.node is not None
-        segments = self._node.node._storage.wal.segments
+        segments = self._node.node.parts.storage.wal.segments
         cursor = LogCursor(offline(self._node.disk.files))
         wanted = LogRead("", entry.index, entry.index, entry.term, 1)
 
@@ -260,7 +260,10 @@ class CheckedRaft(Raft):
 
         for follower in self.status().followers:
             is_dropped = 0 < follower.needs_from < first_index
-            if is_dropped and node._storage.wal.bytes_from(follower.needs_from) <= self.state.config.inflight_bytes_max:
+            if (
+                is_dropped
+                and node.parts.storage.wal.bytes_from(follower.needs_from) <= self.state.config.inflight_bytes_max
+            ):
                 raise violated(
                     rules.NEEDED_ENTRIES_ARE_KEPT,
                     f"{self.node_id} drops entry {follower.needs_from}, which {follower.node_id} needs",

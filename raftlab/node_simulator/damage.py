@@ -34,7 +34,7 @@ def damage_until_repaired(node: SimulatedNode, rng: Random) -> Steps:
     yield rng.choice((0.0, 1.0))
 
     while node.node is process and node.disk.files.get(path) is file:
-        process._damage._scrub_at_s = 0.0
+        process.parts.damage._scrub_at_s = 0.0
         yield 0.1
 
 
@@ -42,7 +42,7 @@ def _fail_repairs(node: SimulatedNode, process: Node) -> Steps:
     """For a while, fail the calls that only a repair makes."""
 
     def fail(call: str, path: Path) -> None:
-        is_identity = path.name == IDENTITY_FILE and process._storage.identity.format == FORMAT_VERSION
+        is_identity = path.name == IDENTITY_FILE and process.parts.storage.identity.format == FORMAT_VERSION
         if node.node is process and (is_identity or (call, path.suffix) == ("create", ".log")):
             raise os_error(errno.EACCES)
 

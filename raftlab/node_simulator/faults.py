@@ -287,9 +287,9 @@ class Faults:
 
         A connection that breaks right afterwards is back before the node notices, so it loses no retransmission.
         """
-        last_s = node.node and node.node._maintained_s
+        last_s = node.node and node.node._maintenance.ran_at_s
         until_s = self.cluster.now_s + 0.2
-        while node.node and node.node._maintained_s == last_s and self.cluster.now_s < until_s:
+        while node.node and node.node._maintenance.ran_at_s == last_s and self.cluster.now_s < until_s:
             yield 0.005
 
     def _write_to(self, name: str) -> Steps:
@@ -360,7 +360,7 @@ class Faults:
     def damage_file(self, node: SimulatedNode) -> Steps:
         """One file per node at a time. A node that is installing a snapshot has no good copy in memory."""
         is_damaged = any(file in node.disk.damage for file in node.disk.files.values())
-        if is_damaged or node.node is None or node.node._installation.running:
+        if is_damaged or node.node is None or node.node.parts.installation.running:
             self._missed("damage_file", node)
         else:
             yield from damage_until_repaired(node, self.rng)
@@ -463,7 +463,7 @@ class Faults:
         for voter in self.cluster:
             is_reachable = (candidate.name, voter.name) not in self.cluster.network.blocked
             if voter is not candidate and is_reachable and voter.node and not voter.disk.is_filled:
-                voter.node._mailbox.post(partial(voter.node._step, received))
+                voter.node.parts.mailbox.post(partial(voter.node.parts.step, received))
 
     @_fault
     def late_messages(self, node: SimulatedNode) -> Steps:

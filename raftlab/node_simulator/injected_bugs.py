@@ -170,11 +170,11 @@ def full_disk_stays_full(*_: Any) -> None:
 # -- the node ----------------------------------------------------------------------------------------------------------
 
 
-@_bug("node.loop.Node._write_and_sync", "crash_at_disk_call", "power_failure")
-def reply_before_the_sync(original: Any, node: Any, ready: Any) -> Any:
+@_bug("node.log_writer.LogWriter.write_and_sync", "crash_at_disk_call", "power_failure")
+def reply_before_the_sync(original: Any, writer: Any, ready: Any) -> Any:
     """A node replies before syncing the entries."""
-    node._network.to_peers(ready.messages_after_sync)
-    return original(node, ready)
+    writer._parts.network.to_peers(ready.messages_after_sync)
+    return original(writer, ready)
 
 
 @_bug("state_machine.replica.Replica.apply", "bulk_import")

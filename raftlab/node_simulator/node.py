@@ -95,7 +95,7 @@ class SimulatedNode:
     def replica(self) -> Replica:
         """The state machine with its sessions and locks."""
         assert self.node is not None, f"{self.name} is not running: {self.error}"
-        return self.node._replica
+        return self.node.parts.replica
 
     def logged(self, kind: type[_E]) -> list[_E]:
         """All log events of this kind so far, across restarts."""

@@ -157,7 +157,7 @@ IN_THE_ENGINE = {  # the file, the text, its replacement and the rule
     "node replies before it writes": (
         "node/loop.py",
         "        writes = ready.hard_state",
-        "        self._network.to_peers(ready.messages_after_sync)\n        writes = ready.hard_state",
+        "        parts.network.to_peers(ready.messages_after_sync)\n        writes = ready.hard_state",
         rules.PROMISE_IS_DURABLE,
     ),
     "term and vote alone are not synced": (

@@ -278,7 +278,7 @@ def test_heartbeats_behind_a_full_window_do_not_overflow_the_queue(simulate):
     cluster.set_bandwidth(follower, 128 * KIB)
     fill(cluster, 64, keys=1)
     cluster.run_for(90.0)
-    counters = cluster[leader].node._network.counters
+    counters = cluster[leader].node.parts.network.counters
     dropped = counters.peer_messages_dropped
     cluster.run_for(5.0)
     assert counters.peer_messages_dropped == dropped

@@ -88,7 +88,7 @@ def names_on_disk(node, *suffixes):
 
 def backup_times(cluster):
     cluster.run_for(1.0)
-    return [node.node._measures.backup_at_s for node in cluster]
+    return [node.node.parts.measures.backup_at_s for node in cluster]
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -194,7 +194,7 @@ def test_leader_that_cannot_open_its_snapshot_keeps_serving(simulate, monkeypatc
         raise storage_error(Path("snapshot"), os_error(errno.ESTALE))
 
     with monkeypatch.context() as patch:
-        patch.setattr(leader.node._storage, "fill_chunk", fail)
+        patch.setattr(leader.node.parts.storage, "fill_chunk", fail)
         away.start()
         cluster.run_for(5.0)
     assert leader.error is None
@@ -468,9 +468,9 @@ def test_leader_does_not_spin_until_it_hears_of_its_new_snapshot(simulate):
     def replaced(*_):
         attempts.append(cluster.now_s)
         assert len(attempts) < 10
-        leader._mailbox.post(lambda: vars(leader._storage).pop("fill_chunk", None))
+        leader.parts.mailbox.post(lambda: vars(leader.parts.storage).pop("fill_chunk", None))
 
-    leader._storage.fill_chunk = replaced
+    leader.parts.storage.fill_chunk = replaced
     cluster.start(follower)
     cluster.wait_for_voters(within_s=20)
 

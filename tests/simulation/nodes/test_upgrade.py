@@ -31,7 +31,7 @@ def upgraded(simulate, monkeypatch):
 
 def formats(cluster):
     cluster.run_for(1.0)
-    return {node.node._storage.identity.format for node in cluster if node.is_up}
+    return {node.node.parts.storage.identity.format for node in cluster if node.is_up}
 
 
 @pytest.mark.parametrize("version", range(1, NODE_PROTOCOL_VERSION))

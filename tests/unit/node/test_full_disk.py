@@ -41,7 +41,7 @@ def run_node(settings: dict[str, Any], until_stuck: bool) -> None:
     thread = threading.Thread(target=node.run)
     thread.start()
     if until_stuck:
-        wait_until(lambda: node._stuck)
+        wait_until(lambda: node.parts.disk.awaits_space)
         node.stop("it will not find room")
     thread.join(TIMEOUT_S)
     assert not thread.is_alive()

@@ -93,4 +93,4 @@ def test_node_uses_an_empty_state_machine(tmp_path):
     node = Node(load(lone_node(tmp_path), {}), machine)
     node.stop("end of the test")
     node.run()
-    assert node._replica.machine is machine
+    assert node.parts.replica.machine is machine

@@ -1,0 +1,113 @@
+"""The node's periodic checks, which are not needed for every message."""
+
+import msgspec
+
+from raft_zmq.core import inputs
+from raft_zmq.core.interface import Role, Status
+from raft_zmq.errors import OUTDATED_DATA
+from raft_zmq.node.announcements import Announcements
+from raft_zmq.node.memory_watch import LEVELS_VERSION
+from raft_zmq.node.parts import Parts
+from raft_zmq.state_machine.clock import ClusterClock
+from raft_zmq.storage.errors import RestartError
+from raft_zmq.wire.node_messages import MemoryFull
+
+
+class Maintenance:
+    """The loop calls `run` several times per second. `ran_at_s` is the time of the last call."""
+
+    def __init__(self, parts: Parts, announcements: Announcements) -> None:
+        self.ran_at_s = parts.started_s
+        self._parts = parts
+        self._announcements = announcements
+        self._reported_memory = inputs.MemoryChanged(parts.memory.level)  # to the core
+        self._clock = ClusterClock(parts.settings.session_ttl_s)
+        self._clock_term = 0  # the last term in which this node started the clock
+
+    def run(self, now_s: float) -> None:
+        """Raises RestartError and StorageError."""
+        parts = self._parts
+        self.ran_at_s = now_s
+
+        parts.network.check_connections(now_s)
+        parts.addresses.save()
+        self._expire_requests(now_s)
+        parts.measures.counters.log_lines_dropped += parts.log.take_dropped_lines()
+        self._check_successor()
+        self._announcements.check(now_s)
+
+        parts.backups.check(now_s)
+        parts.disk.check(now_s)
+        if cleared := parts.faults.expired(now_s):
+            parts.log.emit(cleared)
+
+        core = parts.core_status()
+        self._watch_replication(now_s, core)
+        self.check_memory(now_s)
+        self._report_full_memory(core)
+        self._check_files(now_s)
+
+        for item in parts.requests.take_upgrade():
+            parts.step(item)
+        if core.role is Role.LEADER:
+            self._advance_clock(now_s, core.term)
+
+    def _expire_requests(self, now_s: float) -> None:
+        parts = self._parts
+        parts.requests.expire(now_s)
+        parts.window.expire(now_s)
+        parts.requests.limit_writes(parts.window.writes_max)
+
+    def _check_successor(self) -> None:
+        """Leave a cluster that was recovered from another node's data. Raises RestartError."""
+        parts = self._parts
+        if successor := parts.network.peers.successor:
+            parts.storage.mark_outdated(successor)
+            raise RestartError(f"data_dir {parts.settings.data_dir} has {OUTDATED_DATA}.")
+
+    def _watch_replication(self, now_s: float, core: Status) -> None:
+        parts = self._parts
+        parts.lag.check(now_s, core)
+        parts.lag_watch.check(core)
+        parts.pace.check(now_s, is_leader=core.role is Role.LEADER)
+        parts.network.peers.confirm(follower.node_id for follower in core.followers if follower.active)
+        parts.disk.observe(now_s, core)
+
+    def check_memory(self, now_s: float) -> None:
+        parts = self._parts
+        if changed := parts.memory.check(now_s):
+            parts.log.emit(changed)
+        parts.replica.history.fit_into(parts.memory.limit_bytes)
+
+        current = inputs.MemoryChanged(parts.memory.level, parts.memory.window_bytes)
+        if current != self._reported_memory:
+            self._reported_memory = current
+            parts.kept_log.update()
+            parts.raft.step(now_s, current)
+
+    def _report_full_memory(self, core: Status) -> None:
+        """In older versions of the protocol, a follower's replies do not say so."""
+        is_old_follower = core.role is Role.FOLLOWER and core.membership.protocol_version < LEVELS_VERSION
+        if self._parts.memory.full and is_old_follower:
+            self._parts.network.to_peer(core.leader_id, MemoryFull())
+
+    def _check_files(self, now_s: float) -> None:
+        parts = self._parts
+        parts.damage.check(now_s)
+        parts.compaction.check(now_s)
+        if not parts.installation.running:
+            parts.digests.check_idle(now_s)
+
+    def _advance_clock(self, now_s: float, term: int) -> None:
+        self.start_clock(term)  # the round that reports the election may not have run yet
+
+        replica = self._parts.replica
+        advance = self._clock.due(now_s, replica.cluster_time_ms, replica.sessions, replica.locks.shortest_ttl_ms())
+        if advance is not None:
+            self._parts.step(inputs.Propose(0, [msgspec.msgpack.encode(advance)]))
+
+    def start_clock(self, term: int) -> None:
+        """Advance cluster time only from the election onward. Earlier leaders accounted for the time before."""
+        if term != self._clock_term:
+            self._clock_term = term
+            self._clock.restart(self._parts.now_s())

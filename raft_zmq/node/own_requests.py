@@ -1,0 +1,107 @@
+"""Requests about this node, which do not go through the core: from clients, from peers, and over HTTP."""
+
+from functools import partial
+from typing import assert_never
+
+import msgspec
+
+from raft_zmq.errors import SettingsError
+from raft_zmq.node import status
+from raft_zmq.node.parts import Parts
+from raft_zmq.node.reports import Reports
+from raft_zmq.observability.http import MemberReport
+from raft_zmq.observability.metrics import Metrics
+from raft_zmq.requests.fair_queue import FairQueue
+from raft_zmq.requests.responses import Pending
+from raft_zmq.wire import client_messages as wire
+from raft_zmq.wire.node_messages import Report
+
+
+class OwnRequests:
+    """Clients' requests wait in `queue`, and `reports` answers the peers."""
+
+    def __init__(self, parts: Parts) -> None:
+        self._parts = parts
+        self.queue = FairQueue(self._respond, parts.now_s)
+        self.reports = Reports(lambda: Report(self.status(), parts.log.recent()), parts.network.to_peer)
+
+    def serve_pages(self) -> None:
+        """Start the HTTP server. It has its own thread, and reaches the loop through the mailbox."""
+        parts = self._parts
+        ask_status = partial(parts.mailbox.call, self.status)
+        ask_reports = partial(parts.mailbox.call, self._member_reports)
+        metrics = Metrics(
+            parts.measures,
+            ask_status,
+            lambda: msgspec.structs.asdict(parts.network.counters),
+            parts.requests.levels,
+            parts.settings.data_dir,
+        )
+        parts.closers.callback(parts.host.serve_pages(parts.settings, ask_status, metrics.render, ask_reports))
+
+    def status(self) -> wire.NodeStatus:
+        """Return the node's state. Call this only from the loop's thread."""
+        parts = self._parts
+        return status.node_status(
+            parts.raft,
+            parts.storage,
+            parts.replica,
+            parts.disk,
+            parts.memory,
+            parts.lag,
+            parts.addresses.client_address,
+            stuck=parts.disk.awaits_space,
+            lagging=parts.lag_watch.lagging(parts.raft.status()),
+            slow_leader=parts.pace.slow,
+            snapshot_failed=parts.compaction.has_failed,
+            other_keys=parts.network.peers.with_other_keys(),
+            invalid_keys=parts.network.has_invalid_keys(),
+            uptime_s=parts.now_s() - parts.started_s,
+            core=parts.core_status(),
+        )
+
+    def _member_reports(self) -> list[MemberReport]:
+        return self.reports.refresh(self._parts.now_s(), self._parts.raft.status().membership.node_ids())
+
+    def _respond(self, pending: Pending) -> int:
+        """Handle a node-local request. Most responses count as 0 bytes, because the time budget is enough."""
+        parts = self._parts
+        match pending.request:
+            case wire.Status():
+                parts.responses.done(pending, self.status())
+            case wire.LogRange(_, first_index, limit):
+                parts.responses.done(pending, status.log_range(parts.raft.log, first_index, limit))
+            case wire.TakeSnapshot():
+                parts.compaction.take_snapshot(pending)
+            case wire.CopyData():
+                parts.backups.copy(pending)
+            case wire.ReadSnapshot() as read:
+                return parts.backups.read(pending, read, parts.now_s())
+            case wire.RestoreCluster() as part:
+                parts.backups.restore(pending, part)
+            case wire.RecoverCluster():
+                parts.backups.recover(pending)
+            case wire.InjectFault() as fault:
+                self._inject_fault(pending, fault)
+            case wire.Write() | wire.Read() | wire.Watch() | wire.AwaitLock() | wire.GetHolder() | wire.Forward():
+                pass  # Requests and Forwarding take these
+            case wire.BootstrapCluster() | wire.ChangeMembers() | wire.Transfer() | wire.FinalizeUpgrade():
+                pass  # these go through the core
+            case _:
+                assert_never(pending.request)
+        return 0
+
+    def _inject_fault(self, pending: Pending, fault: wire.InjectFault) -> None:
+        parts = self._parts
+        if not parts.settings.fault_injection:
+            message = "fault_injection is disabled on this node. Set RAFT_FAULT_INJECTION=true to enable it"
+            parts.responses.reject(pending, "not_allowed", message)
+            return
+
+        try:
+            parts.log.emit(parts.faults.inject(fault))
+        except SettingsError as error:
+            parts.responses.reject(pending, "invalid", str(error))
+        else:
+            parts.responses.done(pending, None)
+            parts.send_responses()  # before a slow sync, or the client would resend the fault and so renew it
