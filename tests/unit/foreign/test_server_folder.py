@@ -334,7 +334,7 @@ def test_in_memory_is_printed_and_limits_the_verdict():
 @pytest.mark.parametrize("lines_before", [0, 30])
 def test_go_panic_shows_the_frames_of_the_users_code(lines_before):
     library = ["runtime.gopanic({0x1})", "\t/usr/local/go/src/runtime/panic.go:860 +0x13a"] * 5
-    own = ["raft/internal/raft.(*Node).Append(0xc0)", "\t/work/raft/internal/raft/raft.go:412 +0x1d"]
+    own = ["raft/internal/raft.(*Node).Append(0xc0)", "\t/src/raft/internal/raft/raft.go:412 +0x1d"]
     callers = ["net/rpc.(*service).call(0xc0)", "\t/usr/local/go/src/net/rpc/server.go:383 +0x21"] * 5
     lines = [*["started"] * lines_before, "panic: index out of range", "", "goroutine 7 [running]:"]
     write({"n.out": "".join(f"12.5 {line}\n" for line in [*lines, *library, *own, *callers])})
