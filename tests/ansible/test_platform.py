@@ -201,7 +201,8 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert done.returncode == 0, done.output
     said = " ".join(done.output.split())
     assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
-    assert re.findall(r"Would (\w+)", said) == ["delete", "create", "build", "push", "install", "run", "copy", "check"]
+    changes = ["delete", "create", "build", "push", "install", "inject", "copy", "check"]
+    assert re.findall(r"Would (\w+)", said) == changes
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
 
 
@@ -219,4 +220,4 @@ def test_invalid_server_file_is_rejected_before_the_cluster_is_deleted(play: Run
     done = play(PREFLIGHT, environment=environment, **settings)
 
     assert done.returncode == 2
-    assert "lost.yaml is not a file. Correct the path." in done.error()
+    assert "lost.yaml does not exist. Correct the path." in done.error()
