@@ -186,6 +186,7 @@ case "${{0##*/}} $*" in
   "helm version"*) echo v3.22.0 ;;
   "kubectl version"*) echo v1.37.1 ;;
   "kubectl"*"get secrets --all-namespaces"*) echo demo/shop raft/raft raft/raft ;;
+  "kubectl get statefulsets"*"--all-namespaces"*) echo raft/raft ;;
   *) echo "$0 $*" >>"${{0%/*}}/changes" ;;
 esac
 """
@@ -201,7 +202,7 @@ def test_check_mode_on_kind_names_the_releases_that_a_run_deletes(play: Run, tmp
     assert done.returncode == 0, done.output
     said = " ".join(done.output.split())
     assert "Would delete the cluster raft-lab and all its data. Helm releases: demo/shop, raft/raft. To keep" in said
-    changes = ["delete", "create", "build", "push", "install", "inject", "copy", "check"]
+    changes = ["save", "delete", "create", "build", "push", "install", "inject", "copy", "check"]
     assert re.findall(r"Would (\w+)", said) == changes
     assert sorted(path.name for path in tmp_path.iterdir()) == ["docker", "helm", "kind", "kubectl"]
 

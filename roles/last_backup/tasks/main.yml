@@ -3,11 +3,11 @@
   ansible.builtin.command:
     argv:
       - kubectl
+      - get
+      - statefulsets
       - --context={{ last_backup_context }}
       - "{{ '--namespace=' ~ last_backup_namespace if last_backup_namespace else '--all-namespaces' }}"
       - --request-timeout=10s
-      - get
-      - statefulsets
       - --selector={{ last_backup_labels | select | join(',') }}
       - --output=jsonpath={{ last_backup_each_release }}
   register: last_backup_listed
