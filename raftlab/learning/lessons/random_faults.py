@@ -62,7 +62,8 @@ class Random(msgspec.Struct, frozen=True):
             cluster.wait(step.pause_s)
 
         cluster.reliable()
-        if not grows:  # otherwise, the servers may disagree on what a majority is
+        # While a cluster grows, its servers may disagree on what a majority is. An MIT solution has no `world`.
+        if isinstance(cluster, Cluster) and not grows:
             self._continue_with_bare_majority(cluster, lab.scenario.seed)
 
         cluster.restart(*cluster.names)
