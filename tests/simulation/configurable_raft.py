@@ -48,25 +48,25 @@ class MyRaft:
     # -- the timer -----------------------------------------------------------------------------------------------------
 
     def wait_for_leader(self):
-        self.patience_s = self.node.random(0.25, 0.5)
+        self.election_left_s = self.node.random(0.25, 0.5)
         if not self.held_replies:  # otherwise, the timer is already set for their save
-            self.sleep(self.patience_s)
+            self.sleep(self.election_left_s)
 
     def sleep(self, seconds):
-        seconds = min(seconds, self.patience_s)
-        self.patience_s -= seconds
+        seconds = min(seconds, self.election_left_s)
+        self.election_left_s -= seconds
         self.node.set_timer(seconds)
 
     def on_timer(self):
         if self.role == "leader":
             self.heartbeat()
-        elif self.patience_s <= 0:
+        elif self.election_left_s <= 0:
             self.campaign()
         elif self.role == "candidate":
             self.request_votes()
         else:
             self.save()
-            self.sleep(self.patience_s)
+            self.sleep(self.election_left_s)
 
     # -- elections -----------------------------------------------------------------------------------------------------
 
@@ -77,7 +77,7 @@ class MyRaft:
         self.save()
 
         self.votes = {self.me}
-        self.patience_s = self.node.random(0.25, 0.5)
+        self.election_left_s = self.node.random(0.25, 0.5)
         self.request_votes()
         self.count_votes()
 
@@ -86,7 +86,7 @@ class MyRaft:
         for peer in self.peers:
             if peer not in self.votes:
                 self.node.send(peer, RequestVote(self.current_term, last.index, last.term))
-        self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.patience_s)
+        self.sleep(REPEAT_S if REPEATS_VOTE_REQUESTS else self.election_left_s)
 
     def count_votes(self):
         if not self.is_majority(len(self.votes)):
@@ -168,7 +168,7 @@ class MyRaft:
         if FOLLOWER_SAVES == "at once":
             self.save()
         elif len(self.held_replies) == 1:
-            self.patience_s = self.node.random(0.25, 0.5)
+            self.election_left_s = self.node.random(0.25, 0.5)
             self.sleep(TICK_S)
 
     # -- a leader ------------------------------------------------------------------------------------------------------
