@@ -138,7 +138,7 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
 
     if state.get("waiting", {}).get("reason") in NO_IMAGE:
         return _without_image(finding, pod, status)
-    if not end:
+    if not end or "running" in state:  # the cause of an earlier exit may be gone
         return finding
     if pod.get("spec", {}).get("restartPolicy") == "Never":
         finding = replace(finding, timeout_s=CERTAIN if end.get("exitCode") else MAY_HEAL)
@@ -198,8 +198,7 @@ def _with_cause_of_exit(finding: Finding, pod: Object, status: Object, end: Obje
     timeout_s = CERTAIN
     if limit and (end.get("reason") == "OOMKilled" or "OOM-killed" in message):
         field, fix = "resources.limits.memory", f"Raise the memory limit, which is {limit}."
-        keeps_failing = "running" not in status["state"] and status.get("restartCount", 0) >= RESTARTS_MAX
-        timeout_s = CERTAIN if keeps_failing else finding.timeout_s
+        timeout_s = CERTAIN if status.get("restartCount", 0) >= RESTARTS_MAX else finding.timeout_s
     elif end.get("reason") == "StartError" and 'exec: "' in message:
         field, fix = "command", "Correct the command. The image must contain it as an executable file."
         finding = replace(finding, message=message.rpartition("container process: ")[2], warning=None)

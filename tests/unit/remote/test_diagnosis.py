@@ -318,6 +318,9 @@ HEALING = {
     "slow start after one OOM kill": lambda cluster: cluster.set_state(
         {"running": {}}, restartCount=1, lastState={"terminated": {"exitCode": 137, "reason": "OOMKilled"}}
     ),
+    "slow start after one start error": lambda cluster: cluster.set_state(
+        {"running": {}}, restartCount=1, lastState={"terminated": {"reason": "StartError", "message": 'exec: "/s"'}}
+    ),
     "slow pull": waiting("ContainerCreating"),
     "registry times out": waiting("ErrImagePull", "failed to copy: context deadline exceeded"),
     "one crash": lambda cluster: cluster.crash(1, "panic: no peers"),
