@@ -7,16 +7,20 @@ from typing import NamedTuple
 
 import yaml
 
-from raft_zmq.errors import SettingsError
+from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_documents
 from raftlab.foreign._manifests import DEFAULT_NAMESPACE, Object
 from raftlab.foreign.contract import Chart, RunningServer
 from raftlab.remote import programs
+from raftlab.remote.release import Release, lab_context
 
 SUFFIXES = (".yaml", ".yml", ".json")
 CHART_FILE = "Chart.yaml"
 KUSTOMIZATION_FILES = ("kustomization.yaml", "kustomization.yml", "Kustomization")
+# Until the lab has a cluster, this is the version that its kind creates (inventory/group_vars/lab/tools.yml).
+KUBE_VERSION = "v1.37.0"
+VERSION_TIMEOUT_S = 10.0
 
 
 class Manifest(NamedTuple):
@@ -58,10 +62,23 @@ def objects_of(manifests: Iterable[Manifest]) -> list[Object]:
 def _helm_command(chart: Chart, home: Path, namespace: str) -> list[str]:
     return [
         *("helm", "template", "--skip-tests", "--include-crds", f"--namespace={namespace}"),
+        f"--kube-version={_kube_version()}",
         *(f"--values={home.absolute() / name}" for name in chart.values),
         *(f"--set-json={name}={json.dumps(value, default=str)}" for name, value in chart.set.items()),
         *("--", chart.release, str(home.absolute() / chart.chart)),
     ]
+
+
+def _kube_version() -> str:
+    """The version of the lab's cluster, which is the only one that gets the manifests."""
+    if not (context := lab_context()):
+        return KUBE_VERSION
+
+    try:
+        versions = Release(context).kubectl("version", "--output=json", timeout_s=VERSION_TIMEOUT_S)
+    except RaftLabError:  # `make lab` also replaces a cluster that has stopped
+        return KUBE_VERSION
+    return str(json.loads(versions)["serverVersion"]["gitVersion"])
 
 
 def _output_of(command: Sequence[str], source: str) -> Manifest:

@@ -1,15 +1,18 @@
 """Find the ways in which a user's folder can be deployed, and choose one."""
 
 import re
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import yaml
+
 from raft_zmq.errors import SettingsError
-from raftlab.foreign._manifests import NODES_RULE, Object, is_built_in, name_of, namespaces_of, replicas_of
+from raftlab.foreign._manifests import NODES_RULE, Object, field_of, is_built_in, name_of, namespaces_of, replicas_of
 from raftlab.foreign.contract import Chart
 from raftlab.foreign.draft.addresses import selects_nodes
-from raftlab.foreign.draft.files import distance, relative, text_of
+from raftlab.foreign.draft.files import distance, join, relative, text_of
 from raftlab.foreign.draft.nodes import Nodes, containers_of, possible_nodes
 from raftlab.foreign.draft.scripts import Command, applied_files
 from raftlab.foreign.rendering import CHART_FILE, KUSTOMIZATION_FILES, SUFFIXES, objects_of, render
@@ -97,10 +100,14 @@ class Manifests:
         """In the order of preference."""
         yield from self._from_scripts()
         yield from self._from_directories()
-        for file, (entry, objects) in self._rendered.items():
+
+        # The only overlay of a base is what its author deploys. Among several, nothing tells which one fits the lab.
+        overlays = Counter(base for file in self._rendered for base in _resources_of(file))
+        for file in sorted(self._rendered, key=lambda file: overlays[file.parent] == 1):
+            entry, objects = self._rendered[file]
             if possible_nodes(objects):
                 form = "chart" if isinstance(entry, Chart) else "kustomization"
-                yield Choice([entry], objects, file.parent, f"the {form} {self._name(file.parent)}")
+                yield Choice([entry], objects, file.parent, self._describe(form, file.parent))
 
     def _from_scripts(self) -> Iterator[Choice]:
         """A script that applies the nodes, with what other scripts apply from the same directories."""
@@ -123,7 +130,7 @@ class Manifests:
 
         for directory, files in by_directory.items():
             if self._has_nodes(files):
-                yield self._complete(sorted(files, key=self._order), f"the directory {self._name(directory)}")
+                yield self._complete(sorted(files, key=self._order), self._describe("directory", directory))
 
     def _complete(self, files: Sequence[Path], origin: str) -> Choice:
         """Add the files that the nodes need from elsewhere, and leave out those that the lab cannot apply with them."""
@@ -177,6 +184,9 @@ class Manifests:
     def _order(self, file: Path) -> int:
         return max((ORDER.get(found["kind"], 1) for found in self._plain[file]), default=1)
 
+    def _describe(self, form: str, directory: Path) -> str:
+        return f"the top {form}" if directory == self._root else f"the {form} {self._name(directory)}"
+
     def _name(self, path: Path) -> str:
         return relative(path, self._root)
 
@@ -184,6 +194,16 @@ class Manifests:
 def _chart_name(file: Path) -> str:
     found = CHART_NAME.search(text_of(file))
     return found[1] if found else Chart(chart="").release
+
+
+def _resources_of(file: Path) -> set[Path]:
+    """The files and bases that a kustomization lists."""
+    try:
+        settings = yaml.safe_load(text_of(file))
+    except yaml.YAMLError:
+        return set()
+    names = (name for key in ("resources", "bases") for name in field_of(settings, key) or ())
+    return {join(file.parent, str(name)) for name in names}
 
 
 def _is_rendered(file: Path) -> bool:

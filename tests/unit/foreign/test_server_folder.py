@@ -11,7 +11,9 @@ import yaml
 from raft_zmq.errors import SettingsError
 from raftlab import foreign
 from raftlab.experiments.described_server import not_tested
+from raftlab.foreign import rendering
 from raftlab.foreign._manifests import find_nodes
+from raftlab.foreign.contract import Chart
 from raftlab.foreign.draft.manifests import DoesNotFitError
 from raftlab.foreign.draft.writing import describe_folder
 from raftlab.foreign.file import read_running
@@ -342,11 +344,52 @@ def test_go_panic_shows_the_frames_of_the_users_code(lines_before):
     assert shown[shown.index("panic: index out of range") + 1 :] == own
 
 
-def test_kubectl_renders_a_kustomization(tmp_path, monkeypatch):
-    write({"bin/kubectl": '#!/bin/sh\n[ "$1" = kustomize ] && sed s/6000/7000/ "$2/nodes.json"\n'})
-    Path("bin/kubectl").chmod(0o755)
+def install(tmp_path, monkeypatch, **scripts):
+    for name, script in scripts.items():
+        write({f"bin/{name}": f"#!/bin/sh\n{script}\n"})
+        Path("bin", name).chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path / "bin"), prepend=":")
+
+
+def test_kubectl_renders_a_kustomization(tmp_path, monkeypatch):
+    install(tmp_path, monkeypatch, kubectl='[ "$1" = kustomize ] && sed s/6000/7000/ "$2/nodes.json"')
 
     server, _ = drafted({"k8s/base/nodes.json": nodes(), "k8s/base/kustomization.yaml": "resources: [nodes.json]"})
 
     assert (server.manifests, server.port) == (("k8s/base",), 7000)
+
+
+@pytest.mark.parametrize(
+    ("overlays", "chosen", "other"),
+    [(["dev"], "overlays/dev", "base"), (["dev", "prod"], "base", "overlays/dev, the kustomization overlays/prod")],
+)
+def test_only_overlay_is_preferred_to_its_base(tmp_path, monkeypatch, overlays, chosen, other):
+    install(tmp_path, monkeypatch, kubectl="cat base/nodes.json")
+    write({f"overlays/{name}/kustomization.yaml": "resources: [../../base/]" for name in overlays})
+
+    server, said = drafted({"base/nodes.json": nodes(), "base/kustomization.yaml": "resources: [nodes.json]"})
+
+    assert server.manifests == (chosen,)
+    assert f"nodes are also defined in the kustomization {other}." in said
+
+
+@pytest.mark.parametrize(
+    ("context", "kubectl", "version"),
+    [
+        ("kind-lab", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", "v1.29.3"),
+        ("kind-lab", "echo '{}'; exit 1", rendering.KUBE_VERSION),
+        ("", """echo '{"serverVersion": {"gitVersion": "v1.29.3"}}'""", rendering.KUBE_VERSION),
+    ],
+    ids=["cluster", "stopped cluster", "no cluster"],
+)
+def test_chart_is_rendered_for_the_version_of_the_labs_cluster(tmp_path, monkeypatch, context, kubectl, version):
+    install(tmp_path, monkeypatch, helm='echo "$@" >arguments', kubectl=kubectl)
+    monkeypatch.setattr(rendering, "lab_context", lambda: context)
+
+    rendering.render(Chart(chart="kv"), Path())
+
+    assert f"--kube-version={version}" in Path("arguments").read_text(encoding="utf-8").split()
+
+
+def test_top_directory_is_named_in_words():
+    assert "manifests: the top directory." in drafted({"nodes.json": nodes()})[1]
