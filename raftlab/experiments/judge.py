@@ -186,8 +186,9 @@ def divergence(seen: Seen, ended_s: float) -> Iterator[tuple[str, str]]:
         values[read.key][read.node] = read.output
 
     if key := next((key for key, found in values.items() if len({*found.values()}) > 1), None):
-        what = f"{listed(sorted(values[key]))} still disagree on key {key}, {CONVERGED_S:g} s after the last write"
-        yield "convergence", f"{what}. A node has lost data or is lagging badly."
+        what = f"{listed(sorted(values[key]))} still disagree on key {key}, over {CONVERGED_S:g} s after the last write"
+        fix = "If it needs more time, increase `recovery_timeout_s` in server.yaml."
+        yield "convergence", f"{what}. A node has lost data or is lagging badly. {fix}"
 
 
 def _reads(seen: Seen, since_ns: float) -> Iterator[Operation]:

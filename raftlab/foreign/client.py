@@ -39,6 +39,7 @@ class Setup(msgspec.Struct):
     operations: tuple[OperationName, ...] = ()
     rate: float = Behavior().rate
     checks: dict[str, list[str] | Request] = {}
+    recovery_timeout_s: float = Behavior().recovery_timeout_s
 
     def new_driver(self, folder: Path) -> Driver:
         """Create a new driver. A client program runs in `folder`."""

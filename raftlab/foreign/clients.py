@@ -55,6 +55,7 @@ def setup_for(server: Behavior, nodes: dict[str, str], locate: Callable[[Sequenc
             name: locate(shlex.split(check)) if isinstance(check, str) else check
             for name, check in server.checks.items()
         },
+        recovery_timeout_s=server.recovery_timeout_s,
     )
 
 
@@ -248,6 +249,7 @@ class Clients:
             [node for node in self._setup.nodes if node not in silent],
             [*dict.fromkeys([*self._keys.shared, *reversed(values)])],
             {key: values[key] for key in (*self._keys.shared, *self._keys.new) if key in values},
+            self._setup.recovery_timeout_s,
         )
         return ""
 

@@ -22,11 +22,12 @@ NewClient = Callable[[str, str], Client]  # takes a name and a home node
 
 
 def read_everything(
-    new_client: NewClient, nodes: Sequence[str], keys: Sequence[str], expected: Mapping[str, str]
+    new_client: NewClient, nodes: Sequence[str], keys: Sequence[str], expected: Mapping[str, str], lag_s: float = 0.0
 ) -> None:
     """Read the keys from each node. Retry those that no node served, or that lack their `expected` value.
 
     Only the checker can judge a key without an expected value, so such a key also goes to nodes that reject reads.
+    A node may take `lag_s` to catch up.
     """
     time.sleep(SETTLED_NS / 1e9)
     keys = sorted(keys, key=lambda key: key in expected)
@@ -49,7 +50,7 @@ def read_everything(
 
     def read_again(number: int, rest: Sequence[str]) -> None:
         client = new_client(f"reader{number + 1}", nodes[number])
-        _wait_for_agreement(client, _read_anywhere(client, rest, expected))
+        _wait_for_agreement(client, _read_anywhere(client, rest, expected), max(AGREE_S, lag_s))
         client.close()
 
     with ThreadPoolExecutor(max(1, count * len(nodes))) as pool:
@@ -71,9 +72,9 @@ def _read_anywhere(client: Client, keys: Sequence[str], expected: Mapping[str, s
     return missing
 
 
-def _wait_for_agreement(client: Client, missing: Sequence[str]) -> None:
+def _wait_for_agreement(client: Client, missing: Sequence[str], timeout_s: float) -> None:
     """Only later reads show whether a node was lagging, or the write is lost."""
-    until_s = time.monotonic() + AGREE_S
+    until_s = time.monotonic() + timeout_s
     while missing and time.monotonic() < until_s:
         time.sleep(SETTLED_S)
         missing = [key for key in missing[:MISSING_MAX] if not client.agree(key)]

@@ -147,27 +147,34 @@ class DeployedPods(RunningPods):
     def stop_clients(self) -> None:
         needs_service = self.experiment.name == THROUGH_SERVICE.name and self._server.service
         if needs_service:
-            wait(self._has_used_service, SERVICE_S, POLL_S)
+            wait(lambda: not self._missing_at_service(), SERVICE_S, POLL_S)
 
         super().stop_clients()
         if crashes := self._exit_codes():
             self._crashes = crashes
             self._recovery = self._deployment.check_recovery(self._responses())
         elif needs_service and self._recovery.status == "passed" and self._only_service_fails():
+            missing = " or ".join(self._missing_at_service())
             self._recovery = Recovery(
                 "inconclusive",
-                f"the pods work, but no write and read succeeded through the Service {self._server.service}. Check "
+                f"the pods work, but no {missing} succeeded through the Service {self._server.service}. Check "
                 "`service` in the server file, and the Service's selector, ports and sessionAffinity",
             )
 
     def _only_service_fails(self) -> bool:
         """If the pods acknowledge hardly any writes, the incomplete warm-up is the reason to report."""
         writes = sum(1 for _ in self.seen().acknowledged())
-        return writes >= self.limits.warm_up_writes and not self._has_used_service()
+        return writes >= self.limits.warm_up_writes and bool(self._missing_at_service())
 
-    def _has_used_service(self) -> bool:
-        operations = self.seen().operations
-        return {op.op for op in operations if op.result == "ok" and op.node.startswith(SERVICE)} >= {"put", "get"}
+    def _missing_at_service(self) -> list[str]:
+        """The kinds of request that have not yet succeeded through the Service."""
+        done = {op.op for op in self.seen().operations if op.result == "ok" and op.node.startswith(SERVICE)}
+        return [kind for op, kind in (("put", "write"), ("get", "read")) if op not in done]
+
+    def may_continue_after(self, row: Row) -> bool:
+        """While the cluster works, neither a doubt nor a stale read may hide a lost write in a later stage."""
+        has_only_doubts = row.status == "inconclusive" and bool(row.folder) and self._recovery.status == "passed"
+        return has_only_doubts or self.has_only_stale_reads(row)
 
     def has_only_stale_reads(self, row: Row) -> bool:
         """Whether the stage failed, but left the cluster intact."""

@@ -79,9 +79,11 @@ class DeploymentRun:
         said = []
         with self._step("images"):  # the cause may be a missing compiler, the network or Docker
             for name, image in self._server.images.items():
-                click.echo(f"Building {name} …")
+                is_built = image.directory or image.build
+                click.echo(f"{'Building' if is_built else 'Loading'} {name} …")
                 has_changed = provide_image(name, image, self._file.parent, self._release.context)
-                said.append(f"{name} is {'built' if has_changed else 'unchanged'}.")
+                done = "built and loaded" if is_built else "loaded"
+                said.append(f"{name} is {done if has_changed else 'unchanged'}.")
         if said:
             self._rows.append(Row("images", "passed", " ".join(said)))
 
@@ -135,5 +137,5 @@ class DeploymentRun:
             causes = platform.causes(row)
         status = "inconclusive" if row.status == NOT_RUN else row.status  # a pass needs every stage
         self._rows[-1] = row._replace(status=status, why="\n".join([row.why, *causes, *platform.measurements(row)]))
-        if not platform.has_only_stale_reads(row):  # a stale read must not hide a lost write
+        if not platform.may_continue_after(row):
             raise _StoppedError

@@ -53,6 +53,7 @@ def staged(folder, monkeypatch):
     platform.__enter__.return_value = platform
     platform.why_no_rolling_update.return_value = ""
     platform.has_only_stale_reads = partial(DeployedPods.has_only_stale_reads, platform)
+    platform.may_continue_after = partial(DeployedPods.may_continue_after, platform)
 
     def run_all(runner, experiments):
         (stage,) = experiments.values()
@@ -196,6 +197,24 @@ def test_stages_continue_after_a_stale_read_while_the_cluster_works(staged, find
     assert result["result"] == "failed"
 
 
+@pytest.mark.parametrize(("recovery", "verdict"), [("passed", "failed"), ("inconclusive", "inconclusive")])
+def test_inconclusive_stage_hides_no_failure_while_the_cluster_works(staged, recovery, verdict):
+    staged.rows[STAGES[1]] = Row(STAGES[1], "inconclusive", folder="follower-deleted")
+    staged.rows[STAGES[3]] = Row(STAGES[3], "failed", findings=[LostWrite(READ, ())])
+    staged._recovery = Recovery(recovery, "")
+
+    assert deploy_and_test()[1]["result"] == verdict
+
+
+@pytest.mark.parametrize(("image", "said"), [("{directory: .}", "kv is built and loaded."), ("{}", "kv is loaded.")])
+def test_image_is_called_built_only_if_it_was(staged, monkeypatch, image, said):
+    Path("Dockerfile").touch()
+    Path("server.yaml").write_text(f"{SERVER}images: {{kv: {image}}}", encoding="utf-8")
+    monkeypatch.setattr(run, "provide_image", lambda *_: True)
+
+    assert deploy_and_test()[1]["experiments"][0]["why"] == said
+
+
 def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     monkeypatch.setattr("raftlab.experiments.foreign.gather", MagicMock())
     monkeypatch.setattr("raftlab.experiments._deployed.pods.pods_by_node", lambda *_: {})
@@ -262,10 +281,12 @@ def test_start_timeout_counts_from_the_start_of_the_container(monkeypatch, pull_
 
 
 @pytest.mark.parametrize(
-    ("node", "writes", "status"), [("kv-0", 30, "inconclusive"), ("kv-0", 3, "passed"), ("service/kv", 30, "passed")]
+    ("through_service", "writes", "blame"),
+    [([], 30, "no write or read succ"), (["get"], 30, "no write succ"), ([], 3, ""), (["get", "put"], 30, "")],
 )
-def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, node, writes, status):
-    operations = [operation("c1", 1, op, 0, 1, node=node) for op in ["get", *["put"] * writes]]
+def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, through_service, writes, blame):
+    operations = [operation("c1", 1, op, 0, 1, node="kv-0") for op in ["get", *["put"] * writes]]
+    operations += [operation("c2", 1, op, 0, 1, node="service/kv") for op in through_service]
     platform = platform_with([pod("kv-0")])
     platform.experiment, platform.limits = THROUGH_SERVICE, Limits(warm_up_writes=30)
     platform.seen, platform._recovery = lambda: Seen(operations, None), Recovery("passed", "")
@@ -274,4 +295,5 @@ def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, node, w
 
     platform.stop_clients()
 
-    assert platform._recovery.status == status
+    assert platform._recovery.status == ("inconclusive" if blame else "passed")
+    assert blame in platform._recovery.detail

@@ -138,6 +138,30 @@ def test_checker_accepts_the_final_reads(history, monkeypatch, op):
     assert op == "put" or all(histories.final_state(key).reads for key in keys)
 
 
+class StoreWithSlowFollower(LaggingStore):
+    """Every node serves reads, but n3 has no data for the first 20 s."""
+
+    def ask(self, node, op, key, value, *_):
+        answer = super().ask("n1", op, key, value)
+        return Answer("ok", None) if node == "n3" and self.now_s < 20 else answer
+
+
+@pytest.mark.parametrize(("recovery_timeout_s", "result"), [(1, "inconclusive"), (30, "passed")])
+def test_final_reads_wait_for_a_node_that_catches_up(history, monkeypatch, recovery_timeout_s, result):
+    store = StoreWithSlowFollower()
+    monkeypatch.setattr(final_reads, "time", store)
+    monkeypatch.setattr(Setup, "new_driver", lambda *_: store)
+    monkeypatch.setattr(history, "now_ns", lambda: int(store.now_s * 1e9))
+
+    def new_client(name, home):
+        return Client(name, home, Setup({node: node for node in NODES}, HTTP), history)
+
+    new_client("c1", "n1").execute("put", "k")
+    final_reads.read_everything(new_client, ["n3", "n1", "n2"], ["k"], history.values, recovery_timeout_s)
+
+    assert check_run(Run(histories=gather(history.folder).histories, allows_stale_reads=True)).result == result
+
+
 @pytest.mark.parametrize("outputs", [{}, {"n1": Path("n1.out")}])
 def test_stale_read_of_a_server_under_test_names_the_setting(outputs):
     operations = [
