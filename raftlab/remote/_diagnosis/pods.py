@@ -106,13 +106,15 @@ def _unbound_claims(objects: Objects, pod: Object) -> list[Object]:
 
 
 def _latest_warning(objects: Objects, pod: Object) -> Event | None:
-    return next((event for event in objects.events_about(pod) if _is_informative(objects, event)), None)
+    return next((event for event in objects.events_about(pod) if _is_informative(objects, pod, event)), None)
 
 
-def _is_informative(objects: Objects, event: Event) -> bool:
+def _is_informative(objects: Objects, pod: Object, event: Event) -> bool:
     """Some warnings only repeat the state. All remain for an hour, even if their cause went away a moment later."""
     if event.reason in ("BackOff", "FailedScheduling") or re.fullmatch(r"Error: \w+", event.message):
         return False
+    if event.message.startswith("Startup probe"):
+        return any("startupProbe" in _spec_of(pod, status) and not status.get("started") for status in statuses_of(pod))
     source = MISSING_SOURCE.search(event.message)
     return not source or objects.lacks(source[1], source[2])
 
@@ -201,7 +203,7 @@ def _with_cause_of_exit(finding: Finding, pod: Object, status: Object, end: Obje
         timeout_s = CERTAIN if status.get("restartCount", 0) >= RESTARTS_MAX else finding.timeout_s
     elif end.get("reason") == "StartError" and 'exec: "' in message:
         field, fix = "command", "Correct the command. The image must contain it as an executable file."
-        finding = replace(finding, message=message.rpartition("container process: ")[2], warning=None)
+        finding = replace(finding, message=message.rpartition("container process: ")[2])
     elif NO_LOADER.search(last_line):
         field = "image"
         fix = (
@@ -212,7 +214,9 @@ def _with_cause_of_exit(finding: Finding, pod: Object, status: Object, end: Obje
         field, fix = "image", "Build the program for Linux and for the cluster's CPU architecture."
     else:
         return finding
-    return replace(finding, field=_field(pod, status, field), fix=fix, timeout_s=timeout_s)
+
+    # With the cause known, a warning shows only one of its effects, such as a failed probe.
+    return replace(finding, field=_field(pod, status, field), fix=fix, timeout_s=timeout_s, warning=None)
 
 
 def _field(pod: Object, status: Object, field: str) -> str:

@@ -298,6 +298,23 @@ def test_warning_about_a_config_map_that_has_come_is_not_shown(cluster):
     assert pod_states.why_not_ready(cluster, "", 3).endswith("pod/ss-0: ContainerCreating.")
 
 
+@pytest.mark.parametrize(
+    ("change", "is_shown"),
+    [
+        (crashes(reason="OOMKilled", exitCode=137), False),
+        (runs, False),
+        (lambda cluster: cluster.set_state({"running": {}}, started=False), True),
+        (crashes(exitCode=137), True),
+    ],
+    ids=["other cause", "has succeeded since", "still fails", "may have killed it"],
+)
+def test_failed_startup_probe_is_shown_only_if_it_may_be_the_cause(cluster, change, is_shown):
+    cluster.container["startupProbe"] = {}
+    warned(change, "Unhealthy", "Startup probe failed: connection refused")(cluster)
+
+    assert ("Startup probe" in pod_states.why_not_ready(cluster, "", 3)) == is_shown
+
+
 def stops_slowly_after_the_quota_was_raised(cluster):
     cluster.set_state({"running": {}})
     cluster.warn("ss", "FailedCreate", QUOTA)
