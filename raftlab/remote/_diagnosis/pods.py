@@ -124,6 +124,7 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
     kind = "init container" if status in pod["status"].get("initContainerStatuses", ()) else "container"
     end = state.get("terminated") or status.get("lastState", {}).get("terminated") or {}
     has_run = bool(end) or "running" in state
+    previous = ["--previous"] if "running" in state else []
 
     problem = "has exited" if end else "has not started"
     if "running" in state:
@@ -135,7 +136,7 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
         message=(end or state.get("waiting", {})).get("message", ""),
         warning=_latest_warning(objects, pod),
         log=_last_lines(objects.log(name_of(pod), name)) if has_run else (),
-        look=("logs", name_of(pod), f"--container={name}") if end else (),
+        look=("logs", name_of(pod), f"--container={name}", *previous) if end else (),
     )
 
     if state.get("waiting", {}).get("reason") in NO_IMAGE:

@@ -17,7 +17,7 @@ class FakeCluster(Release):
         self.now_s = 0.0
         self.changes = {}  # functions by the time at which they run
         self.events = []
-        self.logs = {}
+        self.logs, self.previous_logs = {}, {}
         self.listening = {6000}
         self.config_maps = set()
 
@@ -98,8 +98,8 @@ class FakeCluster(Release):
                 return json.dumps({"items": [found for found in self.others if f"{found['kind'].lower()}s" in kinds]})
         raise AssertionError(arguments)
 
-    def _capture(self, _logs, pod, *_):
-        return self.logs.get(pod, ""), ""
+    def _capture(self, _logs, pod, *options):
+        return (self.previous_logs if "--previous" in options else self.logs).get(pod, ""), ""
 
 
 def made(kind, name, **spec):

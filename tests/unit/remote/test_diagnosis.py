@@ -113,6 +113,11 @@ def crashes(log="", **end):
     return lambda cluster: cluster.crash(3, log, **end)
 
 
+def has_just_restarted(cluster):
+    cluster.set_state({"running": {}}, restartCount=1, lastState={"terminated": {"exitCode": 2}})
+    cluster.previous_logs["ss-0"] = "invalid log_level"
+
+
 def as_deployments(cluster):
     """Each node has its own ReplicaSet, and a database's StatefulSet runs beside them."""
     cluster.others.remove(cluster.nodes)
@@ -240,6 +245,7 @@ UNPROVEN = {  # the change, and a part of the evidence
     "unknown warning": (warned(waiting("ContainerCreating"), "Novel", "no space left"), "Novel: no space left"),
     "readiness probe": (warned(runs, "Unhealthy", PROBE_REFUSED), "10.244.0.41:8000: connect"),
     "liveness probe": (warned(crashes(exitCode=137), "Unhealthy", "Liveness probe failed"), "Liveness probe"),
+    "silent since its restart": (has_just_restarted, "Log invalid log_level"),
     "permission": (crashes("open /data: Permission denied\nbye\n"), "Permission denied bye"),
     "panic": (crashes("error: no peers\n" * 20 + PANIC), "Log panic: index out of range"),
     "flood": (crashes("error \x1b[2J" + "x " * 5000), "Log error"),
