@@ -1,7 +1,8 @@
 """Capture what a student's class prints during one event."""
 
+import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, redirect_stderr, redirect_stdout
+from contextlib import contextmanager
 from io import TextIOBase
 
 from raftlab.learning.runtime.failure import EndlessLoopError
@@ -33,6 +34,9 @@ class _Output(TextIOBase):
 @contextmanager
 def printing(pass_on: Callable[[str], object]) -> Iterator[None]:
     """Forward the class's output. Raises EndlessLoopError inside the class if it prints too much."""
-    output = _Output(pass_on)
-    with redirect_stdout(output), redirect_stderr(output):
+    before = sys.stdout, sys.stderr
+    sys.stdout = sys.stderr = _Output(pass_on)  # this runs for every event, and redirect_stdout is much slower
+    try:
         yield
+    finally:
+        sys.stdout, sys.stderr = before

@@ -45,6 +45,7 @@ TRACE = re.compile(b"^(Fatal Python error|Current thread|Stack)")  # faulthandle
 TRACE_LINES_MAX, TRACE_LINE_BYTES_MAX = 200, 10_000
 NUMBER_BYTES = 4
 PRINTED_BYTES_MAX = 1 << 16  # in one event
+READ_BYTES = 1 << 16  # a pipe's capacity; each read would map and unmap a larger buffer
 
 
 class Loaded(msgspec.Struct):
@@ -223,25 +224,32 @@ class ServerProcess:
         """Write the event and read the next line, which is unterminated if the server has exited."""
         parts = [self._received]
         size_bytes = 0
+        event = self._write(event)
         while b"\n" not in parts[-1] and size_bytes < bytes_max:
             left_s = max(0.0, self._until_s - time.monotonic())
             ready = self._wait(left_s, has_event=bool(event))
             if self._output is not None and self._output in ready:
                 self._read_output(self._output)
             if self._responses in ready:
-                parts.append(os.read(self._responses, 1 << 20))
+                parts.append(os.read(self._responses, READ_BYTES))
                 size_bytes += len(parts[-1])
                 if not parts[-1]:
                     break
             elif self._events in ready:
-                try:
-                    event = event[os.write(self._events, event) :]
-                except BrokenPipeError:  # it exited before reading the event, and may have reported why
-                    event = b""
+                event = self._write(event)
             elif not ready or not left_s:
                 self._interrupt()
         line, end, self._received = b"".join(parts).partition(b"\n")
         return line + end
+
+    def _write(self, event: bytes) -> bytes:
+        """Write as much as the pipe takes now, and return the rest."""
+        try:
+            return event[os.write(self._events, event) :]
+        except BlockingIOError:
+            return event
+        except BrokenPipeError:  # it exited before reading the event, and may have reported why
+            return b""
 
     def _wait(self, limit_s: float, has_event: bool) -> set[int]:
         """The descriptors that are ready. `select.select` would fail in a process with more than 1,024 open files."""
