@@ -69,6 +69,7 @@ def play() -> Callable[..., Play]:
                 "ANSIBLE_STDOUT_CALLBACK": "default",
                 "ANSIBLE_NOCOLOR": "1",
                 "COLUMNS": "400",
+                "PYTHONUNBUFFERED": "",  # as in lab_environment, which the tests' own playbooks lack
                 **(environment or {}),
             },
             capture_output=True,

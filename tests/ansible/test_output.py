@@ -209,3 +209,13 @@ def test_next_steps_name_the_release_on_another_cluster() -> None:
     assert "kubectl exec shop-raft-0 " in shown
     assert "destroy" in shown.splitlines()[-2]
     assert "lab_release=shop" in shown.splitlines()[-2]
+
+
+def test_modules_read_their_input_with_a_buffer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Without one, each task that runs a module takes a third longer."""
+    record = {"ansible.builtin.shell": f'echo "[$PYTHONUNBUFFERED]" >{tmp_path}/found'}
+    monkeypatch.setenv("PYTHONUNBUFFERED", "1")
+
+    run(playbook=write_playbook(tmp_path, [{**record, "environment": "{{ lab_environment }}"}]))
+
+    assert (tmp_path / "found").read_text() == "[]\n"

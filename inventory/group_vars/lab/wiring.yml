@@ -14,6 +14,7 @@ lab_environment:
   PATH: "{{ lab_tools_dir }}:{{ lookup('ansible.builtin.env', 'PATH') }}"
   # Local nodes must run the code in this directory, as the images do, even if another copy is installed.
   PYTHONPATH: "{{ [lab_root, lookup('ansible.builtin.env', 'PYTHONPATH')] | select | join(':') }}"
+  PYTHONUNBUFFERED: ""  # containers often set it, and Python then reads each of Ansible's modules byte by byte
   no_proxy: "{{ lab_no_proxy }}"
   NO_PROXY: "{{ lab_no_proxy }}"
   DOCKER_DEFAULT_PLATFORM: ""  # kind runs on the platform of the engine; see images_platform

@@ -8,6 +8,7 @@
     chdir: "{{ experiment_source_dir }}"
   environment:
     COLUMNS: "78"  # the output is indented
+    PYTHONUNBUFFERED: "1"  # your server and its client need not flush their output
   register: experiment_run
   changed_when: true
   failed_when: false

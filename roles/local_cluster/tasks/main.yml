@@ -10,7 +10,7 @@
     path: "{{ local_cluster_disposable_file }}"
     state: absent
   changed_when: false  # the nodes stay the same
-  when: local_cluster_converge
+  when: local_cluster_converge and local_cluster_disposable_file is exists
 
 - name: Compare the running nodes with this checkout
   ansible.builtin.import_tasks: compare.yml

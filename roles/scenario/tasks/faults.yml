@@ -1,7 +1,7 @@
 ---
 - name: Check that the local nodes are available
   ansible.builtin.import_tasks: check_local.yml
-  when: scenario_platform == "local"
+  when: scenario_platform == "local" and not scenario_new_cluster
 
 - name: Check that the release is available
   ansible.builtin.import_tasks: check_kubernetes.yml

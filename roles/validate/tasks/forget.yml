@@ -4,3 +4,4 @@
     path: "{{ validate_pass_file }}"
     state: absent
   changed_when: false  # the step that invalidates the pass reports the change
+  when: validate_pass_file is exists
