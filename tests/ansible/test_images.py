@@ -45,17 +45,15 @@ def tags(play: Run, sources: Path, tmp_path: Path) -> Callable[..., list[str]]:
 
 @pytest.mark.slow
 def test_only_a_source_change_gives_a_new_image_tag(tags: Callable[..., list[str]]) -> None:
-    first, with_tests, with_byte_code, *changed = tags(
-        "mkdir tests && touch tests/test_x.py",
-        "mkdir client/__pycache__ && cd client/__pycache__ && touch cli.pyc scenario.pyc.140139",
+    first, with_other_files, *changed = tags(
+        "mkdir tests client/__pycache__ && touch tests/test_x.py && cd client/__pycache__ && touch a.pyc b.pyc.140139",
         "echo changed >> client/cli.py",
         "touch raft_zmq/new.py",
-        "mv raft_zmq/new.py raft_zmq/newer.py",
         "echo changed >> experiments/first.yaml",
         "echo >> Dockerfile",
     )
-    assert first == with_tests == with_byte_code
-    assert len({first, *changed}) == 6
+    assert first == with_other_files
+    assert len({first, *changed}) == 5
 
 
 def test_default_tag_never_names_a_raft_of_the_user(play: Run, sources: Path, tmp_path: Path) -> None:

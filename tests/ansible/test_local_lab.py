@@ -12,6 +12,7 @@ from tests.ansible.conftest import ROOT, Play
 from tests.ansible.processes import processes_in
 
 Run = Callable[..., Play]
+WITHOUT_SAFETY_TESTS = "--skip-tags=simulate"  # test_simulate.py shows that this step changes nothing
 
 
 @pytest.fixture
@@ -86,6 +87,15 @@ def test_log_collection_without_a_run_is_rejected(play: Run, lab: dict[str, str]
     assert list(tmp_path.iterdir()) == []
 
 
+def test_failed_check_records_no_pass(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
+    (tmp_path / "artifacts").mkdir()
+
+    done = play("playbooks/validate.yml", validate_dir=str(tmp_path / "no-logs"), validate_tested="nodes", **lab)
+
+    assert "The logs did not pass all checks." in done.error()
+    assert not (tmp_path / "artifacts" / ".passed").exists()
+
+
 @pytest.mark.slow
 def test_users_own_ansible_settings_do_not_matter(play: Run, lab: dict[str, str], tmp_path: Path) -> None:
     """Their inventory reaches localhost by SSH, and one of their roles has the name of one of ours."""
@@ -117,20 +127,18 @@ def test_converging_run_changes_nothing_and_keeps_the_data(play: Run, lab: dict[
         command = [sys.executable, "-m", "raft_zmq.cli.ctl", f"--config={folder}/client.yaml", *arguments]
         return subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
 
-    def converge(*options: str) -> str:
-        done = play("site.yml", *options, lab_converge="true", lab_nodes="1", **lab)
+    def converge(playbook: str) -> str:
+        done = play(playbook, WITHOUT_SAFETY_TESTS, lab_converge="true", lab_nodes="1", **lab)
         assert done.returncode == 0, done.output
         return done.output
 
     try:
-        assert "changed=1" in converge("--tags=deploy")
+        assert "changed=1" in converge("playbooks/deploy.yml")
         raftctl("put", "key", "kept")
-        failed = play("site.yml", lab_converge="true", lab_nodes="1", validate_dir=str(tmp_path / "no-logs"), **lab)
-        assert "The logs did not pass all checks." in failed.error()
-        assert "Next steps" in converge()  # the nodes are up to date, but have not passed yet
-        assert "changed=0" in converge()
+        assert "Next steps" in converge("site.yml")  # the nodes are up to date, but have not passed yet
+        assert "changed=0" in converge("site.yml")
         raftctl("local", "down", f"--dir={folder}")
-        assert "changed=1" in converge("--tags=deploy")
+        assert "changed=1" in converge("playbooks/deploy.yml")
         assert raftctl("get", "key") == "kept"
         assert not (tmp_path / "artifacts" / ".passed").exists()  # the pass was for the earlier processes
         fresh = play("playbooks/deploy.yml", "--check", **lab)

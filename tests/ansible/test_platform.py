@@ -1,7 +1,6 @@
 """Where the lab runs: what is asked for, what this machine has, and one clear line where the two do not meet."""
 
 import json
-import os
 import re
 import tomllib
 from collections.abc import Callable
@@ -142,35 +141,18 @@ def test_every_node_image_reads_the_address_of_the_registry() -> None:
     assert f"{folder}/localhost:" in (role / "tasks" / "registry.yml").read_text()
 
 
-OTHER = "raft-lab-registry||5001|/home/ann/raft\nraft-lab-control-plane|raft-lab||"
-
-
-LABS = {  # by the containers on the machine
-    "": "raft-lab 5001",
-    OTHER: "raft-lab-2 5002",
-    "raft-lab-control-plane|raft-lab||": "raft-lab-2 5001",  # a cluster that no lab made
-    f"raft-lab-2-registry||5002|{ROOT}": "raft-lab-2 5002",  # the first checkout's lab has been removed
-    f"{OTHER}\nraft-lab-2-registry||5002|/home/bob/a|b\nraft-lab-3-registry||5003|{ROOT}": "raft-lab-3 5003",
-}
-
-
 @pytest.mark.slow
-def test_each_checkout_has_a_lab_of_its_own(play: Run, tmp_path: Path) -> None:
-    """Inside each cluster, the port of the registry is the same."""
-    docker = tmp_path / "docker"
-    docker.write_text(f"#!/bin/sh\ncase $1 in version) echo amd64 ;; ps) cat '{tmp_path}/containers' ;; esac\n")
-    docker.chmod(0o755)
+def test_second_checkout_has_a_lab_of_its_own(play: Run, tmp_path: Path) -> None:
+    """Inside each cluster, the port of the registry is the same. test_filters.py has the other choices of a name."""
+    other_lab = "raft-lab-registry||5001|/home/ann/raft\nraft-lab-control-plane|raft-lab||"
+    environment = fake_docker(tmp_path, f"case $1 in version) echo amd64 ;; ps) echo '{other_lab}' ;; esac")
     shown = "{{ kind_cluster_name }} {{ registry_port }} {{ raft_release_registry }} {{ lab_platform_context }}"
-    tasks: list[dict[str, object]] = []
-    for containers in LABS:
-        tasks.append({"ansible.builtin.copy": {"content": containers, "dest": f"{tmp_path}/containers"}})
-        tasks.append({"ansible.builtin.include_role": {"name": "lab_platform"}})
-        tasks.append({"ansible.builtin.debug": {"msg": shown}})
-    environment = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    tasks = [{"ansible.builtin.include_role": {"name": "lab_platform"}}, {"ansible.builtin.debug": {"msg": shown}}]
+
     done = play(write_playbook(tmp_path, tasks), environment=environment, lab_platform="kind")
+
     assert done.returncode == 0, done.output
-    expected = [f"{lab} localhost:5001 kind-{lab.partition(' ')[0]}" for lab in LABS.values()]
-    assert re.findall("msg: (.*)", done.output) == expected
+    assert re.findall("msg: (.*)", done.output) == ["raft-lab-2 5002 localhost:5001 kind-raft-lab-2"]
 
 
 # A machine with a lab on kind. Each command that would change something is unknown, and so is recorded.
