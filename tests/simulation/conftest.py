@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from raftlab._safety import progress
 from raftlab.learning.runtime import endless, processes
 from tests.waiting import TIMEOUT_S
 
@@ -20,6 +21,15 @@ def late_after_output(monkeypatch: pytest.MonkeyPatch) -> None:
             server._until_s -= TIMEOUT_S
 
     monkeypatch.setattr(processes.ServerProcess, "_read_output", read_late)
+
+
+@pytest.fixture
+def few_majorities(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Only the first BareMajority seeds, which include five servers. All seeds take twice as long as everything else.
+
+    They run for the example, for a program in Go, and in test_stalls.py.
+    """
+    monkeypatch.setattr(progress, "SEEDS", progress.SEEDS[:4])
 
 
 @pytest.fixture(autouse=True)

@@ -5,7 +5,6 @@ import re
 import shlex
 import subprocess
 import sys
-from itertools import islice
 from pathlib import Path
 
 import msgspec
@@ -112,11 +111,20 @@ def test_each_scenario_finds_a_mistake_that_no_other_finds(tmp_path, monkeypatch
         file = tmp_path / f"mistake_{number}.py"
         file.write_text(mistake.source())
         new_raft = load(file)
-        found = [each.name for lesson, each in rules if fails(new_raft, lesson, each)]
-        if not found:
-            found = list(islice((each.name for lesson, each in clusters if fails(new_raft, lesson, each)), 2))
-        missing -= set(found) if len(found) == 1 else set()
+        for kind in (rules, clusters):
+            failing = failing_scenarios(new_raft, kind, mistake.lesson)
+            if first := next(failing, None):
+                if first in missing and next(failing, None) is None:
+                    missing.remove(first)
+                break
     assert missing == set()
+
+
+def failing_scenarios(new_raft, scenarios, likely_lesson):
+    """Runs each scenario only when the next name is needed, and begins with the lesson that is likely to fail."""
+    for lesson, scenario in sorted(scenarios, key=lambda each: each[0] != likely_lesson):
+        if fails(new_raft, lesson, scenario):
+            yield scenario.name
 
 
 def test_failure_in_a_folder_names_the_file(tmp_path):

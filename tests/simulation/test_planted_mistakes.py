@@ -1,6 +1,6 @@
 """The safety tests pass five different designs, and name the broken rule after a small edit of them or the engine."""
 
-import json
+import os
 import shutil
 import subprocess
 import sys
@@ -16,6 +16,8 @@ from tests.simulation.planting import changed, first_violation
 pytestmark = pytest.mark.slow
 
 DESIGNS = Path(__file__).with_name("legal_designs")
+ROOT = Path(__file__).parents[2]
+PRINT_FIRST_RULE = "from tests.simulation.planting import first_violation; print(first_violation().rule_id)"
 
 IN_DESIGNS = {  # the design, the text, its replacement, the rule and the function
     "heartbeat clears the vote": (
@@ -172,6 +174,7 @@ IN_THE_ENGINE = {  # the file, the text, its replacement and the rule
 
 
 @pytest.mark.parametrize("file", sorted(DESIGNS.glob("*.py")), ids=lambda file: file.stem)
+@pytest.mark.usefixtures("few_majorities")
 def test_design_runs_every_scenario_to_its_end(file):
     tests = run_tests(file)
 
@@ -194,6 +197,9 @@ def test_edit_of_the_engine_fails_at_its_root_cause(name, tmp_path):
     file = shutil.copytree(Path(raft_zmq.__file__).parent, tmp_path / "raft_zmq") / path
     changed(tmp_path, old, new, file).replace(file)
 
-    done = subprocess.run([sys.executable, "-m", "raftlab", "safety", "--json"], cwd=tmp_path, capture_output=True)
+    environment = {**os.environ, "PYTHONPATH": f"{tmp_path}:{ROOT}"}
+    done = subprocess.run(
+        [sys.executable, "-P", "-c", PRINT_FIRST_RULE], env=environment, capture_output=True, text=True
+    )
 
-    assert json.loads(done.stdout)["violations"][0]["rule_id"] == rule.id
+    assert done.stdout.strip() == rule.id, done.stderr

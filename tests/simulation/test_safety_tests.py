@@ -116,6 +116,7 @@ def test_mistake_fails_at_its_root_cause(name, tmp_path):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_majorities")
 def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_path):
     folder = tmp_path / "my files"
     folder.mkdir()
@@ -150,6 +151,7 @@ def test_correct_code_runs_every_scenario_to_its_end(file):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_majorities")
 def test_slow_raft_without_optional_features_passes(tmp_path):
     file = changed(tmp_path, "random(0.25, 0.5)", "random(2, 5)", PLAIN)
     changed(tmp_path, "set_timer(0.05)", "set_timer(0.5)", file)
@@ -162,6 +164,7 @@ def test_slow_raft_without_optional_features_passes(tmp_path):
 
 
 @pytest.mark.parametrize("design", sample(designs.DESIGNS, first=0))
+@pytest.mark.usefixtures("few_majorities")
 def test_legal_design_passes(design, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(designs.source(design))
