@@ -3,6 +3,7 @@
 import asyncio
 import math
 import os
+from collections import deque
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 from weakref import WeakSet
@@ -11,6 +12,7 @@ from raft_zmq.client._alarms import Alarms
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
+from raft_zmq.client.lock import UNRELEASED_MAX, Lock, release_command
 from raft_zmq.client.outages import RETRY_S, is_outage
 from raft_zmq.client.steps import CLOSED, Steps
 from raft_zmq.client.store import Store
@@ -32,6 +34,7 @@ class AsyncEngine:
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at_s = math.inf
         self._closed = False
+        self._unreleased: deque[Lock] = deque()  # because of an outage
         self.is_inherited = False  # by a forked child, which must not touch the sockets or the loop of its parent
         self.tasks: dict[asyncio.Task[None], Callable[[], object]] = {}  # each with the function that stops it
         _engines.add(self)
@@ -69,15 +72,27 @@ class AsyncEngine:
             steps.close()
             raise
 
-    def _write_after_outage(self, command: bytes, timeout_s: float) -> None:
-        """Repeat an idempotent write until it gets through or the engine is closed. A task could outlive its loop."""
+    def release_after_outage(self, lock: Lock, timeout_s: float) -> None:
+        """Repeat the releases, one at a time, until they get through or the engine is closed."""
+        if len(self._unreleased) < UNRELEASED_MAX:
+            self._unreleased.append(lock)
+            if len(self._unreleased) == 1:
+                self._release_oldest(timeout_s)
 
-        def retry(call: Call) -> None:
-            if is_outage(call.error) and not self._closed:
-                self.loop.call_later(RETRY_S, self._write_after_outage, command, timeout_s)
+    def _release_oldest(self, timeout_s: float) -> None:
+        """This uses callbacks, because a task could outlive its loop."""
 
-        if not self._closed:
-            self._engine.write(command, timeout_s, retry)
+        def go_on(call: Call) -> None:
+            if self._closed:
+                return
+            if is_outage(call.error):
+                self.loop.call_later(RETRY_S, self._release_oldest, timeout_s)
+            else:
+                self._unreleased.popleft()
+                self._release_oldest(timeout_s)
+
+        if self._unreleased and not self._closed:
+            self._engine.write(release_command(self._unreleased[0]), timeout_s, go_on)
             self._plan_turn()
 
     def close(self) -> None:

@@ -25,6 +25,7 @@ RENEW_SHARE = 0.3  # fraction of the TTL after which to renew
 VALID_SHARE = 0.9  # the remainder allows for clock drift and for stopping the work
 WAIT_S_MAX = 2.0  # per long poll
 LEAVE_S = 1.0  # how long a closing client waits for a block to exit before it releases the lock anyway
+UNRELEASED_MAX = 1000  # releases that a client repeats after an outage; further claims expire by themselves
 IDENTITY_BYTES_MAX = 48
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -49,6 +50,7 @@ class Lock:
         self.identity = bytes(identity)
         self.owner = host.random_bytes(NONCE_BYTES) + self.identity
         self.renewed_s = -inf  # when the last confirmed claim was sent
+        self.may_have_claim = False  # whether the cluster has a claim of this owner, or may still get one
         self._is_given_up = False
         self._process_id = os.getpid()  # of the process that renews it
 
@@ -122,16 +124,23 @@ def release(lock: Lock, store: Store, timeout_s: float) -> Steps[bool]:
     Cluster time does not advance in an outage, so the claim would block other clients for its whole TTL afterward.
     """
     lock.lose()
-    call = store.engine.write(_release_command(lock), min(timeout_s, lock.ttl_s))
+    if not lock.may_have_claim:
+        return False
+
+    call = store.engine.write(release_command(lock), min(timeout_s, lock.ttl_s))
     yield call
     return is_outage(call.error)
 
 
-def _release_command(lock: Lock) -> bytes:
+def release_command(lock: Lock) -> bytes:
     return _encode(ReleaseLock(lock.name, lock.owner))
 
 
 def _claim(lock: Lock, store: Store, timeout_s: float) -> Steps[int]:
     command = _encode(ClaimLock(lock.name, lock.owner, round(lock.ttl_s * 1000)))
-    with needs_upgrade("lock"):
-        return expect(output_of((yield from body_of(store.engine.write(command, timeout_s)))), int)
+    call = store.engine.write(command, timeout_s)
+    try:
+        with needs_upgrade("lock"):
+            return expect(output_of((yield from body_of(call))), int)
+    finally:
+        lock.may_have_claim |= call.open_attempts > 0

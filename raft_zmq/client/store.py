@@ -55,6 +55,16 @@ def _is_lost(lock: HeldLock) -> bool:
     return getattr(lock, "is_lost", not lock.held)
 
 
+def _acquired(lock: HeldLock) -> HeldLock:
+    """The object that `client.lock` returns can be entered many times, so it has no fencing token of its own."""
+    if not hasattr(lock, "token"):
+        raise TypeError(
+            f"require: expected the lock that a `with` statement returns, found {type(lock).__name__}. "
+            "Write `with client.lock(name) as lock:`, and pass `require=[lock]`."
+        )
+    return lock
+
+
 class Store:
     """One engine and its sessions. Any number of steps may run on it at the same time, in one thread."""
 
@@ -87,7 +97,8 @@ class Store:
         delete: Iterable[bytes],
         timeout_s: float,
     ) -> Steps[bool]:
-        locks = sorted(require, key=lambda lock: lock.token)  # of two with one name, the older one is lost
+        # Of two locks with one name, the older one is lost.
+        locks = sorted(map(_acquired, require), key=lambda lock: lock.token)
         for value in put.values():
             size_of("value", value, commands.VALUE_BYTES_MAX)  # None would delete the key
         if lost := [lock.name for lock in locks if _is_lost(lock)]:

@@ -147,7 +147,7 @@ class AsyncClaim:
 
         with suppress(NotDoneError):  # the engine was closed
             if await self._engine.run(locking.release(self._lock, self._engine.store, self._timeout_s)):
-                self._engine._write_after_outage(locking._release_command(self._lock), self._timeout_s)
+                self._engine.release_after_outage(self._lock, self._timeout_s)
 
 
 class _AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):

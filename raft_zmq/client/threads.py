@@ -40,7 +40,7 @@ class Scope:
     def __init__(self, host: Host) -> None:
         self.host = host
         self.closed = False
-        self._unreleased: deque[Lock] = deque()  # because of an outage
+        self.unreleased: deque[Lock] = deque()  # because of an outage
 
     def check_open(self) -> None:
         if self.closed:
@@ -146,8 +146,9 @@ class Claim(_Job):
             self.stopped.wait()
             self._left.wait(locking.LEAVE_S)
         finally:
-            if run(engine, locking.release(lock, store, self._timeout_s)):
-                self.scope._unreleased.append(lock)
+            must_repeat = run(engine, locking.release(lock, store, self._timeout_s))
+            if must_repeat and len(self.scope.unreleased) < locking.UNRELEASED_MAX:
+                self.scope.unreleased.append(lock)
                 with suppress(NotDoneError, RuntimeError):  # the client is closed, or the interpreter is exiting
                     _Releases(self.scope, self._borrow, self._timeout_s).start()
 
@@ -162,14 +163,14 @@ class _Releases(_Job):
 
     def _run(self) -> None:
         super()._run()
-        if self.scope._unreleased and self.error is None:  # added while this thread was ending
+        if self.scope.unreleased and self.error is None:  # added while this thread was ending
             with suppress(NotDoneError, RuntimeError):
                 _Releases(self.scope, self._borrow, self._timeout_s).start()
 
     def _work(self, store: Store) -> None:
         with suppress(IndexError):  # none is left
             while True:
-                lock = self.scope._unreleased.popleft()
+                lock = self.scope.unreleased.popleft()
                 while run_until(self.stopped, store.engine, locking.release(lock, store, self._timeout_s)):
                     self.stopped.wait(RETRY_S)
 

@@ -196,6 +196,29 @@ def test_release_is_retried_after_an_outage(cluster, program):
     assert [cluster.client().holder(name) for name in (b"first", b"second")] == [None, None]
 
 
+def test_releases_that_wait_for_the_end_of_an_outage_are_limited(cluster, program, monkeypatch):
+    for module in ("lock", "async_engine"):
+        monkeypatch.setattr(f"raft_zmq.client.{module}.UNRELEASED_MAX", 3)
+    holders = [program.claim(b"%d" % number, ttl_s=600) for number in range(6)]
+    cluster.kill("n1")
+    for holder in holders:
+        holder.leave = True
+    cluster.run_for(10)
+
+    cluster.start("n1")
+    cluster.run_for(5)
+    assert 0 < claims(cluster) <= 3, "the blocking client does not count the releases that it is repeating"
+
+
+def test_kept_lock_object_is_no_lock(cluster):
+    client = cluster.client()
+    billing = client.lock(b"billing")
+    with billing as lock:
+        with pytest.raises(TypeError, match=r"with client.lock\(name\) as lock"):
+            client.transact(require=[billing], put={b"invoice": b"sent"})
+        assert client.transact(require=[lock], put={b"invoice": b"sent"})
+
+
 def test_close_ends_the_retries_of_a_release(cluster, program):
     holder = program.claim(ttl_s=600)
     cluster.kill("n1")
