@@ -265,7 +265,7 @@ class FollowerLagging(NodeEvent, frozen=True, kw_only=True):
     peer: str  # ID of the follower
     backlog_entries: int  # committed entries that it lacks
     backlog_bytes: int  # estimated size of the log and snapshot that it needs
-    bottleneck: str  # no_reply, disk_full, memory_full, install, disk, link, leader_disk or leader_snapshot
+    bottleneck: str  # no_reply, disk_full, memory_full, install, apply, disk, link, leader_disk or leader_snapshot
 
 
 class FollowerCaughtUp(NodeEvent, frozen=True, kw_only=True):

@@ -78,6 +78,13 @@ groups:
         annotations:
           runbook: docs/operations.md#react-to-an-alert
           summary: "{{ $labels.instance }} has not repaired a damaged file, so it may be unable to restart."
+      - alert: RaftSnapshotFailing
+        expr: raft_snapshot_failed{job="raft"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          runbook: docs/operations.md#react-to-an-alert
+          summary: "{{ $labels.instance }} cannot take a snapshot, so its log keeps growing."
       - alert: RaftDiskNearlyFull
         expr: raft_disk_free_bytes{job="raft"} / raft_disk_bytes{job="raft"} < 0.1
         for: 1m

@@ -85,6 +85,7 @@ def _reply(
         memory=state.memory,
         installing=state.is_installing,
         window_bytes=state.window_bytes,
+        backlog_full=state.backlog_full,
     )
     state.send_after_sync(sender, reply)
 

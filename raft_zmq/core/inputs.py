@@ -120,7 +120,7 @@ class SnapshotFailed(Input, frozen=True):
 
 
 class DiskReadsPaused(Input, frozen=True):
-    """The caller needs its time for clients: ask for no chunks or compacted entries before `until_s`.
+    """The caller is busy reading: ask for no chunks or compacted entries before `until_s`.
 
     `unsent` has the offset of the first chunk in the last Ready that it has not sent, by follower.
     """
@@ -146,6 +146,12 @@ class MemoryChanged(Input, frozen=True):
 
     level: MemoryLevel
     window_bytes: int = 0
+
+
+class BacklogChanged(Input, frozen=True):
+    """The caller has as many committed entries left to apply as it can bear, or has room for more again."""
+
+    full: bool
 
 
 class ReportUnreachable(Input, frozen=True):
@@ -174,5 +180,6 @@ CoreInput = (
     | SnapshotGone
     | DiskChanged
     | MemoryChanged
+    | BacklogChanged
     | ReportUnreachable
 )

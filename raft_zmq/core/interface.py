@@ -22,6 +22,7 @@ BOTTLENECKS: Final = {
     "disk_full": "its disk is full",
     "memory_full": "its memory is full",
     "install": "it is installing a snapshot",
+    "apply": "it is slow to apply the entries",
     "disk": "its disk is slow",
     "link": "its network link or its CPU is slow",
     "leader_disk": "the leader's disk is too small or too slow for the data that it needs",
@@ -51,6 +52,7 @@ class Follower(msgspec.Struct, frozen=True, gc=False):
     sync_s: float = 0.0  # duration of its syncs
     needs_from: int = 0  # while it catches up, the first entry that the leader should keep for it
     bottleneck: str = ""  # if it lags, the reason: a key of BOTTLENECKS
+    stuck: bool = False  # it cannot take entries now (readiness.py)
 
 
 class Status(msgspec.Struct, frozen=True, kw_only=True):

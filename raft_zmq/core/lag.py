@@ -22,12 +22,12 @@ def measure(state: State) -> None:
 
 def keeps_up(state: State, progress: Progress) -> bool:
     """Whether the follower's rounds take no longer than a reply may take."""
-    return progress.last_round_s is not None and _lag_s(progress) <= rules.reply_timeout_s(state, progress)
+    return progress.last_round_s is not None and lag_s(progress) <= rules.reply_timeout_s(state, progress)
 
 
 def bottleneck(state: State, progress: Progress) -> str:
     """Why the follower lags, as a key of `interface.BOTTLENECKS`; "" if it does not."""
-    if _lag_s(progress) <= LAG_S:
+    if lag_s(progress) <= LAG_S:
         return ""
     is_silent = state.now_s - progress.last_heard_s > max(LAG_S, rules.reply_timeout_s(state, progress))
     is_reading = state.now_s < state.disk_reads_due_s + state.config.heartbeat_interval_s
@@ -36,6 +36,7 @@ def bottleneck(state: State, progress: Progress) -> str:
         "disk_full": progress.disk_full,
         "memory_full": progress.memory is MemoryLevel.EXHAUSTED,
         "install": progress.installing,
+        "apply": progress.backlog_full,
         "disk": progress.sync_s > state.config.heartbeat_interval_s,
         "leader_disk": is_reading and _has_window(state, progress),
     }
@@ -46,5 +47,5 @@ def _has_window(state: State, progress: Progress) -> bool:
     return progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
 
 
-def _lag_s(progress: Progress) -> float:
+def lag_s(progress: Progress) -> float:
     return max(progress.round_s, progress.last_round_s or 0.0)

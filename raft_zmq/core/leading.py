@@ -78,7 +78,7 @@ def handle_append_reply(state: State, sender: str, incarnation: str, reply: Appe
         return
     progress.disk_full, progress.sync_s = reply.disk_full, reply.sync_ms / 1000
     progress.memory, progress.window_bytes = reply.memory, reply.window_bytes
-    progress.installing = reply.installing
+    progress.installing, progress.backlog_full = reply.installing, reply.backlog_full
     if not reply.ok:
         _step_back(state, sender, progress, reply)
         return

@@ -145,6 +145,7 @@ class AppendReply(Message, frozen=True, kw_only=True):
     memory: MemoryLevel = MemoryLevel.GOOD
     installing: bool = False
     window_bytes: Index = 0  # the most unacknowledged data that its memory limit allows; 0 if it has no limit
+    backlog_full: bool = False  # it has to apply its entries before it gets more
 
 
 class MatchCheck(Message, frozen=True, kw_only=True):

@@ -32,6 +32,7 @@ class Progress:
         self.memory = MemoryLevel.GOOD  # from its last reply
         self.window_bytes = 0  # from its last reply
         self.installing = False  # from its last reply
+        self.backlog_full = False  # from its last reply
         self.sync_s = 0.0  # duration of its syncs, from its last reply
         self.sent_read_token = 0  # the newest round of reads sent to it
         self.confirms_reads = True  # whether the leader sends it the next round of reads immediately

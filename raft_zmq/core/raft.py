@@ -96,11 +96,8 @@ class Raft:
                 state.snapshot_in = None  # the next transfer starts from the beginning
             case inputs.SnapshotGone(node_id):
                 leading.snapshot_gone(state, node_id)
-            case inputs.DiskChanged(full):
-                state.disk_full = full
-            case inputs.MemoryChanged(level, window_bytes):
-                state.memory, state.window_bytes = level, window_bytes
-                self._drop_trailing_if_full()
+            case inputs.DiskChanged() | inputs.MemoryChanged() | inputs.BacklogChanged():
+                self._capacity_changed(item)
             case inputs.ReportUnreachable(node_id):
                 leading.lost_connection(state, node_id)
             case _:
@@ -293,6 +290,18 @@ class Raft:
         state.log.compact(written.index, written.term, keep_from)
         rules.forget_before(state, written.index)
         self._drop_trailing_if_full()
+
+    def _capacity_changed(self, item: inputs.DiskChanged | inputs.MemoryChanged | inputs.BacklogChanged) -> None:
+        """A follower reports these to its leader with each reply."""
+        state = self.state
+        match item:
+            case inputs.DiskChanged(full):
+                state.disk_full = full
+            case inputs.MemoryChanged(level, window_bytes):
+                state.memory, state.window_bytes = level, window_bytes
+                self._drop_trailing_if_full()
+            case inputs.BacklogChanged(full):
+                state.backlog_full = full
 
     def _drop_trailing_if_full(self) -> None:
         """Entries before the snapshot are not worth rejecting writes for. Keep enough for a follower's restart."""

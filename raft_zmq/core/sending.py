@@ -14,7 +14,7 @@ A follower that lags never slows the clients. It gets the entries that the calle
 
 from collections.abc import Iterable, Iterator
 
-from raft_zmq.core import backpressure, lag, reads, rules
+from raft_zmq.core import backpressure, lag, readiness, reads, rules
 from raft_zmq.core import membership as memberships
 from raft_zmq.core.interface import Follower
 from raft_zmq.core.messages import AppendEntries, Entry, InstallSnapshot, data_bytes
@@ -54,12 +54,18 @@ def can_send(state: State) -> bool:
 def _can_send_to(state: State, node_id: str, progress: Progress) -> bool:
     if state.now_s < state.disk_reads_due_s and _needs_disk(state, progress):
         return False
+    if progress.backlog_full and not _needs_snapshot(state, progress):  # a snapshot replaces the backlog
+        return False
     has_window = progress.can_send(state.config.inflight_messages_max, state.config.inflight_bytes_max)
     return has_window and not progress.installing and backpressure.may_send_to(state, node_id, progress)
 
 
 def _needs_disk(state: State, progress: Progress) -> bool:
     return progress.state is ProgressState.SNAPSHOT or progress.next_index < state.log.first_index
+
+
+def _needs_snapshot(state: State, progress: Progress) -> bool:
+    return progress.state is ProgressState.SNAPSHOT or progress.next_index < state.log.oldest_index
 
 
 def pause_disk_reads(state: State, until_s: float, unsent: dict[str, int]) -> None:
@@ -233,4 +239,5 @@ def followers(state: State) -> Iterator[Follower]:
             sync_s=progress.sync_s,
             needs_from=needs_from if needs_from >= state.log.oldest_index else 0,
             bottleneck=lag.bottleneck(state, progress) if is_member else "",
+            stuck=not readiness.follower_takes_entries(state, progress),
         )

@@ -97,6 +97,7 @@ class State:
         self.disk_full = False
         self.memory = MemoryLevel.GOOD
         self.window_bytes = 0  # as in AppendReply
+        self.backlog_full = False
         self.sync_s = 0.0  # maximum duration of the latest syncs, during which the server sends no messages
         self.leader_sync_s = 0.0  # the same for the leader, from its last message
 

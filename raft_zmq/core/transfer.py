@@ -1,6 +1,6 @@
 """Leadership transfer (thesis 3.10): send the target all entries, then ask it to start an election."""
 
-from raft_zmq.core import reads, rules, sending
+from raft_zmq.core import readiness, reads, rules, sending
 from raft_zmq.core.inputs import TransferLeadership
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import TimeoutNow
@@ -38,27 +38,28 @@ def request(state: State, request_: TransferLeadership) -> None:
 
 
 def most_up_to_date(state: State) -> str:
-    """Return the responsive voter with the longest log, other than this one, preferring those with free space."""
+    """Return the other responsive voter with the longest log, preferring those that can take entries and writes."""
     active = rules.active(state)
     candidates = [
-        (not (progress.disk_full or progress.memory), progress.match_index, member.node_id)
+        (readiness.follower_takes_entries(state, progress), not progress.memory, progress.match_index, member.node_id)
         for member in state.membership.voters
         if not state.is_self(member) and member.node_id in active
         if (progress := state.progress[member.node_id]).incarnation == member.incarnation
     ]
-    return max(candidates, default=(False, 0, ""))[2]
+    return max(candidates)[-1] if candidates else ""
 
 
 def follower_advanced(state: State, node_id: str) -> None:
-    """Ask the target to start an election once it has all of the leader's entries, and has just replied.
+    """Ask the target to start an election once it has all entries, can take more, and has just replied.
 
     TimeoutNow cannot be revoked. A paused target would get it after the transfer was aborted, and depose the leader.
     """
-    transfer = state.transfer
-    if transfer is None or transfer.timeout_now_sent or transfer.target != node_id:
+    transfer, progress = state.transfer, state.progress.get(node_id)
+    if transfer is None or progress is None or transfer.timeout_now_sent or transfer.target != node_id:
         return
-    progress = state.progress.get(node_id)
-    if progress and progress.match_index == state.log.last_index and progress.read_token >= transfer.read_token:
+
+    has_log = progress.match_index == state.log.last_index and progress.read_token >= transfer.read_token
+    if has_log and readiness.follower_takes_entries(state, progress):
         transfer.timeout_now_sent = True
         state.send(node_id, TimeoutNow(term=state.current_term))
 

@@ -57,8 +57,11 @@ class KeyRing:
         found = _content(self._folder)
         if found != self._read:
             self._read = found
-            self.invalid = True
-            self.current = load_node_keys(self._folder)
+            try:
+                self.current = load_node_keys(self._folder)
+            except SettingsError:
+                self.invalid = True
+                raise
             self.invalid = False
 
     def is_node(self, key: str) -> bool:

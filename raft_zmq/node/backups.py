@@ -1,10 +1,8 @@
-"""Serve backups over the network, and create a new cluster from a backup or from this node's data."""
+"""Copy the data for a backup, and create a new cluster from a backup or from this node's data."""
 
 import math
-from collections import deque
 from collections.abc import Callable, Iterator
 from functools import partial
-from pathlib import Path
 
 import msgspec
 
@@ -12,25 +10,20 @@ from raft_zmq.core.config import Config
 from raft_zmq.core.interface import RaftCore
 from raft_zmq.core.membership import Membership
 from raft_zmq.errors import PeerError, StorageError
-from raft_zmq.measures import Measures
-from raft_zmq.node.compaction import _explain_failure
+from raft_zmq.node.compaction import explain_failure
+from raft_zmq.node.downloads import Downloads
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import INSTALLING, Installation
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.requests.responses import Pending, Responses
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage import backup
-from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.errors import RestartError
 from raft_zmq.storage.snapshot_file import SnapshotReader
 from raft_zmq.storage.storage import Storage
-from raft_zmq.wire.client_messages import ReadSnapshot, RecoverCluster, RestoreCluster, SnapshotPart
+from raft_zmq.wire.client_messages import RecoverCluster, RestoreCluster
 
-PART_BYTES = 256 << 10
 RESPOND_S = 0.2  # time to send the last response before the node restarts from the backup
-IDLE_S = 30.0  # timeout for an abandoned download; an open snapshot keeps using disk space
-_SENT_FILES_MAX = 16
-_REPLACED = "a newer snapshot has replaced this one; restart the backup"
 
 
 class Backups(msgspec.Struct, eq=False):
@@ -42,15 +35,10 @@ class Backups(msgspec.Struct, eq=False):
     replica: Replica
     mailbox: Mailbox
     responses: Responses
-    measures: Measures
     host: NodeHost
     installation: Installation
-    read_failed: Callable[[Path, StorageError], None] = lambda _path, _error: None
+    downloads: Downloads
     log_error: Callable[[str], None] = lambda _text: None
-    # By index, with the time of the last read: several clients can save backups at the same time.
-    _readers: dict[int, tuple[SnapshotReader, float]] = {}
-    # The index and size of the last files that were read to their end. A client may confirm one after it is closed.
-    _sent: deque[tuple[int, int]] = msgspec.field(default_factory=lambda: deque(maxlen=_SENT_FILES_MAX))
     _copying: list[Pending] = []  # requests waiting for the copy in progress
     _restart_at_s: float = math.inf
     _recovers: bool = False  # whether the restart recovers the cluster from this node's own data
@@ -69,7 +57,7 @@ class Backups(msgspec.Struct, eq=False):
             try:
                 chunks = replica.snapshot(log.entries(replica.last_applied + 1, log.last_index))
             except Exception as error:  # noqa: BLE001  # of a custom state machine
-                self._copy_failed(_explain_failure(error))
+                self._copy_failed(explain_failure(error))
                 return
             arguments = log.last_index, log.last_term, self.raft.membership_at(replica.last_applied), chunks
             self.host.start_thread("copy", partial(self._write_copy, *arguments))
@@ -81,15 +69,12 @@ class Backups(msgspec.Struct, eq=False):
                     writer.write(chunk)
                 reader = writer.finish_copy()
         except Exception as error:  # noqa: BLE001  # of the disk or of a custom state machine
-            self.mailbox.post(partial(self._copy_failed, _explain_failure(error)))
+            self.mailbox.post(partial(self._copy_failed, explain_failure(error)))
         else:
             self.mailbox.post(partial(self._copied, index, reader))
 
     def _copied(self, index: int, reader: SnapshotReader) -> None:
-        if index in self._readers:  # another client is reading an identical copy
-            reader.close()
-        else:
-            self._readers[index] = reader, self.host.now_s()
+        self.downloads.offer(index, reader)
         while self._copying:
             pending = self._copying.pop()
             if not isinstance(pending.request, RecoverCluster):
@@ -102,62 +87,6 @@ class Backups(msgspec.Struct, eq=False):
         self.log_error(reason)
         while self._copying:
             self.responses.reject(self._copying.pop(), "not_ready", reason)
-
-    def read(self, pending: Pending, request: ReadSnapshot, now_s: float) -> int:
-        """Respond with a verified part of the snapshot. Returns its size.
-
-        A read after the last byte confirms that the client has saved the backup, which sending it does not prove.
-        """
-        if (request.index, request.offset) in self._sent:
-            self.measures.backup_at_s = self.host.unix_time_s()
-            self.responses.done(pending, SnapshotPart(request.offset, b""))
-            return 0
-
-        path = self.storage.damage.snapshot_path
-        try:
-            reader = self._open(request.index)
-            if reader is not None:
-                self._readers[request.index] = reader, now_s
-            if reader is None or self._began_before_rewrite(request, reader):
-                self.responses.reject(pending, "not_ready", _REPLACED)
-                return 0
-            path = reader.path
-            data = reader.read_verified(min(request.offset, reader.total_bytes), PART_BYTES)
-        except StorageError as error:
-            self.read_failed(path, error)
-            self._reject_read(pending, request.index, error)
-            return 0
-
-        self.responses.done(pending, SnapshotPart(reader.total_bytes, data))
-        if request.offset + len(data) == reader.total_bytes:
-            self._sent.append((request.index, reader.total_bytes))
-            if not request.confirms:
-                self.measures.backup_at_s = self.host.unix_time_s()
-        return len(data)
-
-    def _began_before_rewrite(self, request: ReadSnapshot, reader: SnapshotReader) -> bool:
-        """Two snapshots of the same entry can differ in their bytes, so their parts must not be mixed."""
-        return request.index == self.storage.snapshots.rewritten_index and not reader.can_verify(request.offset)
-
-    def _reject_read(self, pending: Pending, index: int, error: StorageError) -> None:
-        if index in self._readers:
-            reader, _ = self._readers.pop(index)
-            reader.close()
-
-        reason = damage_in(error)
-        if reason and not self.storage.wal.is_deleted():
-            self.responses.reject(pending, "not_ready", f"the snapshot is damaged ({reason}); restart the backup")
-        else:  # another attempt on this node would fail too
-            self.responses.reject(pending, "disk_full", reason or str(error))
-
-    def _open(self, index: int) -> SnapshotReader | None:
-        if index in self._readers:
-            return self._readers[index][0]
-        newest = self.storage.snapshots.open_newest()
-        if newest is None or newest.meta.index == index:
-            return newest
-        newest.close()
-        return None
 
     def restore(self, pending: Pending, request: RestoreCluster) -> None:
         """Store a part of a backup. The last one must complete a readable file."""
@@ -223,16 +152,7 @@ class Backups(msgspec.Struct, eq=False):
         return None
 
     def check(self, now_s: float) -> None:
-        """Close idle snapshots. Raises RestartError if the node must restart."""
+        """Raises RestartError if the node must restart."""
         if now_s >= self._restart_at_s:
             data = "its own data" if self._recovers else "the backup"
             raise RestartError(f"Restarting the node from {data}.", recover=self._recovers)
-        for index, (reader, read_s) in list(self._readers.items()):
-            if now_s > read_s + IDLE_S:
-                reader.close()
-                del self._readers[index]
-
-    def close(self) -> None:
-        for reader, _ in self._readers.values():
-            reader.close()
-        self._readers.clear()

@@ -51,7 +51,7 @@ class _ReplacedError(Exception):
     """A newer snapshot has arrived from the leader."""
 
 
-def _explain_failure(error: Exception) -> str:
+def explain_failure(error: Exception) -> str:
     """Describe why a snapshot or a copy failed. A custom state machine may raise anything."""
     if isinstance(error, StorageError):
         return str(error)
@@ -83,7 +83,6 @@ class Compaction(msgspec.Struct, eq=False):
     _retry_at_s: float = 0.0
     _retry_after_s: float = 0.0  # 0 unless the last snapshot has failed
     _failed_at_s: float = 0.0
-    _cannot_trim: bool = False
     _writing: bool = False
     _log_bytes_before: int = 0  # size of the log after the last snapshot
     _applied_bytes: int = 0  # entries since the latest snapshot, which the next snapshot will free
@@ -97,7 +96,7 @@ class Compaction(msgspec.Struct, eq=False):
 
     def check(self, now_s: float) -> None:
         """Delete old entries, and start a snapshot if one is due. Call this several times per second."""
-        self._log_bytes_before = max(0, self._log_bytes_before - self._trim())
+        self._log_bytes_before = max(0, self._log_bytes_before - self.kept_log.trim(is_writing=self._writing))
         is_urgent = self.memory.tight and now_s >= self._failed_at_s + _TIGHT_RETRY_S
         if (now_s >= self._retry_at_s or is_urgent) and self._is_due() and self.disk.may_snapshot(now_s):
             self._begin()
@@ -121,20 +120,8 @@ class Compaction(msgspec.Struct, eq=False):
 
     def remove_old_entries(self) -> None:
         """After a snapshot, delete the entries that neither the core nor a follower needs."""
-        self._trim()
+        self.kept_log.trim(is_writing=self._writing)
         self._log_bytes_before = self.storage.wal.used_bytes
-
-    def _trim(self) -> int:
-        """Return the size of the deleted entries. Those that remain do no harm, and the next check tries again."""
-        try:
-            deleted_bytes = self.kept_log.trim(is_writing=self._writing)
-        except StorageError as error:
-            if not self._cannot_trim:
-                self.log.message("error", f"The old log is kept for now. {error}")
-            self._cannot_trim = True
-            return 0
-        self._cannot_trim = False
-        return deleted_bytes
 
     def _is_current(self) -> bool:
         return self.replica.last_applied <= self.raft.log.snapshot_index and not self.storage.snapshots.is_damaged
@@ -215,7 +202,7 @@ class Compaction(msgspec.Struct, eq=False):
         self._writing = False
         reason = INSTALLING
         if not isinstance(error, _ReplacedError):
-            reason = _explain_failure(error)
+            reason = explain_failure(error)
             self.log.message("error", reason)
             self._back_off(error)
 

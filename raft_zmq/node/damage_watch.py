@@ -1,11 +1,10 @@
 """Check the data directory, report damaged files, and repair them while the node still has their contents in memory.
 
-Damage that is first found at startup needs an operator. The loop therefore checks the names, sizes and identities of
-the files every few seconds, and a thread slowly reads all their bytes.
+Damage that is first found at startup needs an operator. A worker therefore checks the names, sizes and identities of
+the files every second, and a thread slowly reads all their bytes. The loop confirms and repairs what the worker finds.
 """
 
 import contextlib
-import math
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -16,19 +15,20 @@ from raft_zmq.core.interface import RaftCore
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
 from raft_zmq.node.mailbox import Mailbox
+from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage._checks import Scrub
 from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.storage.storage import Storage
 
-SCRUB_INTERVAL_S: Final = 60.0  # from the end of one pass to the start of the next
+SCRUB_INTERVAL_S: Final = 60.0  # the shortest pause between two passes
+PAUSE_RATIO: Final = 10  # a pause lasts this many times as long as the pass before it, so it grows with the data
 SLICE_PAUSE_S: Final = 0.2  # after each 256 KiB
 REPAIR_INTERVAL_S: Final = 0.5  # doubles after each failure
 _REPAIR_INTERVAL_S_MAX: Final = 30.0
 _FULL_DISK_INTERVAL_S: Final = 1.0
 _CHECK_INTERVAL_S: Final = 1.0
-_CHECK_TURN_S: Final = 0.002  # the remaining files wait for the next turn
 _STOP_S: Final = 8.0  # SIGKILL follows SIGTERM after 10 s in Docker, and after 15 s in the chart
 
 
@@ -42,12 +42,11 @@ class DamageWatch:
         self._log = log
         self._host = host
         self._check_at_s = host.now_s() + _CHECK_INTERVAL_S
-        self._unchecked: dict[Path, Callable[[], None]] = {}
+        self._worker = Worker("check", host, mailbox)
         self._scrub_at_s = host.now_s() + SCRUB_INTERVAL_S
         self._repair_at_s = 0.0
         self._retry_s = REPAIR_INTERVAL_S
         self._is_scrubbing = False
-        self._is_closed = False
         self._reported: set[str] = set()
 
     def read_failed(self, path: Path, error: StorageError) -> None:
@@ -59,10 +58,9 @@ class DamageWatch:
 
     def check(self, now_s: float) -> None:
         """Call this several times per second. Raises StorageError if a write to the log fails."""
-        if now_s >= self._check_at_s and not self._unchecked:
+        if now_s >= self._check_at_s and self._worker.is_idle:
             self._check_at_s = now_s + _CHECK_INTERVAL_S
-            self._unchecked = self._storage.damage.quick_checks()
-        self._check_files(self._host.now_s() + _CHECK_TURN_S)
+            self._worker.submit(self._suspects_damage, self._confirm)
 
         if self._reported and now_s >= self._repair_at_s:
             self._repair(now_s, self._raft.status().commit_index)
@@ -74,9 +72,10 @@ class DamageWatch:
     def repair_before_stop(self, turn: Callable[[], None]) -> None:
         """Run the loop until the node could restart, or the time is up. Raises StorageError like `check`."""
         until_s = self._host.now_s() + _STOP_S
-        self._check_all_files()
+        self._check_at_s = until_s
+        self._worker.submit(self._suspects_damage, self._confirm)
         self._repair_at_s, self._retry_s = 0.0, REPAIR_INTERVAL_S
-        while self._reported and self._host.now_s() < until_s:
+        while (self._reported or not self._worker.is_idle) and self._host.now_s() < until_s:
             turn()
 
         if self._reported:  # no snapshot came in time, so write all entries after the newest one again
@@ -85,21 +84,23 @@ class DamageWatch:
             self._log.message("error", f"Stopping with damaged files ({names}). The node may refuse to start.")
 
     def close(self) -> None:
-        self._is_closed = True
+        self._worker.close()
+
+    def _suspects_damage(self) -> bool:
+        damage = self._storage.damage
+        checks = reversed(damage.quick_checks().items())  # the current segment comes first
+        return any(not self._worker.is_closed and damage.shows_damage(path, check) for path, check in checks)
+
+    def _confirm(self, is_suspected: bool) -> None:
+        if is_suspected:
+            self._check_all_files()
 
     def _check_all_files(self) -> None:
-        self._unchecked = self._storage.damage.quick_checks()
-        self._check_files(math.inf)
-
-    def _check_files(self, until_s: float) -> None:
-        while self._unchecked:
-            path, check = self._unchecked.popitem()  # the current segment comes first
+        for path, check in reversed(self._storage.damage.quick_checks().items()):
             try:
                 check()
             except StorageError as error:
                 self.read_failed(path, error)
-            if self._host.now_s() >= until_s:
-                return
 
     def _repair(self, now_s: float, awaited_index: int) -> None:
         damage = self._storage.damage
@@ -127,17 +128,18 @@ class DamageWatch:
             self._log.message("error", f"Cannot repair {names}; the node keeps trying. {error}")
 
     def _scrub(self, scrubs: dict[Path, Scrub]) -> None:
+        begun_s = self._host.now_s()
         for path, scrub in scrubs.items():
             try:
                 with contextlib.closing(scrub()) as slices:
                     for _ in slices:
                         self._host.sleep(SLICE_PAUSE_S)
-                        if self._is_closed:
+                        if self._worker.is_closed:
                             return
             except StorageError as error:
                 self._mailbox.post(partial(self.read_failed, path, error))
-        self._mailbox.post(self._scrubbed)
+        self._mailbox.post(partial(self._scrubbed, self._host.now_s() - begun_s))
 
-    def _scrubbed(self) -> None:
+    def _scrubbed(self, pass_s: float) -> None:
         self._is_scrubbing = False
-        self._scrub_at_s = self._host.now_s() + SCRUB_INTERVAL_S
+        self._scrub_at_s = self._host.now_s() + max(SCRUB_INTERVAL_S, PAUSE_RATIO * pass_s)

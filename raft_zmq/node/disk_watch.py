@@ -127,7 +127,7 @@ def server_with_better_disk(core: Status, full: bool, slow_s: float, were_slow: 
     candidates = [
         (follower.match_index, follower.node_id)
         for follower in core.followers
-        if follower.can_lead and follower.state == "replicate" and not follower.disk_full
+        if follower.can_lead and follower.state == "replicate" and not follower.stuck
         if full or (follower.sync_s <= slow_s and follower.node_id not in were_slow)
     ]
     return max(candidates, default=(0, ""))[1]

@@ -3,8 +3,7 @@
 from collections.abc import Sequence
 
 from raft_zmq.core import inputs
-from raft_zmq.core.messages import AppendEntries, InstallSnapshot, PeerMessage
-from raft_zmq.core.raft import Raft
+from raft_zmq.core.messages import InstallSnapshot, PeerMessage
 from raft_zmq.node.network import Arrivals
 from raft_zmq.node.own_requests import OwnRequests
 from raft_zmq.node.parts import Parts
@@ -54,14 +53,7 @@ class Inbox:
     def _can_take(self, message: PeerMessage, now_s: float) -> bool:
         """Any other message counts as lost, and the sender will retransmit it."""
         disk = self._parts.disk
-        if disk.awaits_space or (isinstance(message, InstallSnapshot) and not disk.may_snapshot(now_s)):
-            return False
-        return not (self._parts.backlog.batches and self._exceeds_backlog(message))
-
-    def _exceeds_backlog(self, message: PeerMessage) -> bool:
-        """Heartbeats still arrive, and make the leader retransmit. A custom Raft may send none without entries."""
-        has_entries = isinstance(message, AppendEntries) and bool(message.entries)
-        return has_entries and self._parts.backlog.is_full and isinstance(self._parts.raft, Raft)
+        return not (disk.awaits_space or (isinstance(message, InstallSnapshot) and not disk.may_snapshot(now_s)))
 
     def _receive_requests(self, batches: Sequence[wire.Batch]) -> None:
         parts = self._parts

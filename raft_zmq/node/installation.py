@@ -4,6 +4,7 @@ Verifying and restoring a large snapshot takes many seconds, so it runs in a thr
 leader, to candidates and to probes. In the meantime, the core neither returns entries to apply nor starts elections.
 """
 
+from collections.abc import Sequence
 from functools import partial
 
 import msgspec
@@ -36,6 +37,13 @@ class Installation(msgspec.Struct, eq=False):
     log: EventLog
     host: NodeHost
     running: bool = False
+
+    def store(self, chunks: Sequence[InstallSnapshot]) -> float:
+        """Return how long it took."""
+        begun_s = self.host.now_s()
+        for chunk in chunks:
+            self.receive(chunk)
+        return self.host.now_s() - begun_s
 
     def receive(self, chunk: InstallSnapshot) -> None:
         """Store a chunk. The last one starts the installation."""

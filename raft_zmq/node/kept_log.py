@@ -5,7 +5,8 @@ disk space limits how far it can fall behind (docs/storage.md).
 """
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -14,13 +15,12 @@ import msgspec
 from raft_zmq.core import inputs
 from raft_zmq.core.config import KEPT_LOGS, Config
 from raft_zmq.core.interface import Follower, RaftCore
-from raft_zmq.core.messages import data_bytes
-from raft_zmq.core.ready import LogRead
 from raft_zmq.errors import StorageError
 from raft_zmq.host import Host
-from raft_zmq.node.read_budget import ReadBudget
+from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
 from raft_zmq.storage.errors import CorruptionError
+from raft_zmq.storage.replay import Segment
 from raft_zmq.storage.storage import Storage
 
 KEPT_BYTES: Final = 1 << 30  # the budget, unless KEPT_LOGS snapshots are larger or the disk is smaller
@@ -38,9 +38,12 @@ class KeptLog(msgspec.Struct, eq=False):
     storage: Storage
     log: EventLog
     host: Host
+    worker: Worker
     short_of_space: set[str] = set()
     read_failed: Callable[[Path, StorageError], None] = lambda _path, _error: None
     _is_writing: bool = False
+    _is_deleting: bool = False
+    _cannot_delete: bool = False
     _first_index: int = 0  # as reported to the core
     _least_bytes: dict[str, float] = {}  # the smallest backlog of each follower since it last got a snapshot
 
@@ -54,7 +57,7 @@ class KeptLog(msgspec.Struct, eq=False):
         self._keep_from(min(kept, default=0))
 
     def trim(self, *, is_writing: bool) -> int:
-        """Delete the entries that nobody needs, and return their size. Call this several times per second.
+        """Give up the entries that nobody needs, and return their size. Call this several times per second.
 
         A snapshot that the node `is_writing` already takes the space that is reserved for it.
         """
@@ -63,32 +66,47 @@ class KeptLog(msgspec.Struct, eq=False):
         followers = self.raft.status().followers
         sending = [follower.node_id for follower in followers if self._is_sending_to(follower)]
         self.short_of_space &= {follower.node_id for follower in followers if not has_caught_up(follower)}
+        if self.storage.followers.difference(sending):
+            self.worker.submit(partial(self.storage.stop_sending, sending))
+
         first_index = self.raft.log.first_index
-        return self.storage.compact(min(self._first_index or first_index, first_index), sending=sending)
+        retired_bytes = self.storage.retire(min(self._first_index or first_index, first_index))
+        if self.storage.wal.obsolete and not self._is_deleting:
+            self._is_deleting = True
+            self.worker.submit(partial(self._delete, tuple(self.storage.wal.obsolete)), self._deleted)
+        return retired_bytes
 
-    def read(self, wanted: LogRead, budget: ReadBudget) -> None:
-        """Pass entries from the disk to the core. If they are unreadable, the follower gets a snapshot instead.
+    def give_up(self, node_id: str, error: StorageError) -> None:
+        """The entries for this follower are unreadable, so it gets a snapshot instead."""
+        reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
+        self.log.message("warning", f"{node_id} gets a snapshot instead of the old log: {reason}")
+        self._keep_from(0)
+        if isinstance(error, CorruptionError):
+            self.read_failed(error.file, error)
 
-        Each follower gets at least one message, so that none starves.
-        """
-        free_bytes = wanted.bytes_max
-        try:
-            while free_bytes > 0 and wanted.first_index <= wanted.last_index:
-                with budget.reading():
-                    entries = self.storage.read_entries(wanted, self.config.append_bytes_max)
-                if entries:
-                    self.raft.step(self.host.now_s(), inputs.EntriesRead(wanted.node_id, entries))
-                    wanted = msgspec.structs.replace(wanted, first_index=entries[-1].index + 1)
-                free_bytes -= data_bytes(entries) or self.config.append_bytes_max
-                if budget.is_spent:
-                    self.raft.step(self.host.now_s(), inputs.DiskReadsPaused(budget.due_s, {}))
-                    return
-        except StorageError as error:
-            reason = f"{error.file} is corrupt. Check the disk." if isinstance(error, CorruptionError) else error
-            self.log.message("warning", f"{wanted.node_id} gets a snapshot instead of the old log: {reason}")
-            self._keep_from(0)
-            if isinstance(error, CorruptionError):
-                self.read_failed(error.file, error)
+    def _delete(self, segments: Sequence[Segment]) -> tuple[Segment | None, StorageError | None]:
+        """In the worker's thread. Returns the last deleted segment, and why the next one remains."""
+        deleted = None
+        for segment in segments:
+            if self.worker.is_closed:
+                break
+            try:
+                self.storage.wal.delete(segment)
+            except StorageError as error:
+                return deleted, error
+            deleted = segment
+        return deleted, None
+
+    def _deleted(self, outcome: tuple[Segment | None, StorageError | None]) -> None:
+        """Segments that remain do no harm, and the next `trim` tries again."""
+        deleted, error = outcome
+        if deleted:
+            self.storage.wal.forget(deleted)
+        if error and not self._cannot_delete:
+            self.log.message("error", f"The old log is kept for now. {error}")
+
+        self._is_deleting = False
+        self._cannot_delete = error is not None
 
     def _keep_from(self, first_index: int) -> None:
         if first_index != self._first_index:

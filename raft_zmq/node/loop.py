@@ -4,8 +4,8 @@ Each round has these steps: send to followers, write, sync, send the replies, ap
 `raft_zmq.core`). Entries that a turn has no time to apply wait in a backlog for the next turns.
 
 Everything, including the sync, runs in one thread. Requests that arrive during a sync share the next one (group
-commit), so the cost per operation drops under load. Snapshots are written in a separate thread. The HTTP server also
-has its own thread, and queries the loop through the mailbox.
+commit), so the cost per operation drops under load. The loop waits for no file but its log: other threads write
+snapshots, read for followers, check and delete files, and serve HTTP. They reach the loop through the mailbox.
 """
 
 import math
@@ -17,6 +17,7 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.ready import Ready
 from raft_zmq.errors import StorageError
 from raft_zmq.node.announcements import Announcements
+from raft_zmq.node.follower_reads import FollowerReads
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.inbox import Inbox
 from raft_zmq.node.log_writer import LogWriter
@@ -24,7 +25,6 @@ from raft_zmq.node.maintenance import Maintenance
 from raft_zmq.node.own_requests import OwnRequests
 from raft_zmq.node.parts import Parts
 from raft_zmq.node.reactions import react_to
-from raft_zmq.node.snapshot_chunks import SnapshotChunks
 from raft_zmq.settings import Settings
 from raft_zmq.state_machine.interface import StateMachine
 from raft_zmq.state_machine.loading import new_machine
@@ -60,6 +60,7 @@ class Node:
         self.parts = parts = Parts(settings, host or NodeHost())
         self._stopping = ""  # why the node is stopping
         self._unfinished = False  # the turn ran out of time while there was still work
+        self._stored_s = 0.0  # time spent storing a leader's snapshot, which the next round reports as a sync
 
         try:
             machine = new_machine(settings.state_machine) if machine is None else machine
@@ -74,7 +75,7 @@ class Node:
         self._maintenance = Maintenance(parts, self._announcements)
         self._inbox = Inbox(parts, self._own_requests)
         self._writer = LogWriter(parts, self._inbox, self._maintenance, lambda: bool(self._stopping))
-        self._chunks = SnapshotChunks(parts)
+        self._follower_reads = FollowerReads(parts)
 
     def run(self) -> None:
         """Run until `stop` is called; then repair damaged files, transfer leadership, close everything and return.
@@ -179,16 +180,15 @@ class Node:
         """
         parts = self.parts
         until_s = parts.now_s() + TURN_S
-        parts.backlog.begin_turn()
-        self._chunks.awaits_mailbox = False
         self._unfinished = parts.raft.has_ready()
-        while self._unfinished and not self._chunks.awaits_mailbox and parts.now_s() < until_s:
+        while self._unfinished and parts.now_s() < until_s:
             until_s += self._run_round()
             self._unfinished = parts.raft.has_ready()
 
         if parts.backlog.batches and not parts.installation.running:
             self._apply()
             self._unfinished = self._unfinished or bool(parts.backlog.batches)
+        parts.backlog.end_turn()
 
     def _run_round(self) -> float:
         """Process one Ready in the order that Raft requires. Returns the sync duration."""
@@ -197,8 +197,8 @@ class Node:
 
         if ready.messages:
             parts.network.to_peers(ready.messages)  # followers write while this node does (thesis 10.2.1)
-        if ready.snapshot_sends:
-            self._chunks.send(ready)
+        if ready.snapshot_sends or ready.log_reads or self._follower_reads.chunks:
+            self._follower_reads.serve(ready)
 
         writes = ready.hard_state or ready.entries or ready.reset_log_to
         sync_s = self._writer.write_and_sync(ready) if writes else 0.0
@@ -212,8 +212,8 @@ class Node:
             self._apply()
             parts.send_responses()
 
-        parts.raft.advance(max(sync_s, self._chunks.stored_s))
-        self._chunks.stored_s = 0.0
+        parts.raft.advance(max(sync_s, self._stored_s))
+        self._stored_s = 0.0
         self._follow_up(ready)
         return sync_s
 
@@ -239,11 +239,8 @@ class Node:
             entries, results, committed_s = applied
             if parts.trace:
                 parts.trace.applied(entries)
-            if in_log := parts.requests.in_window:
-                parts.window.applied(in_log, parts.backlog.entry_s, committed_s)
-                parts.requests.limit_writes(parts.window.writes_max)
 
-            parts.requests.applied(entries, results, parts.replica.last_applied, committed_s)
+            parts.requests.applied(entries, results, parts.replica.last_applied, committed_s, parts.backlog.entry_s)
             parts.compaction.applied(entries)
             if parts.replica.checkpoints:
                 parts.digests.log_checkpoints()
@@ -253,9 +250,8 @@ class Node:
         parts = self.parts
         for event in ready.events:
             react_to(event, parts, self._announcements, self._maintenance)
-        for wanted in ready.log_reads:
-            parts.kept_log.read(wanted, parts.read_budget)
         if ready.snapshot_chunks:
-            self._chunks.store(ready.snapshot_chunks)
+            parts.requests.retry_granted_reads()
+            self._stored_s = parts.installation.store(ready.snapshot_chunks)
         if ready.entries and parts.memory.is_due_after(ready.entries):
             self._maintenance.check_memory(parts.now_s())

@@ -1,5 +1,7 @@
 """The node's periodic checks, which are not needed for every message."""
 
+from functools import partial
+
 import msgspec
 
 from raft_zmq.core import inputs
@@ -30,8 +32,7 @@ class Maintenance:
         self.ran_at_s = now_s
 
         parts.network.check_connections(now_s)
-        parts.addresses.save()
-        self._expire_requests(now_s)
+        parts.requests.expire(now_s)
         parts.measures.counters.log_lines_dropped += parts.log.take_dropped_lines()
         self._check_successor()
         self._announcements.check(now_s)
@@ -52,12 +53,6 @@ class Maintenance:
         if core.role is Role.LEADER:
             self._advance_clock(now_s, core.term)
 
-    def _expire_requests(self, now_s: float) -> None:
-        parts = self._parts
-        parts.requests.expire(now_s)
-        parts.window.expire(now_s)
-        parts.requests.limit_writes(parts.window.writes_max)
-
     def _check_successor(self) -> None:
         """Leave a cluster that was recovered from another node's data. Raises RestartError."""
         parts = self._parts
@@ -67,7 +62,7 @@ class Maintenance:
 
     def _watch_replication(self, now_s: float, core: Status) -> None:
         parts = self._parts
-        parts.lag.check(now_s, core)
+        parts.readiness.lag.check(now_s, core)
         parts.lag_watch.check(core)
         parts.pace.check(now_s, is_leader=core.role is Role.LEADER)
         parts.network.peers.confirm(follower.node_id for follower in core.followers if follower.active)
@@ -93,6 +88,12 @@ class Maintenance:
 
     def _check_files(self, now_s: float) -> None:
         parts = self._parts
+        if contacts := parts.addresses.take_changed():
+            parts.file_worker.submit(partial(parts.addresses.write, contacts))
+        if parts.key_watch:
+            parts.key_watch.check(now_s)
+
+        parts.downloads.check(now_s)
         parts.damage.check(now_s)
         parts.compaction.check(now_s)
         if not parts.installation.running:

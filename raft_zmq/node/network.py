@@ -10,8 +10,8 @@ from raft_zmq import events
 from raft_zmq.addresses.book import AddressBook
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import PeerMessage
-from raft_zmq.errors import SettingsError
 from raft_zmq.keys.key_folder import KeyRing
+from raft_zmq.keys.pairs import NodeKeys
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.forwarding import Forwarding, OtherDelivery
 from raft_zmq.node.host import NodeHost
@@ -26,8 +26,6 @@ from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
 from raft_zmq.transport.zap import ZapHandler
 from raft_zmq.wire.client_messages import Batch, Response
 from raft_zmq.wire.node_messages import NodeMessage
-
-KEYS_INTERVAL_S = 1.0  # interval for reloading the keys
 
 
 class Arrivals(NamedTuple):
@@ -61,16 +59,15 @@ class Network:
         self.counters = TransportCounters()
         self._rejections = Rejections(self._report_rejection, host.now_s)
         self._unresolved = UnresolvedNames()
-        self._keys = KeyRing(Path(settings.keys_dir)) if settings.auth == "curve" else None
+        self.keys = KeyRing(Path(settings.keys_dir)) if settings.auth == "curve" else None
         self._initial_members = parse_members(settings.members)
         self.addresses = addresses
-        self._check_keys_at_s = 0.0
         self._poller = host.new_poller()
         self._mailbox = mailbox
         with contextlib.ExitStack() as opened:
             context = host.context()
             opened.callback(context.term)
-            keys = self._keys
+            keys = self.keys
             self._zap = ZapHandler(context, keys, self.counters, self._rejections) if keys is not None else None
             if self._zap is not None:
                 opened.callback(self._zap.close)
@@ -130,12 +127,17 @@ class Network:
             self._forwarding.respond(client, responses)
 
     def check_connections(self, now_s: float) -> None:
-        """Check connections and keys. Call this several times per second."""
+        """Call this several times per second."""
         self.peers.check_connections(now_s)
         self._report_unresolved(now_s)
-        if self._keys is not None and now_s >= self._check_keys_at_s:
-            self._check_keys_at_s = now_s + KEYS_INTERVAL_S
-            self._check_keys(self._keys)
+
+    def change_keys(self, before: NodeKeys, current: NodeKeys) -> None:
+        if current.own != before.own:
+            for port in (self._clients.socket, self.peers.socket):
+                sockets.replace_key(port, current.own)
+                self._poller.recheck(port)
+        if current.nodes != before.nodes:
+            self.peers.reconnect()
 
     def reach(self, membership: Membership, others: Iterable[str]) -> None:
         """Connect to all members and to `others`. Before the node is a member, use the members in the settings."""
@@ -153,7 +155,7 @@ class Network:
 
     def has_invalid_keys(self) -> bool:
         """Whether the old keys are still in use because the keys directory is invalid."""
-        return self._keys is not None and self._keys.invalid
+        return self.keys is not None and self.keys.invalid
 
     def close(self) -> None:
         """Close all sockets and drop unsent messages."""
@@ -191,26 +193,6 @@ class Network:
             return
         for peer in peers:
             self.peers.send([peer], self._faults.outgoing(peer, messages))
-
-    def _check_keys(self, keys: KeyRing) -> None:
-        """Reload changed keys. If the directory is invalid, for example half written, keep the old keys."""
-        before = keys.current
-        try:
-            keys.refresh()
-        except SettingsError as error:
-            self._log.message("error", f"Keeping the old keys: {error}")
-        current = keys.current
-        if current == before:
-            return
-        if current.own != before.own:
-            for port in (self._clients.socket, self.peers.socket):
-                sockets.replace_key(port, current.own)
-                self._poller.recheck(port)
-        if current.nodes != before.nodes:
-            self.peers.reconnect()
-        clients = len({user.name for user in current.clients.values()})
-        accepted = f"Accepted cluster secrets: {len(current.nodes)}, clients: {clients}."
-        self._log.message("info", f"The keys have changed. {accepted}")
 
     def _report_unresolved(self, now_s: float) -> None:
         for peer, address in self.peers.unconnected().items():

@@ -42,29 +42,29 @@ class OwnRequests:
     def status(self) -> wire.NodeStatus:
         """Return the node's state. Call this only from the loop's thread."""
         parts = self._parts
+        core = parts.core_status()
         return status.node_status(
             parts.raft,
             parts.storage,
             parts.replica,
             parts.disk,
             parts.memory,
-            parts.lag,
             parts.addresses.client_address,
-            stuck=parts.disk.awaits_space,
+            ready=parts.readiness.is_ready(parts.now_s(), core),
             lagging=parts.lag_watch.lagging(parts.raft.status()),
             slow_leader=parts.pace.slow,
             snapshot_failed=parts.compaction.has_failed,
             other_keys=parts.network.peers.with_other_keys(),
             invalid_keys=parts.network.has_invalid_keys(),
             uptime_s=parts.now_s() - parts.started_s,
-            core=parts.core_status(),
+            core=core,
         )
 
     def _member_reports(self) -> list[MemberReport]:
         return self.reports.refresh(self._parts.now_s(), self._parts.raft.status().membership.node_ids())
 
     def _respond(self, pending: Pending) -> int:
-        """Handle a node-local request. Most responses count as 0 bytes, because the time budget is enough."""
+        """Handle a node-local request. Its response counts as 0 bytes, because the time budget is enough."""
         parts = self._parts
         match pending.request:
             case wire.Status():
@@ -76,7 +76,7 @@ class OwnRequests:
             case wire.CopyData():
                 parts.backups.copy(pending)
             case wire.ReadSnapshot() as read:
-                return parts.backups.read(pending, read, parts.now_s())
+                parts.downloads.read(pending, read)
             case wire.RestoreCluster() as part:
                 parts.backups.restore(pending, part)
             case wire.RecoverCluster():

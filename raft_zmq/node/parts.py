@@ -9,29 +9,31 @@ import msgspec
 from raft_zmq.core import inputs
 from raft_zmq.core.interface import RaftCore, RaftFactory, Status
 from raft_zmq.core.outdated import OutdatedRaft
+from raft_zmq.core.raft import Raft
 from raft_zmq.core.stored import Stored
 from raft_zmq.measures import Measures
-from raft_zmq.node._backlog import Backlog
+from raft_zmq.node.backlog import Backlog
 from raft_zmq.node.backups import Backups
 from raft_zmq.node.compaction import Compaction
 from raft_zmq.node.damage_watch import DamageWatch
 from raft_zmq.node.digest_log import DigestLog
 from raft_zmq.node.disk_watch import DiskWatch
+from raft_zmq.node.downloads import Downloads
 from raft_zmq.node.faults import Faults
 from raft_zmq.node.host import NodeHost
 from raft_zmq.node.installation import Installation
 from raft_zmq.node.kept_log import KeptLog
+from raft_zmq.node.key_watch import KeyWatch
 from raft_zmq.node.lag_watch import LagWatch
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.memory_watch import MemoryWatch
 from raft_zmq.node.network import Network
 from raft_zmq.node.pace_watch import PaceWatch
-from raft_zmq.node.read_budget import ReadBudget
+from raft_zmq.node.readiness import Readiness
 from raft_zmq.node.saved_addresses import SavedAddressBook
-from raft_zmq.node.status import Lag
 from raft_zmq.node.trimming_load import TrimmingLoad
+from raft_zmq.node.worker import Worker
 from raft_zmq.node.write_trace import WriteTrace
-from raft_zmq.requests._window import WriteWindow
 from raft_zmq.requests.requests import Requests
 from raft_zmq.requests.responses import Admission, Responses
 from raft_zmq.settings import Settings
@@ -63,6 +65,7 @@ class Parts:
         self._watch_data(disk)
         self._accept_requests()
         self._manage_snapshots()
+        self._serve_backups()
         self._open_network()
 
     def _open_storage(self, machine: StateMachine, disk: Disk) -> None:
@@ -102,17 +105,16 @@ class Parts:
         inject = partial(host.inject_process_fault, discard_data=self.storage.discard, lose_unsynced=disk.lose_unsynced)
         self.faults = Faults(inject, host.now_s, host.sleep, host.uniform)
         self.disk = DiskWatch(self.storage.wal, self.raft, self.log, self.faults, settings.slow_disk_s)
-        self.lag = Lag()
-        self.kept_log = KeptLog(self.raft, self.config, self.storage, self.log, host)
-        self.read_budget = ReadBudget(host.now_s)
+        self.mailbox = Mailbox(host.socket_pair())
+        self.closers.callback(self.mailbox.close)
+        self.file_worker = self._new_worker("files")  # reads for followers, deletes old segments, saves addresses
+        self.kept_log = KeptLog(self.raft, self.config, self.storage, self.log, host, self.file_worker)
         self.lag_watch = LagWatch(self.storage, self.kept_log, self.log)
-        self.backlog = Backlog(self.replica, host.now_s)
+        self.backlog = Backlog(self.replica, host.now_s, self._report_backlog)
         self.digests = DigestLog(self.replica, self.log)
 
     def _accept_requests(self) -> None:
         settings, host = self.settings, self.host
-        self.mailbox = Mailbox(host.socket_pair())
-        self.closers.callback(self.mailbox.close)
         self.measures = Measures()
         self.pace = PaceWatch(self.measures, settings.election_timeout_s_min, self.now_s())
         self.admission = Admission(settings.requests_max, settings.client_requests_max)
@@ -129,12 +131,12 @@ class Parts:
             replica=self.replica,
             are_upgraded=self._are_upgraded,
         )
-        self.window = WriteWindow()
-        self.requests.limit_writes(self.window.writes_max)
 
     def _manage_snapshots(self) -> None:
         settings, host = self.settings, self.host
         self.installation = Installation(self.raft, self.storage, self.replica, self.mailbox, self.disk, self.log, host)
+        is_built_in = isinstance(self.raft, Raft)
+        self.readiness = Readiness(self.disk, self.memory, self.backlog, self.installation, appends_no_op=is_built_in)
 
         self.compaction = Compaction(
             self.raft,
@@ -158,6 +160,12 @@ class Parts:
         self.closers.callback(self.damage.close)
         self.kept_log.read_failed = self.damage.read_failed
 
+    def _serve_backups(self) -> None:
+        host = self.host
+        worker = Worker("download", host, self.mailbox)
+        self.downloads = Downloads(self.storage, self.responses, self.measures, host, worker, self.damage.read_failed)
+        self.closers.callback(self.downloads.close)
+
         self.backups = Backups(
             self.config,
             self.raft,
@@ -165,13 +173,11 @@ class Parts:
             self.replica,
             self.mailbox,
             self.responses,
-            self.measures,
             host,
             self.installation,
-            self.damage.read_failed,
+            self.downloads,
             partial(self.log.message, "error"),
         )
-        self.closers.callback(self.backups.close)
 
     def _open_network(self) -> None:
         settings, host = self.settings, self.host
@@ -187,6 +193,19 @@ class Parts:
         )
         self.closers.callback(self.network.close)
         self.network.reach(self.raft.status().membership, ())
+
+        keys = self.network.keys
+        self.key_watch = KeyWatch(keys, self.network, self._new_worker("keys"), self.log) if keys else None
+
+    def _new_worker(self, name: str) -> Worker:
+        worker = Worker(name, self.host, self.mailbox)
+        self.closers.callback(worker.close)
+        return worker
+
+    def _report_backlog(self, is_full: bool) -> None:
+        """A custom Raft does not know this input, so its followers take entries whatever their backlog."""
+        if isinstance(self.raft, Raft):
+            self.step(inputs.BacklogChanged(is_full))
 
     def _are_upgraded(self, node_ids: Sequence[str]) -> bool:
         """A student's Raft cannot change its protocol version."""

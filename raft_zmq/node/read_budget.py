@@ -1,10 +1,10 @@
-"""Limit the time that the leader's loop spends reading snapshots and old entries for followers that catch up."""
+"""Limit the time that the leader spends reading for followers that catch up, because its log needs the disk too."""
 
 import contextlib
 import math
 from collections.abc import Callable, Iterator
 
-READ_SHARE = 1 / 3  # of the loop's time; clients must keep more than half
+READ_SHARE = 1 / 3  # of the time; clients must keep more than half
 SAVED_S_MAX = 0.1  # the unused share of this much time may be spent at once
 PAUSE_S_MAX = 1.0  # one stalled read says nothing about the next
 

@@ -50,10 +50,16 @@ class SavedAddressBook(AddressBook):
             self._saved,
             own_is_fixed=config.own_record is not None,
         )
-        self.save()
+        if changed := self.take_changed():
+            self.write(changed)
 
-    def save(self) -> None:
-        """Replace the file if a contact has changed."""
-        if self.contacts != self._saved:
-            self._saved = self.contacts
-            save(self._directory, self._saved, self._disk)
+    def take_changed(self) -> tuple[Contact, ...]:
+        """All contacts if one has changed since the last call, and otherwise ()."""
+        if self.contacts == self._saved:
+            return ()
+        self._saved = self.contacts
+        return self._saved
+
+    def write(self, contacts: Sequence[Contact]) -> None:
+        """Replace the file. Any thread may do that."""
+        save(self._directory, contacts, self._disk)

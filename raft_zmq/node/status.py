@@ -4,12 +4,13 @@ import hashlib
 from collections.abc import Callable, Sized
 
 from raft_zmq import version
-from raft_zmq.core.interface import LAG_S, LogView, RaftCore, Status
+from raft_zmq.core.interface import LogView, RaftCore, Status
 from raft_zmq.core.membership import Member
 from raft_zmq.core.messages import EntryKind
 from raft_zmq.core.raft import Raft
 from raft_zmq.node.disk_watch import DiskWatch
 from raft_zmq.node.memory_watch import MemoryWatch
+from raft_zmq.node.readiness import behind
 from raft_zmq.state_machine.replica import Replica
 from raft_zmq.storage.storage import Storage
 from raft_zmq.wire.client_messages import LaggingFollower, LogEntry, NodeStatus, SlowLeader
@@ -17,41 +18,6 @@ from raft_zmq.wire.commands import describe
 from raft_zmq.wire.frames import NODE_PROTOCOL_VERSION
 
 VERSION = version.build()
-BEHIND_MAX = 4096
-
-
-class Lag:
-    """Detects persistent lag: the node has not applied an entry that was committed LAG_S ago."""
-
-    def __init__(self) -> None:
-        self.lasting = False
-        self._target = 0  # the last entry that was committed …
-        self._since_s = 0.0  # … at that time
-
-    def check(self, now_s: float, core: Status) -> None:
-        """Update `lasting`. Call this several times per second."""
-        is_late = now_s - self._since_s > LAG_S
-        if core.last_applied >= self._target:
-            self._target, self._since_s = _committed(core), now_s
-            self.lasting = is_late and core.last_applied < self._target  # until it reaches a target in time
-        else:
-            self.lasting |= is_late
-
-
-def _committed(core: Status) -> int:
-    """The last committed entry that this node or its leader knows of."""
-    return max(core.commit_index, core.leader_commit_index)
-
-
-def is_ready(core: Status, *, appends_no_op: bool = True) -> bool:
-    """Whether the node knows a leader and has applied the committed entries.
-
-    A busy node is always slightly behind, so the last BEHIND_MAX entries do not count. Unless each leader
-    `appends_no_op`, nothing is committed before a client's first request, which needs a ready node.
-    """
-    behind = _committed(core) - core.last_applied
-    has_applied = core.last_applied > 0 or not appends_no_op
-    return core.leader_id != "" and has_applied and behind <= BEHIND_MAX
 
 
 def node_status(
@@ -60,10 +26,9 @@ def node_status(
     replica: Replica,
     disk: DiskWatch,
     memory: MemoryWatch,
-    lag: Lag,
     address_of: Callable[[str], str],
     *,
-    stuck: bool,
+    ready: bool,
     other_keys: tuple[str, ...],
     invalid_keys: bool = False,
     lagging: tuple[LaggingFollower, ...] = (),
@@ -74,7 +39,7 @@ def node_status(
 ) -> NodeStatus:
     """Collect the status from the node's components. `address_of` returns a member's client address.
 
-    `stuck`: the node is waiting for disk space. `core` replaces the status of `raft`.
+    `core` replaces the status of `raft`.
     """
     core, log = core or raft.status(), raft.log
     membership = core.membership
@@ -96,8 +61,8 @@ def node_status(
         last_applied=core.last_applied,
         snapshot_index=log.snapshot_index,
         digest=replica.digest,
-        ready=is_ready(core, appends_no_op=is_built_in) and not stuck and not lag.lasting and disk.state != "deleted",
-        behind=_committed(core) - core.last_applied,
+        ready=ready,
+        behind=behind(core),
         voters=_names(membership.voters),
         outgoing=_names(membership.outgoing),
         learners=_names(membership.learners),

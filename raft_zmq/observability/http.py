@@ -74,6 +74,8 @@ def _ready(status: NodeStatus, query: str) -> Response:
         reason = "not in a cluster, waiting for `raftctl init` or `raftctl members add`"
     elif status.disk == "deleted":
         reason = "its data directory was deleted, see `raftctl status`"
+    elif status.disk == "full":
+        reason = "its disk is full"
     else:
         reason = (
             f"role {status.role}, term {status.term}, leader {status.leader_id or 'unknown'}, "

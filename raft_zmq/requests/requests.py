@@ -13,7 +13,6 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.core.ready import Ready, Rejected, TransferDone
 from raft_zmq.errors import SettingsError
 from raft_zmq.measures import Measures
-from raft_zmq.requests._window import WRITES_MIN
 from raft_zmq.requests.administration import core_input
 from raft_zmq.requests.reads import Reads
 from raft_zmq.requests.responses import RETRY_AFTER_S, Pending, Responses
@@ -171,11 +170,9 @@ class Requests:
     def begin_turn(self) -> list[CoreInput]:
         """Return the inputs for the core from the waiting requests, and continue long reads."""
         asked: list[CoreInput] = []
-        if self._may_propose():
+        if self._writes.may_propose:
             ticket = next(self._tickets)
-            room = self._writes.window_writes - self.in_window
-            room = max(WRITES_MIN, room) if room > 0 else 0
-            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX, room)
+            writes = self._asked[ticket] = self._writes.take(PROPOSAL_WRITES_MAX)
             asked.append(Propose(ticket, list(map(command_of, writes))))
         if self._reads.waiting:
             ticket = next(self._tickets)
@@ -193,19 +190,6 @@ class Requests:
         self._reads.begin_turn()
         self._watches.run(writes_waited=bool(self._in_log))
         return asked
-
-    def _may_propose(self) -> bool:
-        writes = self._writes
-        return writes.may_propose and (self.in_window < writes.window_writes or writes.has_urgent)
-
-    @property
-    def in_window(self) -> int:
-        """The number of entries that count toward `limit_writes`."""
-        return len(self._in_log) - len(self._writes.urgent_in_log)
-
-    def limit_writes(self, writes_max: int) -> None:
-        """Propose only urgent writes while this many are not applied yet."""
-        self._writes.window_writes = writes_max
 
     def _take_administration(self) -> list[Pending]:
         taken, self._administration = self._administration, []
@@ -228,15 +212,21 @@ class Requests:
             self._transferred(done)
 
     def applied(
-        self, entries: Sequence[Entry], results: Sequence[bytes | None], last_applied: int, committed_s: float
+        self,
+        entries: Sequence[Entry],
+        results: Sequence[bytes | None],
+        last_applied: int,
+        committed_s: float,
+        entry_s: float = 0.0,
     ) -> None:
         """Respond to the requests that waited for these entries, which were committed at `committed_s`.
 
-        Entries of the next leader can arrive before this node reports that it has stepped down (rule 22).
+        `entry_s` is the time that an entry has recently taken to apply. Entries of the next leader can arrive before
+        this node reports that it has stepped down (rule 22).
         """
         if self._in_log:
             self._respond_to_writes(entries, results, committed_s)
-        self._writes.applied(last_applied)
+        self._writes.window.applied(last_applied, entry_s)
         self._reads.applied(last_applied)
         self._lock_waits.applied()
         self._watches.run(writes_waited=True)
@@ -275,7 +265,7 @@ class Requests:
                 self._membership_changed(entry)
 
         lost, self._in_log = self._in_log, {}
-        self._writes.leadership_lost()
+        self._writes.window.clear()
         for pending in lost.values():
             self._responses.unknown(pending)
         self.expire(math.inf)  # the next long polls are redirected
@@ -293,7 +283,7 @@ class Requests:
     @property
     def has_work(self) -> bool:
         """Whether the next turn has work to do immediately."""
-        return bool(self._may_propose() or self._reads or self._administration or self._watches)
+        return bool(self._writes.may_propose or self._reads or self._administration or self._watches)
 
     def levels(self) -> dict[str, int]:
         """Return the numbers of pending requests, and of writes at each stage. Any thread may call this."""

@@ -41,6 +41,7 @@ def check_snapshot(snapshots: SnapshotStore) -> None:
 
 def check_segment(disk: Disk, wal: Wal, segment: Segment) -> None:
     path, is_current = segment.path, segment is wal.segments[-1]
+    used_bytes = segment.used_bytes  # the log may grow during the check
     with storage_errors(path), opened(disk, path, os.O_RDWR if is_current else os.O_RDONLY) as descriptor:
         if is_current and wal.is_deleted():
             raise CorruptionError(path, 0, "the file was replaced")
@@ -51,10 +52,10 @@ def check_segment(disk: Disk, wal: Wal, segment: Segment) -> None:
 
         # If an older copy overwrites the file, the records that the node appends afterward hide the gap.
         reader = SegmentReader(disk, descriptor, path, segment.number)
-        for end in (segment.checked_bytes, segment.used_bytes):
+        for end in (segment.checked_bytes, used_bytes):
             if end and not reader.ends_record(end):
                 raise CorruptionError(path, end, "the record that ended here is missing")
-    segment.checked_bytes = segment.used_bytes
+    segment.checked_bytes = used_bytes
 
 
 def scrub_identity(disk: Disk, path: Path) -> Generator[None, None, None]:

@@ -65,16 +65,24 @@ class Damage:
     # -- finding damage ------------------------------------------------------------------------------------------------
 
     def quick_checks(self) -> dict[Path, Callable[[], None]]:
-        """Check the name, size and identity of each file that a start would read. They run in the loop's thread."""
+        """Check the name, size and identity of each file that a start would read. Any thread may do that."""
         checks: dict[Path, Callable[[], None]] = {
             path: partial(_checks.reject_unexpected, path) for path in self._unexpected_files()
         }
         checks[self._identity_path] = lambda: _checks.check_identity(self._disk, self._directory, self._identity())
         if self._snapshots.newest.index:
             checks[self.snapshot_path] = partial(_checks.check_snapshot, self._snapshots)
-        for segment in self._wal.segments:
+        for segment in tuple(self._wal.segments):
             checks[segment.path] = partial(_checks.check_segment, self._disk, self._wal, segment)
         return checks
+
+    def shows_damage(self, path: Path, check: Callable[[], None]) -> bool:
+        """Run one of the quick checks in another thread, where it also fails if the node has just deleted the file."""
+        try:
+            check()
+        except StorageError as error:
+            return bool(damage_in(error)) and path.name not in self.files and path in self.quick_checks()
+        return False
 
     def scrubs(self) -> dict[Path, _checks.Scrub]:
         """Read every byte of these files from the device. They may run in any thread."""
@@ -107,7 +115,7 @@ class Damage:
 
     def _unexpected_files(self) -> list[Path]:
         """The segments and snapshots that a start would read, although this node has not written them."""
-        known = {segment.number for segment in self._wal.segments}
+        known = {segment.number for segment in (*self._wal.segments, *self._wal.obsolete)}
         if self._has_lost_records:
             known.add(self._wal.segments[-1].number + 1)
         try:

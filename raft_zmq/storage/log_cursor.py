@@ -1,11 +1,12 @@
 """Read entries back from the write-ahead log, for a follower that needs entries that are no longer in memory."""
 
+import os
 from collections import deque
 from collections.abc import Sequence
 
 from raft_zmq.core.messages import ENTRY_BYTES, Entry
 from raft_zmq.core.ready import LogRead
-from raft_zmq.storage.disk import Disk, opened, storage_errors
+from raft_zmq.storage.disk import Disk, storage_errors
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.record import decode
 from raft_zmq.storage.replay import Segment
@@ -24,6 +25,7 @@ class LogCursor:
         self._number = 0  # the segment …
         self._offset = 0  # … and the offset of the next record
         self._entries: deque[Entry] = deque()  # read, but not returned yet
+        self._opened: tuple[Segment, int] | None = None  # with its descriptor; opening can take long
 
     def read(self, segments: Sequence[Segment], wanted: LogRead, bytes_max: int) -> tuple[Entry, ...]:
         """Return the first wanted entries: at most `bytes_max`, unless one entry is larger. Raises StorageError.
@@ -37,6 +39,17 @@ class LogCursor:
             self._read_slice(segments)
             entries = self._take(wanted, bytes_max)
         return entries
+
+    def close(self) -> None:
+        if self._opened:
+            (_, descriptor), self._opened = self._opened, None
+            self._disk.close_file(descriptor)
+
+    def _open(self, segment: Segment) -> int:
+        if self._opened is None or self._opened[0] is not segment:
+            self.close()
+            self._opened = segment, self._disk.open_file(segment.path, os.O_RDONLY)
+        return self._opened[1]
 
     def _seek(self, segments: Sequence[Segment], index: int) -> None:
         """Go to the last segment that began before this entry existed."""
@@ -62,8 +75,9 @@ class LogCursor:
         if self._offset >= segment.used_bytes and segment is not segments[-1]:
             self._number, self._offset = self._number + 1, 0
             return
-        with storage_errors(segment.path), opened(self._disk, segment.path) as descriptor:
-            frames = SegmentReader(self._disk, descriptor, segment.path, segment.number).frames_at(self._offset)
+        with storage_errors(segment.path):
+            reader = SegmentReader(self._disk, self._open(segment), segment.path, segment.number)
+            frames = reader.frames_at(self._offset)
         if not frames:
             raise CorruptionError(segment.path, self._offset, f"no valid record holds entry {self._next_index}")
         for frame in frames:

@@ -53,7 +53,7 @@ class SnapshotStore:
         """Find the newest snapshot, without changing anything. Raises CorruptionError if it is corrupt."""
         self.directory = directory
         self.disk = disk
-        self._lock = threading.Lock()  # also keeps a reader from opening a file that is being deleted
+        self._lock = threading.Lock()
         self.newest = SnapshotMeta()
         self.newest_bytes = 0
         self.is_damaged = False
@@ -134,13 +134,19 @@ class SnapshotStore:
 
         The caller closes the reader. Raises StorageError.
         """
-        with self._lock:
-            newest = self.newest
+        while True:
+            with self._lock:
+                newest, is_damaged = self.newest, self.is_damaged
             if newest.index == 0 or entry not in (None, (newest.index, newest.term)):
                 return None
-            if self.is_damaged:
+            if is_damaged:
                 raise CorruptionError(self.path_of(newest), 0, "the file is damaged")
-            return self.open_file(self.path_of(newest))
+
+            try:
+                return self.open_file(self.path_of(newest))
+            except StorageError:
+                if self.newest is newest:  # otherwise, a newer snapshot has just replaced the file
+                    raise
 
     def restore(self, replica: Loadable) -> None:
         """Restore the state from the newest snapshot, if there is one. Raises StorageError."""

@@ -4,7 +4,7 @@ import contextlib
 import math
 import os
 import re
-from collections.abc import Callable, Container
+from collections.abc import Callable, Container, Sequence
 from pathlib import Path
 
 import msgspec
@@ -23,13 +23,12 @@ from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.identity import FORMAT_VERSION, IDENTITY_FILE, Identity
 from raft_zmq.storage.loading import Loadable, Loader
 from raft_zmq.storage.log_cursor import LogCursor
-from raft_zmq.storage.replay import Replay, read_log, segment_path, surplus_segments
+from raft_zmq.storage.replay import Replay, Segment, read_log, segment_path, surplus_segments
 from raft_zmq.storage.snapshot_file import SnapshotMeta, SnapshotReader
 from raft_zmq.storage.snapshots import TEMPORARY_NAME, Receiver, SnapshotReceiver, SnapshotStore, SnapshotWriter
 from raft_zmq.storage.wal import Wal
 
 SENT_CHUNK_BYTES = 256 << 10  # snapshot bytes per message to a follower; heartbeats wait behind it
-DELETED_BYTES_MAX = 128 << 20  # log per compaction, because deleting gigabytes would block the node
 OUTDATED_FILE = "OUTDATED"  # holds the ID of the cluster that was recovered from another node's data
 COPY_FILE = "copy.tmp"
 DISCARDED_FILE = "DISCARDED"  # if it exists, the next start deletes all data files
@@ -96,7 +95,7 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             resources.callback(self.receiver.abort)
             self.backup_receiver = Receiver(directory / f"{BACKUP_FILE}.tmp", disk)
             resources.callback(self.backup_receiver.abort)
-            resources.callback(self._stop_sending)
+            resources.callback(self.stop_sending)
             self._resources = resources.pop_all()  # released by `close`
 
     def __exit__(self, *_: object) -> None:
@@ -124,20 +123,15 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
                 self.identity = identities.write(self._directory, newest, self._disk)
 
     def free_bytes(self) -> int:
-        """Free space on the disk; 0 if the directory was deleted."""
+        """Free space on the disk, once the obsolete segments are gone; 0 if the directory was deleted."""
         try:
-            return self._disk.free_bytes(self._directory)
+            return self._disk.free_bytes(self._directory) + sum(segment.size_bytes for segment in self.wal.obsolete)
         except OSError:
             return 0
 
-    def compact(self, first_index_to_keep: int, *, sending: Container[str] = ()) -> int:
-        """Delete segments that end before this index and that the snapshot covers. Returns their size.
-
-        Also close what was being sent to followers other than `sending`. An old snapshot keeps using disk space while
-        it is open.
-        """
-        self._stop_sending(sending)
-        return self.wal.compact(min(first_index_to_keep, self.snapshots.newest.index + 1), DELETED_BYTES_MAX)
+    def retire(self, first_index_to_keep: int) -> int:
+        """Give up the segments that end before this index and that the snapshot covers. Returns their size."""
+        return self.wal.retire(min(first_index_to_keep, self.snapshots.newest.index + 1))
 
     def snapshot_writer(self, index: int, term: int, membership: Membership) -> SnapshotWriter:
         """Start writing a snapshot of the state after the entry (index, term). The writer may run in any thread."""
@@ -149,10 +143,20 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self._disk.make_directory(self._directory)
         return SnapshotWriter(self.snapshots, SnapshotMeta(index, term, membership), COPY_FILE)
 
-    def read_entries(self, wanted: LogRead, bytes_max: int) -> tuple[Entry, ...]:
-        """Read compacted entries for a follower. While the result is empty, the search needs further calls."""
+    # -- reading for followers, in one thread at a time ----------------------------------------------------------------
+
+    @property
+    def followers(self) -> set[str]:
+        """Those for which something is being read. Any thread may ask."""
+        return {*self._sending, *self._cursors}
+
+    def read_entries(self, wanted: LogRead, bytes_max: int, segments: Sequence[Segment] = ()) -> tuple[Entry, ...]:
+        """Read compacted entries for a follower. While the result is empty, the search needs further calls.
+
+        A thread other than the log's writer passes a copy of its `segments`.
+        """
         cursor = self._cursors.setdefault(wanted.node_id, LogCursor(self._disk))
-        return cursor.read(self.wal.segments, wanted, bytes_max)
+        return cursor.read(segments or self.wal.segments, wanted, bytes_max)
 
     def fill_chunk(self, message: InstallSnapshot, to: str = "") -> InstallSnapshot | None:
         """Add the snapshot's bytes at the message's offset; None if a newer snapshot has replaced this one."""
@@ -177,10 +181,14 @@ class Storage(contextlib.AbstractContextManager["Storage"]):
             self._sending[to] = reader
         return reader
 
-    def _stop_sending(self, except_to: Container[str] = ()) -> None:
-        self._cursors = {to: cursor for to, cursor in self._cursors.items() if to in except_to}
+    def stop_sending(self, except_to: Container[str] = ()) -> None:
+        """Close what was being sent to the other followers. An old snapshot keeps using disk space while it is open."""
+        for to in [to for to in self._cursors if to not in except_to]:
+            self._cursors.pop(to).close()
         for to in [to for to in self._sending if to not in except_to]:
             self._sending.pop(to).close()
+
+    # -- starting ------------------------------------------------------------------------------------------------------
 
     def _read(self, replica: Loadable | None, old_bytes_max: float, skipped: int) -> Replay:
         if replica is None:

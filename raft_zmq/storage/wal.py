@@ -4,7 +4,6 @@ Every segment begins with a record of the complete state. Older segments can the
 their entries.
 """
 
-import math
 import os
 import sys
 from collections.abc import Sequence
@@ -39,12 +38,14 @@ class Wal:
         self._spare = SpareSegment(directory, disk)
         disk.unlink(self._spare.path)
         self._segments = replay.segments
+        self.obsolete: list[Segment] = []  # no longer part of the log, but not deleted yet; oldest first
         self._sequence = replay.next_sequence
         self._hard_state = replay.hard_state
         self._last = replay.last
         self._buffer = bytearray()
         self._failed = ""  # why the log can no longer be used
         self._descriptor = -1
+        self._current = -1, directory  # the descriptor and path of the current segment, as one value for other threads
         self._zeros_end = 0  # where the zeros after the records end
         self._out_of_space = False  # a copy-on-write file system needs space even to change allocated bytes
         if self._segments:
@@ -138,33 +139,50 @@ class Wal:
         self.compact(sys.maxsize)
 
     def is_deleted(self) -> bool:
-        """Whether the current segment is no longer at its path, because its directory was deleted or moved."""
+        """Whether the current segment is no longer at its path, for example with its directory. Any thread may ask."""
+        current = self._current
         try:
-            return not self._disk.is_at(self._descriptor, self._segments[-1].path)
+            is_at_path = self._disk.is_at(*current)
         except (FileNotFoundError, NotADirectoryError):
-            return True
+            is_at_path = False
         except OSError:  # the disk is not responding, so the answer is unknown
             return False
+        return not is_at_path and current is self._current
 
     def retry_allocation(self) -> None:
         """Try again to allocate the next segment. Call this periodically while `disk_full`."""
         self._spare.prepare(self.segment_bytes)
 
-    def compact(self, first_index_to_keep: int, bytes_max: float = math.inf) -> int:
-        """Delete the oldest segments, as long as all their entries come before this index.
+    def retire(self, first_index_to_keep: int) -> int:
+        """Make the oldest segments `obsolete`, as long as all their entries come before this index. Returns their size.
 
-        A synced snapshot must cover those entries. The newest segment is always kept. Stops after `bytes_max`, and
-        returns the size of the deleted records. Raises StorageError.
+        A synced snapshot must cover those entries. The newest segment is always kept.
         """
-        deleted_bytes = 0
-        while len(self._segments) > 1 and self._segments[1].start_index < first_index_to_keep:
-            if deleted_bytes >= bytes_max:
-                break
-            path = self._segments[0].path
-            with storage_errors(path):
-                self._disk.unlink(path)  # the node continues if its directory was deleted
-            deleted_bytes += self._segments.pop(0).used_bytes
-        return deleted_bytes
+        count = 0
+        while count + 1 < len(self._segments) and self._segments[count + 1].start_index < first_index_to_keep:
+            count += 1
+
+        retired = self._segments[:count]
+        self.obsolete += retired  # first, so that other threads always find a file in one of the lists
+        del self._segments[:count]
+        return sum(segment.used_bytes for segment in retired)
+
+    def delete(self, segment: Segment) -> None:
+        """Delete the file of an obsolete segment, after the older ones. Any thread may. Raises StorageError."""
+        with storage_errors(segment.path):
+            self._disk.unlink(segment.path)  # the node continues if its directory was deleted
+
+    def forget(self, deleted: Segment) -> None:
+        """This obsolete segment and the older ones are deleted."""
+        self.obsolete = [segment for segment in self.obsolete if segment.number > deleted.number]
+
+    def compact(self, first_index_to_keep: int) -> int:
+        """Like `retire`, but delete the obsolete segments at once. Raises StorageError."""
+        retired_bytes = self.retire(first_index_to_keep)
+        for segment in self.obsolete:
+            self.delete(segment)
+        self.obsolete = []
+        return retired_bytes
 
     def close(self) -> None:
         self._spare.close()
@@ -229,6 +247,7 @@ class Wal:
             self._descriptor, self._sequence = previous, sequence
             raise
         self._segments.append(segment)
+        self._current = self._descriptor, segment.path
         if previous >= 0:
             self._disk.close_file(previous)
 
@@ -256,6 +275,7 @@ class Wal:
         segment, last_record = self._segments[-1], replay.last_record
         try:
             self._descriptor = self._disk.open_file(segment.path, os.O_RDWR)
+            self._current = self._descriptor, segment.path
             if replay.torn is not None:
                 write_all(self._disk, self._descriptor, bytes(replay.torn.bytes), replay.torn.offset)
             write_all(self._disk, self._descriptor, last_record, segment.used_bytes - len(last_record))

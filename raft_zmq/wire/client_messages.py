@@ -367,12 +367,15 @@ class NodeStatus(msgspec.Struct, frozen=True):
     snapshot_failed: bool = False  # the last attempt failed, so the log keeps growing
 
     def stuck_voters(self) -> list[str]:
-        """The voters that reply to this leader, but could not acknowledge a write if the majority needed them."""
+        """The voters that reply to this leader, but could not acknowledge a write if the majority needed them.
+
+        Leaders before version 0.6.0 report only the other three signs.
+        """
         voters = [peer for peer in self.peers if peer.active and peer.node_id in self.every_voter()]
         return [
             peer.node_id
             for peer in voters
-            if peer.state == "snapshot" or peer.disk_full or peer.bottleneck == "memory_full"
+            if peer.stuck or peer.state == "snapshot" or peer.disk_full or peer.bottleneck == "memory_full"
         ]
 
     def every_voter(self) -> list[str]:

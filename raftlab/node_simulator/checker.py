@@ -82,9 +82,9 @@ class Checker:
 
         for node in self.cluster:
             assert node.node is not None
-            bulk = node.node.parts.requests._writes.bulk
-            if leaked_bytes := bulk.waiting_bytes or bulk._in_log_bytes:
-                raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of bulk writes")
+            writes = node.node.parts.requests._writes
+            if leaked_bytes := writes.turns.waiting_bytes or writes.window.used_bytes:
+                raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of writes")
 
     def _check_snapshot(self, name: str, snapshot: SnapshotReader) -> None:
         """Check sessions, locks and metadata. Comparing values is slow, so it waits until a node loads them."""

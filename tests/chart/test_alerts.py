@@ -127,6 +127,17 @@ CASES = {
             )
         ],
     ),
+    "snapshots keep failing": Case(
+        {**works(), "raft_snapshot_failed": "1x60"},
+        "50m",
+        [
+            Alert(
+                "RaftSnapshotFailing",
+                "raft-0 cannot take a snapshot, so its log keeps growing.",
+                {"instance": "raft-0"},
+            )
+        ],
+    ),
     "a file stays damaged": Case(
         {**works(), "raft_damaged_files": "1x60"},
         "50m",

@@ -95,4 +95,26 @@ REMOVED = {
     "the smoke test waits for a lagging node as long as the server file says": ("raftlab.foreign.trial:READ_S",),
     "check_plan raises a violation instead of returning it": ("raftlab.node_simulator.run:Result.violation",),
     "the safety tests say what they leave untested": ("raftlab.fault_scenario.run:LEFT_TO_EXPERIMENTS",),
+    "connections take turns at one window": (
+        "raft_zmq.requests.bulk",
+        *(f"raft_zmq.requests.requests:Requests.{name}" for name in ("in_window", "limit_writes")),
+        *(f"raft_zmq.requests.writes:Writes.{name}" for name in ("applied", "has_urgent", "leadership_lost")),
+        "raft_zmq.requests.writes:Writes.take.room",
+    ),
+    "one function says whether a node can take entries": (
+        *(f"raft_zmq.node.status:{name}" for name in ("BEHIND_MAX", "LAG_S", "Lag", "is_ready")),
+        *(f"raft_zmq.node.status:node_status.{name}" for name in ("lag", "ready", "stuck")),
+    ),
+    "workers read, check and delete files for the loop": (
+        *(f"raft_zmq.node.backups:Backups.{name}" for name in ("close", "read", "read_failed")),
+        *(f"raft_zmq.node.backups:Backups.{name}" for name in ("downloads", "log_error", "measures")),
+        "raft_zmq.node.backups:IDLE_S",
+        "raft_zmq.node.backups:PART_BYTES",
+        *(f"raft_zmq.node.kept_log:KeptLog.{name}" for name in ("read", "short_of_space", "worker")),
+        "raft_zmq.node.network:KEYS_INTERVAL_S",
+        "raft_zmq.node.saved_addresses:SavedAddressBook.save",
+        "raft_zmq.storage.storage:DELETED_BYTES_MAX",
+        "raft_zmq.storage.storage:Storage.compact",
+        "raft_zmq.storage.wal:Wal.compact.bytes_max",
+    ),
 }

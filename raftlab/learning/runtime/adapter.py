@@ -268,7 +268,7 @@ class Adapter:
                 pass  # Figure 2 has no equivalent
             case inputs.LogKept() | inputs.EntriesRead() | inputs.DiskReadsPaused():
                 pass  # a class reports no `needs_from`, so the node keeps no compacted entries
-            case inputs.DiskChanged() | inputs.MemoryChanged():
+            case inputs.DiskChanged() | inputs.MemoryChanged() | inputs.BacklogChanged():
                 pass  # a class has no backpressure
             case _:
                 assert_never(item)

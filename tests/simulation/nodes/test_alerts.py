@@ -110,7 +110,7 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
     for _ in range(64):  # 16 s on that link
         cluster.put(b"key", bytes(128 << 10))
     cluster.run_until(lambda: cluster[cluster.leader()].status.lagging)
-    monitor.expect("RaftFollowerLagging", minutes=4)
+    monitor.expect("RaftFollowerLagging", "RaftNoFailureTolerated", minutes=4)
     cluster.set_bandwidth(follower, None)
     monitor.expect()
 
@@ -123,6 +123,15 @@ def test_every_alert_follows_its_fault(pages, simulate, tmp_path):
     monitor.expect(minutes=BACKUP_MINUTES_MAX, scrape_s=0.0)
     monitor.expect("RaftBackupTooOld")
     cluster.succeed("backup", str(tmp_path / "data.backup"))
+    monitor.expect(minutes=1)
+
+    failing = cluster[cluster.followers()[0]]
+    failing.state_machine.snapshot = lambda: 1 / 0
+    cluster.put(b"key", b"")
+    assert cluster.raftctl("snapshot", failing.name).exit_code
+    monitor.expect("RaftSnapshotFailing")
+    del failing.state_machine.snapshot
+    cluster.succeed("snapshot", failing.name)
     monitor.expect(minutes=1)
 
     damaged = cluster[cluster.followers()[0]]

@@ -1,90 +1,74 @@
 """When a node reports that it is ready."""
 
 import pytest
+from msgspec.structs import replace
 
+from raft_zmq.core.interface import Role, Status
+from raft_zmq.core.membership import Membership
+from raft_zmq.core.readiness import KEEP_UP_S
 from raft_zmq.node.loop import Node
-from raft_zmq.node.status import BEHIND_MAX, LAG_S, Lag, is_ready
+from raft_zmq.node.readiness import Lag
 from raft_zmq.settings import load
 from raft_zmq.state_machine.kv import KeyValueStore
 from tests.lone_node import lone_node
-from tests.unit.raft_server import Server, append, log
+
+CHECK_S = 0.1
 
 
-def test_leader_is_ready_after_its_first_applied_entry():
-    server = Server()
-    assert not is_ready(server.raft.status())
-    server.become_leader()
-    assert not is_ready(server.raft.status())
-    server.acknowledge("n2")
-    assert is_ready(server.raft.status())
+def follower(applied, committed):
+    return Status(
+        role=Role.FOLLOWER,
+        term=1,
+        leader_id="n2",
+        membership=Membership(),
+        commit_index=applied,
+        leader_commit_index=committed,
+        last_applied=applied,
+    )
 
 
-@pytest.mark.parametrize(("behind", "ready"), [(0, True), (1, True), (BEHIND_MAX, True), (10_000, False)])
-def test_node_may_lag_by_some_entries(behind, ready):
-    """Under load, a node always has some entries that it has not applied yet."""
-    server = Server()
-    server.become_leader()
-    server.acknowledge("n2")
-    state = server.raft.state
-    state.commit_index = state.last_applied + behind
-    assert is_ready(server.raft.status()) == ready
+def is_behind_at_each_check(statuses):
+    lag = Lag()
+    found = []
+    for number, core in enumerate(statuses):
+        lag.check(number * CHECK_S, core)
+        found.append(lag.is_behind(number * CHECK_S, core))
+    return found
 
 
-def test_follower_far_behind_the_leader_is_not_ready():
-    """If an upgrade stopped the next node now, the cluster could lose its majority."""
-    server = Server(term=1, entries=log(1, 1))
-    server.receive("n2", append(1, (2, 1), commit=50_000))
-    state = server.raft.state
-    assert (state.commit_index, state.leader_commit_index) == (2, 50_000)
-    assert not is_ready(server.raft.status())
-    server.receive("n2", append(1, (2, 1), commit=3))
-    assert is_ready(server.raft.status())
+def test_node_that_has_applied_everything_is_not_behind():
+    assert is_behind_at_each_check([follower(7, 7)]) == [False]
+
+
+@pytest.mark.parametrize("missing", [1, 50_000])
+def test_returning_follower_is_behind_until_it_shows_otherwise(missing):
+    """A few entries may contain much data, or take long to apply."""
+    assert all(is_behind_at_each_check([follower(2, 2 + missing)] * 3))
 
 
 def test_lasting_lag_of_one_entry_counts():
     """A node that lost synced entries never gets them back by itself."""
-    server = Server(term=1, entries=log(1, 1))
-    lag = Lag()
-    server.receive("n2", append(1, (2, 1), commit=3))
-    lasting = []
-    for now_s in (0.0, 1.0, LAG_S, LAG_S + 1.1):
-        lag.check(now_s, server.raft.status())
-        lasting.append(lag.lasting)
-    assert lasting == [False, False, False, True]
-    server.receive("n2", append(1, (2, 1), entries=log(1, 1, 1)[2:], commit=3))
-    lag.check(LAG_S + 2, server.raft.status())
-    assert not lag.lasting
+    checks = round(KEEP_UP_S / CHECK_S)
+    found = is_behind_at_each_check([follower(2, 2), *[follower(2, 3)] * (checks + 2), follower(3, 3)])
+    assert not any(found[:checks])
+    assert found[-2:] == [True, False]
 
 
 def test_busy_node_that_keeps_up_is_ready():
-    """Under load, it lacks the newest entries for a short time."""
-    server = Server(term=1, entries=log(1, 1))
-    state = server.raft.state
-    lag = Lag()
-    for second in range(20):
-        state.commit_index, state.last_applied = 1000 * (second + 1), 1000 * second
-        lag.check(float(second), server.raft.status())
-        assert not lag.lasting
+    """Under load, it lacks the newest entries for a short time, however many they are."""
+    found = is_behind_at_each_check(follower(10_000 * check, 10_000 * (check + 1)) for check in range(20))
+    assert not any(found[1:])
 
 
 def test_node_that_stays_behind_is_never_ready():
-    """It is as fast as the clients, so it reaches each entry eight seconds late."""
-    server = Server(term=1, entries=log(1, 1))
-    state = server.raft.state
-    lag = Lag()
-    for second in range(30):
-        state.commit_index, state.last_applied = second + 8, second
-        lag.check(float(second), server.raft.status())
-        assert lag.lasting is (second > LAG_S)
+    """It is as fast as the clients, so it reaches each entry two seconds late."""
+    assert all(is_behind_at_each_check(follower(check, check + 20) for check in range(100)))
 
 
-def test_follower_with_an_empty_disk_is_not_ready():
-    """A few entries may contain much data, and a snapshot may follow."""
-    server = Server()
-    server.receive("n2", append(1, commit=3))
-    assert not is_ready(server.raft.status())
-    server.receive("n2", append(1, entries=log(1, 1), commit=3))
-    assert is_ready(server.raft.status())
+def test_node_that_lost_its_leader_must_catch_up_again():
+    alone = replace(follower(2, 2), leader_id="")
+    found = is_behind_at_each_check([follower(2, 2), follower(2, 2), alone, follower(2, 60)])
+    assert found == [False, False, False, True]
 
 
 def test_node_uses_an_empty_state_machine(tmp_path):

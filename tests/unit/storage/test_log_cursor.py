@@ -14,6 +14,7 @@ from raft_zmq.core.ready import LogRead
 from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import CorruptionError
 from raft_zmq.storage.storage import Storage
+from tests.unit.storage.compaction import compact
 
 # Each record replaces some entries, may start a term, and has entries of some sizes.
 RECORDS = st.lists(
@@ -61,7 +62,7 @@ def test_kept_entries_are_read_back(records, bytes_max, data):
         for index in (data.draw(indexes), len(entries)):
             log.compact_up_to(index)
         write_snapshot(storage, entries[-1])
-        storage.compact(kept_from)
+        compact(storage, kept_from)
         assert log.kept_term_at(kept_from - 1) == (entries[kept_from - 2].term if kept_from > 1 else 0)
         for first in data.draw(st.lists(st.integers(kept_from, len(entries)), min_size=1, max_size=3)):
             read: list[Entry] = []

@@ -15,6 +15,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.errors import StorageError
 from raft_zmq.storage.disk import Bytes, Disk
 from raft_zmq.storage.storage import Storage
+from tests.unit.storage.compaction import compact
 from tests.unit.storage_disks import MEMBERS, entry
 
 SECTOR_BYTES = 512
@@ -274,7 +275,7 @@ class History:
 
         def take() -> None:
             self.write_snapshot(last.index, last.term)
-            self.storage.compact(last.index + 1)
+            compact(self.storage, last.index + 1)
 
         return take, [self.model.with_snapshot(last.index, last.term)]
 
@@ -285,7 +286,7 @@ class History:
         def install() -> None:
             self.write_snapshot(*of)
             self.put(reset_to=of)
-            self.storage.compact(of[0] + 1)
+            compact(self.storage, of[0] + 1)
 
         return install, [self.model.with_snapshot(*of)]
 

@@ -17,6 +17,7 @@ from raft_zmq.storage.disk import Disk
 from raft_zmq.storage.errors import CorruptionError, DiskFullError
 from raft_zmq.storage.snapshot_file import CHUNK, END, encode_block, encode_end, verify
 from raft_zmq.storage.storage import Storage
+from tests.unit.storage.compaction import compact
 from tests.unit.storage_disks import MEMBERS, FailingDisk, FullDisk, QuickDisk, TracingDisk, log, opened, overwrite, put
 
 CHUNKS = [b"first", b"", b"\0" * 700, bytes(range(256)) * 3]
@@ -225,10 +226,10 @@ def test_sent_snapshot_is_deleted_after_a_newer_one(tmp_path, leader, follower):
     send_all(leader, follower, 7)
     put(leader, entries=log(10, 12))
     take(leader, 9)
-    leader.compact(1, sending=[""])
+    compact(leader, 1, sending=[""])
     assert leader.fill_chunk(request(7)) is not None, "the transfer continues"
     assert leader.fill_chunk(request(7), "another follower") is None
-    leader.compact(1)
+    compact(leader, 1)
     assert leader.fill_chunk(request(7)) is None
     held = []
     for file in Path("/proc/self/fd").iterdir():

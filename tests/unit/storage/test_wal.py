@@ -11,6 +11,7 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.errors import StorageError
 from raft_zmq.storage.errors import CorruptionError, DiskFullError
 from raft_zmq.storage.storage import Storage
+from tests.unit.storage.compaction import compact
 from tests.unit.storage_disks import (
     MEMBERS,
     CopyingDisk,
@@ -47,11 +48,11 @@ def test_compaction_deletes_the_segments_that_the_snapshot_covers(tmp_path):
         put(storage, HardState(1, "n1", 0))
         put_each(storage, log(1, 300))
         before = len(segments(tmp_path))
-        storage.compact(300)
+        compact(storage, 300)
         assert len(segments(tmp_path)) == before, "nothing covers the entries yet (rule 28)"
         take_snapshot(storage, 200)
         bytes_before = storage.wal.used_bytes
-        storage.compact(250)
+        compact(storage, 250)
         assert len(segments(tmp_path)) < before
         assert storage.wal.used_bytes < bytes_before
     with opened(tmp_path) as storage:
@@ -184,7 +185,7 @@ def test_log_that_starts_after_the_snapshot_is_rejected(tmp_path):
     with opened(tmp_path) as storage:
         put_each(storage, log(1, 300))
         take_snapshot(storage, 200)
-        storage.compact(201)
+        compact(storage, 201)
     next(tmp_path.glob("*.snap")).unlink()
     with pytest.raises(CorruptionError, match="expected the log to begin at entry 1 or earlier"):
         opened(tmp_path)
@@ -222,7 +223,7 @@ def test_compaction_survives_a_deleted_directory(tmp_path):
         take_snapshot(storage, 200)
         bytes_before = storage.wal.used_bytes
         shutil.rmtree(tmp_path / "n1")
-        storage.compact(201)
+        compact(storage, 201)
         assert storage.wal.used_bytes < bytes_before
 
 

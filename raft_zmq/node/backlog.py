@@ -1,7 +1,7 @@
 """Committed entries that the node has taken from the core, but not applied yet.
 
-An entry can take any time to apply, so each turn applies only as many as fit into APPLY_S. Two limits keep the rest
-short: a leader proposes fewer writes (`requests/_window.py`), and a follower that `is_full` accepts no entries.
+An entry can take any time to apply, so each turn applies only as many as fit into APPLY_S. The leader's window keeps
+the rest short (`requests/window.py`). A follower that is slower, or catches up, tells the leader when it `is_full`.
 """
 
 from collections import deque
@@ -12,7 +12,7 @@ from raft_zmq.core.messages import Entry
 from raft_zmq.state_machine.replica import Replica
 
 APPLY_S: Final = 0.01  # per turn, plus the entry that exceeds it
-FULL_S: Final = 1.0  # of work; a follower that becomes leader responds to nothing before it has done this
+FULL_S: Final = 0.5  # of work; a follower that becomes leader responds to nothing before it has done this
 
 
 class AppliedBatch(NamedTuple):
@@ -24,10 +24,15 @@ class AppliedBatch(NamedTuple):
 
 
 class Backlog:
-    """A queue in front of the replica. `entry_s` is the time that one entry has recently taken to apply."""
+    """A queue in front of the replica. `entry_s` is the time that one entry has recently taken to apply.
 
-    def __init__(self, replica: Replica, clock: Callable[[], float]) -> None:
+    `on_change` is called with each new value of `is_full`.
+    """
+
+    def __init__(self, replica: Replica, clock: Callable[[], float], on_change: Callable[[bool], None]) -> None:
         self.entry_s = 0.0
+        self.is_full = False
+        self._on_change = on_change
         self.batches: deque[tuple[Sequence[Entry], float]] = deque()  # each with the time of its commit
         self._replica = replica
         self._clock = clock
@@ -36,15 +41,15 @@ class Backlog:
     def __iter__(self) -> Iterator[Entry]:
         return (entry for entries, _ in self.batches for entry in entries)
 
-    @property
-    def is_full(self) -> bool:
-        return self.entry_s * sum(len(entries) for entries, _ in self.batches) > FULL_S
-
     def add(self, committed: Sequence[Entry]) -> None:
         self.batches.append((committed, self._clock()))
 
-    def begin_turn(self) -> None:
+    def end_turn(self) -> None:
         self._left_s = APPLY_S
+        work_s = self.entry_s * sum(len(entries) for entries, _ in self.batches) if self.batches else 0.0
+        if (work_s > FULL_S) != self.is_full:
+            self.is_full = not self.is_full
+            self._on_change(self.is_full)
 
     def apply_next(self) -> AppliedBatch | None:
         """Apply the oldest batch, or as much of it as this turn has time for. None if nothing was applied."""

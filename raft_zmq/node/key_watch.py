@@ -1,0 +1,48 @@
+"""Reload a node's keys when their files change."""
+
+from raft_zmq.errors import SettingsError
+from raft_zmq.keys.key_folder import KeyRing
+from raft_zmq.node.network import Network
+from raft_zmq.node.worker import Worker
+from raft_zmq.observability.log import EventLog
+
+KEYS_INTERVAL_S = 1.0
+
+
+class KeyWatch:
+    """If the directory is invalid, for example half written, the node keeps the old keys."""
+
+    def __init__(self, keys: KeyRing, network: Network, worker: Worker, log: EventLog) -> None:
+        self._keys = keys
+        self._network = network
+        self._worker = worker
+        self._log = log
+        self._used = keys.current  # by the sockets
+        self._check_at_s = 0.0
+
+    def check(self, now_s: float) -> None:
+        """Call this several times per second."""
+        if now_s >= self._check_at_s and self._worker.is_idle:
+            self._check_at_s = now_s + KEYS_INTERVAL_S
+            self._worker.submit(self._reload, self._use)
+
+    def _reload(self) -> SettingsError | None:
+        try:
+            self._keys.refresh()
+        except SettingsError as error:
+            return error
+        return None
+
+    def _use(self, error: SettingsError | None) -> None:
+        if error:
+            self._log.message("error", f"Keeping the old keys: {error}")
+
+        before, current = self._used, self._keys.current
+        if current == before:
+            return
+        self._used = current
+        self._network.change_keys(before, current)
+
+        clients = len({user.name for user in current.clients.values()})
+        accepted = f"Accepted cluster secrets: {len(current.nodes)}, clients: {clients}."
+        self._log.message("info", f"The keys have changed. {accepted}")

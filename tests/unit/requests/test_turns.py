@@ -1,0 +1,62 @@
+"""Connections take turns, by the size of their writes."""
+
+from itertools import count
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from raft_zmq.requests.responses import Pending
+from raft_zmq.requests.turns import Turns
+from raft_zmq.wire.client_messages import Write
+
+MIB = 1 << 20
+_numbers = count()
+
+
+def add(turns, connection, size_bytes=0):
+    return turns.add(Pending(connection, "client", Write(next(_numbers), b""), 0.0), size_bytes)
+
+
+def take(turns, number):
+    writes, _ = turns.take(number, float("inf"))
+    return [write.connection for write in writes]
+
+
+def test_late_connection_alternates_with_an_import():
+    turns = Turns(MIB)
+    for _ in range(100):
+        add(turns, b"import")
+    take(turns, 50)
+
+    for _ in range(3):
+        add(turns, b"other")
+    assert take(turns, 6) == [b"import", b"other"] * 3
+
+
+def test_small_write_overtakes_large_ones():
+    turns = Turns(64 * MIB)
+    for number in range(20):
+        add(turns, b"%d" % number, MIB)
+    take(turns, 1)
+
+    add(turns, b"small")
+    assert take(turns, 1) == [b"small"]
+
+
+def test_small_writes_do_not_starve_a_large_one():
+    turns, taken = Turns(MIB), []
+    add(turns, b"large", 64 << 10)
+    for _ in range(200):
+        add(turns, b"small")
+        taken += take(turns, 1)
+    assert b"large" in taken
+
+
+@given(st.lists(st.tuples(st.integers(0, 30), st.integers(MIB // 2, 16 * MIB)), max_size=200))
+def test_large_writes_leave_space_for_a_small_one(arrivals):
+    turns = Turns(64 * MIB)
+    for connection, size_bytes in arrivals:
+        add(turns, b"%d" % connection, size_bytes)
+
+    assert add(turns, b"light", 2048)
+    assert turns.waiting_bytes <= 64 * MIB
