@@ -86,10 +86,6 @@ class File:
         self._synced.clear()
 
 
-def _raise(error: Exception) -> None:
-    raise error
-
-
 def _write_at(content: bytearray, data: Bytes, offset: int) -> None:
     """Overwrite or extend `content`. Assigning to a slice without a memoryview would copy the data twice."""
     if offset > len(content):
@@ -134,7 +130,9 @@ class SimulatedDisk:
     """One machine's disk, which holds a single directory.
 
     The hooks in `before_call` receive the name and path of each call that modifies the disk. They may raise OSError or
-    kill the process. While `is_hung`, no sync and no large read returns.
+    kill the process. Those in `before_read` get the calls "open", "pread" and "list".
+
+    While `is_hung`, no sync and no large read returns.
     """
 
     def __init__(self, rng: Random, capacity_bytes: float = math.inf, bytes_per_s: float = 200 << 20) -> None:
@@ -146,6 +144,7 @@ class SimulatedDisk:
         self.extra_sync_s = 0.0
 
         self.before_call: list[Callable[[str, Path], None]] = []
+        self.before_read: list[Callable[[str, Path], None]] = []
         self.is_filled = False
         self.is_hung = False
         self.auditor: Auditor | None = None
@@ -217,6 +216,8 @@ class Mount(Disk):
                 raise os_error(errno.ENOENT)
             disk.files[path] = File()
             disk.journal.append(disk.files.copy())
+        else:
+            self._begin_reading("open", path)
 
         file = self._file_at(path)
         if self._kind_of_damage(file) == "forbidden":
@@ -248,7 +249,8 @@ class Mount(Disk):
             self._disk.damage[file] = FileDamage("flipped", offset)
 
     def pread(self, descriptor: int, length: int, offset: int) -> bytes:
-        file, _ = self._alive().opened[descriptor]
+        file, path = self._alive().opened[descriptor]
+        self._begin_reading("pread", path)
         data = file.read(length, offset)
         if damage := self._disk.damage.get(file):
             data = damage.distort(data, offset, length)
@@ -295,7 +297,8 @@ class Mount(Disk):
         disk = self._alive()
         return 0 if disk.is_filled else int(min(disk.capacity_bytes - disk.used_bytes, sys.maxsize))
 
-    def files(self, directory: Path) -> list[Path]:  # noqa: ARG002
+    def files(self, directory: Path) -> list[Path]:
+        self._begin_reading("list", directory)
         if not self._alive().has_directory:
             raise os_error(errno.ENOENT)
         return list(self._disk.files)
@@ -334,7 +337,7 @@ class Mount(Disk):
         try:
             check(*paths)
         except InvariantError as error:
-            self._process.scheduler.at(0.0, _raise, error)
+            self._process.scheduler.fail(error)
             raise
 
     def _alive(self) -> SimulatedDisk:
@@ -345,6 +348,10 @@ class Mount(Disk):
         for watch in self._alive().before_call:
             watch(call, path)
         return self._alive()
+
+    def _begin_reading(self, call: str, path: Path) -> None:
+        for watch in self._alive().before_read:
+            watch(call, path)
 
     def _begin_on(self, call: str, descriptor: int) -> File:
         file, path = self._alive().opened[descriptor]

@@ -31,6 +31,7 @@ from raftlab.simulator.simulation import Steps
 
 DURATION_S = (0.05, 2.0)  # from a fraction of an election timeout to several timeouts
 SLOW_SNAPSHOT_S = 0.7
+SLOW_OPEN_S = 0.6
 SUPERVISE_S = 0.2  # interval between attempts to restart a node that has exited
 # Half of the faults wait for one of these events and then target the node that logged it.
 TRIGGERS = (events.BecameLeader, events.VoteGranted, events.NodeStarted, events.SnapshotSendStarted, events.DiskFull)
@@ -336,6 +337,18 @@ class Faults:
         node.disk.extra_sync_s += extra_s
         yield self._duration_s()
         node.disk.extra_sync_s = max(0.0, node.disk.extra_sync_s - extra_s)
+
+    @_fault
+    def slow_open(self, node: SimulatedNode) -> Steps:
+        """A virus scanner delays each open of an existing file."""
+
+        def scan(call: str, _path: Path) -> None:
+            if call == "open" and node.host and node.node:
+                node.host.sleep(SLOW_OPEN_S)
+
+        node.disk.before_read.append(scan)
+        yield DURATION_S[1]
+        node.disk.before_read.remove(scan)
 
     @_fault
     def failed_sync(self, node: SimulatedNode) -> Steps:

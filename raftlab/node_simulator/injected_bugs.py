@@ -30,6 +30,7 @@ class Bug(msgspec.Struct, frozen=True):
     broken: Callable[..., Any]
     faults: tuple[str, ...]
     load: str
+    promises: tuple[str, ...] = ()
 
     @property
     def name(self) -> str:
@@ -50,7 +51,7 @@ class Bug(msgspec.Struct, frozen=True):
             yield
 
     def plan(self, seed: int) -> Plan:
-        return msgspec.structs.replace(draw(seed, self.load), nodes=3, faults=self.faults)
+        return msgspec.structs.replace(draw(seed, self.load), nodes=3, faults=self.faults, promises=self.promises)
 
     def find(self, likely_seed: int = 1) -> tuple[int, str]:
         """A seed that fails with this bug, and its failure; (0, "") if there is none. The likely one is tried first."""
@@ -64,8 +65,9 @@ class Bug(msgspec.Struct, frozen=True):
 BUGS: list[Bug] = []
 
 
-def _bug(replaces: str, *faults: str, load: str = "light") -> Callable[[Callable[..., Any]], None]:
-    return lambda broken: BUGS.append(Bug(f"raft_zmq.{replaces}", broken, faults, load))
+def _bug(replaces: str, *faults: str, load: str = "light", promise: str = "") -> Callable[[Callable[..., Any]], None]:
+    promises = (promise,) if promise else ()
+    return lambda broken: BUGS.append(Bug(f"raft_zmq.{replaces}", broken, faults, load, promises))
 
 
 class _WithoutCall:
@@ -218,6 +220,41 @@ def memory_is_never_full(*_: Any) -> bool:
 def log_is_not_kept(*_: Any) -> bool:
     """The leader deletes the entries that a follower needs after its snapshot."""
     return False
+
+
+# -- the node's promises -----------------------------------------------------------------------------------------------
+
+
+@_bug("node.readiness.takes_entries", "snapshot", promise="ready")
+def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
+    """A node is ready as soon as it knows a leader, however much it has left to apply."""
+    return True
+
+
+@_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
+def connections_share_one_queue(original: Any, turns: Any, write: Any, size_bytes: int) -> Any:
+    """Writes enter the log in the order of their arrival, so every client waits for an import."""
+    turns._ends[write.connection] = max(turns._ends.values(), default=0.0)
+    return original(turns, write, size_bytes)
+
+
+@_bug("requests.window.Window.room", "snapshot", promise="bystander")
+def window_trusts_cheap_writes(_original: Any, window: Any, _connections: int) -> Any:
+    """After cheap writes, any number of costly ones enter the log at once."""
+    return int(min(window._affordable, 1e6)) - window.writes
+
+
+@_bug("node.worker.Worker.submit", "slow_open")
+def loop_does_the_file_work(_original: Any, _worker: Any, work: Any, done: Any = bool) -> None:
+    """The loop checks, reads and deletes files itself."""
+    done(work())
+
+
+@_bug("client.lock.release", "snapshot", promise="retries")
+def unclaimed_lock_is_released(original: Any, lock: Any, *arguments: Any) -> Any:
+    """A client keeps trying to release each lock that it has failed to claim."""
+    lock.may_have_claim = True
+    return original(lock, *arguments)
 
 
 # -- the client --------------------------------------------------------------------------------------------------------

@@ -6,6 +6,8 @@ from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
+from greenlet import getcurrent, greenlet
+
 from raft_zmq import events
 from raft_zmq.cli.data_directory import recover, use_backup
 from raft_zmq.core.config import Config
@@ -59,6 +61,7 @@ class SimulatedNode:
         self.observers: list[Callable[[SimulatedNode, events.Event], None]] = []
         self.before_start: list[Callable[[SimulatedNode], None]] = []
         self.host: SimulatedHost | None = None  # of the running process
+        self.loop_thread: greenlet | None = None
         self.node: Node | None = None  # set once the process has loaded its data
         self.core: RaftCore | None = None  # a node with outdated data has none
         self.new_core: RaftFactory = Raft
@@ -161,6 +164,7 @@ class SimulatedNode:
 
     def _run(self, host: SimulatedHost, recovers: bool) -> None:
         """Do what `raft_zmq.cli.node.run` does."""
+        self.loop_thread = getcurrent()
         disk = Mount(self.disk, host.process, host.memory.used_bytes)
         try:
             settings = load(self.settings, {})

@@ -31,6 +31,14 @@ class Scheduler(Simulation):
             self.failure = error
             raise
 
+    def fail(self, error: Exception) -> None:
+        """End the run with this error. A thread that raised it itself might catch it and continue."""
+        self.at(0.0, _raise, error)
+
+
+def _raise(error: Exception) -> None:
+    raise error
+
 
 class Wakeup:
     """A handle that wakes the current thread from one wait."""

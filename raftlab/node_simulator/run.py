@@ -17,6 +17,11 @@ from raftlab.node_simulator.faults import KINDS, Faults
 from raftlab.node_simulator.minority import CATCH_UP_S, Minority
 from raftlab.node_simulator.model import CLOCK_DRIFT_MAX, Model
 from raftlab.node_simulator.observers import Observer
+from raftlab.node_simulator.promises.bystander import check_bystander_is_served
+from raftlab.node_simulator.promises.costly import CostlyCluster
+from raftlab.node_simulator.promises.loop_files import watch_loop_files
+from raftlab.node_simulator.promises.ready import check_ready_is_true
+from raftlab.node_simulator.promises.retries import check_retries_are_bounded
 from raftlab.node_simulator.restores import Restores
 from raftlab.node_simulator.situations import Situations
 from raftlab.node_simulator.store_workloads import LockHolders, Transfers, Watchers
@@ -52,6 +57,7 @@ FAULT_SHARES = {
     "failed_snapshots": 0.2,
     "slow_apply": 0.25,
     "bulk_import": 0.2,
+    "slow_open": 0.2,
 }
 STORE_FAULT_SHARES = {"slow_snapshots": 0.75, "failed_snapshots": 0.4}
 NETWORK_BYTES_PER_S = 4 * MIB  # slow, so that few writes saturate it
@@ -62,6 +68,11 @@ WRITES = {
     "large": partial(Writes, clients=1, value_bytes=64 * KIB, keys=12, pause_s=0.05),
     "heavy": partial(Writes, clients=4, value_bytes=256 * KIB, keys=16),
     "filling": partial(Writes, clients=2, value_bytes=256 * KIB, keys=2 * MEMORY_LIMIT_BYTES // (256 * KIB)),
+}
+PROMISES = {
+    "ready": check_ready_is_true,
+    "bystander": check_bystander_is_served,
+    "retries": check_retries_are_bounded,
 }
 
 
@@ -84,6 +95,7 @@ class Plan(msgspec.Struct, frozen=True):
     client_timeout_s: float
     settings: dict[str, Any]
     slow_followers: bool = False  # they apply slowly during the faults, so that a new leader starts with a backlog
+    promises: tuple[str, ...] = ()  # keys of PROMISES, which are checked after the faults
 
 
 class Result(msgspec.Struct):
@@ -119,7 +131,7 @@ def draw(seed: int, load: str = "") -> Plan:
 
     shares = FAULT_SHARES | STORE_FAULT_SHARES if load == "store" else FAULT_SHARES
     faults += tuple(kind for kind, share in shares.items() if rng.random() < share)
-    return Plan(seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings)
+    return Plan(seed, nodes, load, faults, fault_interval_s, client_timeout_s, settings, promises=tuple(PROMISES))
 
 
 def run_seed(seed: int) -> Result:
@@ -139,7 +151,9 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
     with _new_cluster(plan) as cluster:
         situations = Situations(cluster)
         try:
+            watch_loop_files(cluster)
             _run(plan, cluster)
+            _check_promises(plan, cluster)
         except InvariantError as error:
             result.failure = f"InvariantError: {error}"
         except TooSlowError as error:
@@ -155,7 +169,7 @@ def run_plan(plan: Plan) -> tuple[Result, list[Line]]:
 
 
 def check_plan(plan: Plan, ignored: frozenset[str]) -> None:
-    """Run the plan without checking the rules with these IDs, and raise its first failure."""
+    """Run the plan without the promises and the rules with these IDs, and raise its first failure."""
     with _new_cluster(plan) as cluster:
         cluster.ignored = ignored
         _run(plan, cluster)
@@ -206,6 +220,18 @@ def _run(plan: Plan, cluster: SimulatedCluster) -> None:
             check_damage_is_detected(faults.rng.choice(list(cluster)), faults.rng)
     if restores:
         restores.run()
+
+
+def _check_promises(plan: Plan, finished: SimulatedCluster) -> None:
+    """The events of the new clusters continue the trace of the `finished` one."""
+    for name in plan.promises:
+        with CostlyCluster(plan.seed) as cluster:
+            try:
+                watch_loop_files(cluster)
+                PROMISES[name](cluster, cluster.random(name))
+            finally:
+                finished.scheduler.note("", f"a new cluster checks the promise: {name}")
+                finished.scheduler.trace += cluster.scheduler.trace
 
 
 def _workloads(plan: Plan, model: Model) -> list[Workload]:

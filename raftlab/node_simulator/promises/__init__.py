@@ -1,0 +1,9 @@
+"""What a node promises beyond safety (docs/python-guarantees.md). Every seed checks all four.
+
+1. Ready is true: ready.py.
+2. A bystander is served: bystander.py.
+3. The loop waits only for its log: loop_files.py, which watches the whole run.
+4. Retries are bounded: retries.py.
+
+The other three need a healthy majority, so each gets a new cluster after the random faults (costly.py).
+"""
