@@ -201,7 +201,10 @@ class DeployedPods(RunningPods):
             causes += [about_volumes(pod) for pod in self._pods().values()][:1]
         if self.has_only_stale_reads(row):
             causes.append(STALE_BY_DESIGN)
-        elif _are_stale_reads(row.findings):  # which the row names, although they are the lesser problem
+
+        # The row names only one result, which may be the lesser problem.
+        is_lesser = _are_stale_reads(row.findings) or (row.status == "inconclusive" and row.folder)
+        if is_lesser and self._recovery.status != "passed" and self._recovery.detail not in row.why:
             causes.append(f"Besides: {self._recovery.detail}.")
         return causes
 

@@ -234,6 +234,18 @@ def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     ]
 
 
+@pytest.mark.parametrize(
+    ("why", "causes"), [("lab: too slow", ["Besides: no write for 83 s."]), ("works_again: no write for 83 s", [])]
+)
+def test_doubt_about_the_lab_does_not_hide_that_the_cluster_stopped_working(monkeypatch, why, causes):
+    monkeypatch.setattr("raftlab.experiments._deployed.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.experiments._deployed.pods.diagnose", lambda _: [])
+    platform = platform_with([])
+    platform._recovery = Recovery("failed", "no write for 83 s")
+
+    assert platform.causes(Row(STAGES[1], "inconclusive", why, folder="follower-deleted")) == causes
+
+
 def test_rolling_update_that_would_replace_no_pod_is_not_tested(staged):
     staged.why_no_rolling_update.return_value = "OnDelete"
 
