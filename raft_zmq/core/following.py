@@ -21,7 +21,7 @@ def handle_append_entries(state: State, sender: str, request: AppendEntries) -> 
     """Store the entries if the log matches the leader's before them (Figure 2, AppendEntries RPC, steps 2 to 5)."""
     follow_leader(state, sender)
     state.leader_sync_s = request.sync_ms / 1000
-    state.leader_commit_index = request.leader_commit
+    state.leader_commit_index, state.leader_applied = request.leader_commit, request.leader_applied
     if state.is_installing:  # the log must not change, but the leader needs to know that this server is alive
         if not request.entries:
             _reply(state, sender, request, ok=True)

@@ -149,8 +149,12 @@ class MemoryChanged(Input, frozen=True):
 
 
 class BacklogChanged(Input, frozen=True):
-    """The caller has as many committed entries left to apply as it can bear, or has room for more again."""
+    """The caller is still applying committed entries, and has reached `applied_index`; 0 if it has none left.
 
+    `full`: it is so far behind its leader that it wants no more entries.
+    """
+
+    applied_index: int
     full: bool
 
 

@@ -67,6 +67,7 @@ class Status(msgspec.Struct, frozen=True, kw_only=True):
     without_data: tuple[str, ...] = ()  # the other initial members that have reported an empty disk to a new server
     commit_index: int
     leader_commit_index: int = 0  # the leader's last reported commit index; this server may not have all entries yet
+    leader_applied: int = 0  # as in AppendEntries
     last_applied: int
     transferring: bool = False  # whether this leader is transferring its leadership
     followers: tuple[Follower, ...] = ()  # on a leader; includes removed servers that do not know of their removal yet

@@ -124,6 +124,7 @@ class AppendEntries(Message, frozen=True, kw_only=True):
     leader_commit: Index  # may be higher than the last entry in the message
     read_token: Token
     sync_ms: SyncMs = 0
+    leader_applied: Index = 0  # while the leader is still applying committed entries, the last one that it has applied
 
 
 class AppendReply(Message, frozen=True, kw_only=True):

@@ -172,6 +172,7 @@ class Raft:
             without_data=tuple(state.without_data),
             commit_index=state.commit_index,
             leader_commit_index=state.leader_commit_index,
+            leader_applied=state.backlog_applied if state.role is Role.LEADER else state.leader_applied,
             last_applied=state.last_applied,
             transferring=state.transfer is not None,
             followers=tuple(sending.followers(state)),
@@ -292,7 +293,7 @@ class Raft:
         self._drop_trailing_if_full()
 
     def _capacity_changed(self, item: inputs.DiskChanged | inputs.MemoryChanged | inputs.BacklogChanged) -> None:
-        """A follower reports these to its leader with each reply."""
+        """The other servers learn of these from this server's next messages."""
         state = self.state
         match item:
             case inputs.DiskChanged(full):
@@ -300,8 +301,8 @@ class Raft:
             case inputs.MemoryChanged(level, window_bytes):
                 state.memory, state.window_bytes = level, window_bytes
                 self._drop_trailing_if_full()
-            case inputs.BacklogChanged(full):
-                state.backlog_full = full
+            case inputs.BacklogChanged(applied_index, full):
+                state.backlog_applied, state.backlog_full = applied_index, full
 
     def _drop_trailing_if_full(self) -> None:
         """Entries before the snapshot are not worth rejecting writes for. Keep enough for a follower's restart."""

@@ -97,6 +97,7 @@ class State:
         self.disk_full = False
         self.memory = MemoryLevel.GOOD
         self.window_bytes = 0  # as in AppendReply
+        self.backlog_applied = 0  # see inputs.BacklogChanged
         self.backlog_full = False
         self.sync_s = 0.0  # maximum duration of the latest syncs, during which the server sends no messages
         self.leader_sync_s = 0.0  # the same for the leader, from its last message
@@ -107,6 +108,7 @@ class State:
         # With leases, a restarted server must assume that the leader has a valid lease (thesis 6.4.1).
         self.heard_leader_s = now_s if config.lease_reads else float("-inf")
         self.leader_commit_index = 0  # from the leader's last message; this server may not have all entries yet
+        self.leader_applied = 0  # from the same message
         # Senders of votes, so that a repeated message counts once (rule 5). They count until the end of the term: votes
         # from slow disks may arrive after the candidate's timer has expired (rule 31).
         self.votes: set[str] = set()

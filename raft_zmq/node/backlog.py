@@ -8,7 +8,10 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
+from raft_zmq.core.inputs import BacklogChanged
+from raft_zmq.core.interface import RaftCore, Role
 from raft_zmq.core.messages import Entry
+from raft_zmq.core.raft import Raft
 from raft_zmq.state_machine.replica import Replica
 
 APPLY_S: Final = 0.01  # per turn, plus the entry that exceeds it
@@ -26,13 +29,14 @@ class AppliedBatch(NamedTuple):
 class Backlog:
     """A queue in front of the replica. `entry_s` is the time that one entry has recently taken to apply.
 
-    `on_change` is called with each new value of `is_full`.
+    It `is_full` if the node would need FULL_S to get as far as its leader.
     """
 
-    def __init__(self, replica: Replica, clock: Callable[[], float], on_change: Callable[[bool], None]) -> None:
+    def __init__(self, replica: Replica, clock: Callable[[], float], raft: RaftCore) -> None:
         self.entry_s = 0.0
         self.is_full = False
-        self._on_change = on_change
+        self._raft = raft
+        self._is_reported = False  # to the core
         self.batches: deque[tuple[Sequence[Entry], float]] = deque()  # each with the time of its commit
         self._replica = replica
         self._clock = clock
@@ -46,10 +50,19 @@ class Backlog:
 
     def end_turn(self) -> None:
         self._left_s = APPLY_S
-        work_s = self.entry_s * sum(len(entries) for entries, _ in self.batches) if self.batches else 0.0
-        if (work_s > FULL_S) != self.is_full:
-            self.is_full = not self.is_full
-            self._on_change(self.is_full)
+        if self.batches or self._is_reported:
+            self._is_reported = bool(self.batches)
+            self._report()
+
+    def _report(self) -> None:
+        applied_index = self._replica.last_applied if self.batches else 0
+        core = self._raft.status()
+        is_follower = core.role is not Role.LEADER
+        goal_index = min(core.last_applied, core.leader_applied or core.last_applied)
+        self.is_full = is_follower and self.entry_s * (goal_index - self._replica.last_applied) > FULL_S
+
+        if isinstance(self._raft, Raft):  # a custom Raft does not know this input
+            self._raft.step(self._clock(), BacklogChanged(applied_index, self.is_full))
 
     def apply_next(self) -> AppliedBatch | None:
         """Apply the oldest batch, or as much of it as this turn has time for. None if nothing was applied."""

@@ -110,7 +110,7 @@ class Parts:
         self.file_worker = self._new_worker("files")  # reads for followers, deletes old segments, saves addresses
         self.kept_log = KeptLog(self.raft, self.config, self.storage, self.log, host, self.file_worker)
         self.lag_watch = LagWatch(self.storage, self.kept_log, self.log)
-        self.backlog = Backlog(self.replica, host.now_s, self._report_backlog)
+        self.backlog = Backlog(self.replica, host.now_s, self.raft)
         self.digests = DigestLog(self.replica, self.log)
 
     def _accept_requests(self) -> None:
@@ -201,11 +201,6 @@ class Parts:
         worker = Worker(name, self.host, self.mailbox)
         self.closers.callback(worker.close)
         return worker
-
-    def _report_backlog(self, is_full: bool) -> None:
-        """A custom Raft does not know this input, so its followers take entries whatever their backlog."""
-        if isinstance(self.raft, Raft):
-            self.step(inputs.BacklogChanged(is_full))
 
     def _are_upgraded(self, node_ids: Sequence[str]) -> bool:
         """A student's Raft cannot change its protocol version."""

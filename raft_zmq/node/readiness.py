@@ -16,12 +16,19 @@ def behind(core: Status) -> int:
     return max(core.commit_index, core.leader_commit_index) - core.last_applied
 
 
+def _behind_leader(core: Status) -> int:
+    """Work that the leader has left too does not count, or one import could make all nodes unready at once."""
+    if core.role is Role.LEADER:
+        return 0
+    return min(behind(core), core.leader_applied - core.last_applied) if core.leader_applied else behind(core)
+
+
 class Lag:
-    """Measures how long a node takes to apply what is committed. A number of entries would not show their cost."""
+    """Measures how long a node takes to get as far as its leader. A number of entries would not show their cost."""
 
     def __init__(self) -> None:
         self._is_late = True
-        self._target = 0  # the last entry that was committed …
+        self._target = 0  # the last entry that the leader had applied …
         self._since_s = -math.inf  # … at that time
 
     def check(self, now_s: float, core: Status) -> None:
@@ -32,13 +39,13 @@ class Lag:
 
         is_late = now_s - self._since_s > KEEP_UP_S
         if core.last_applied >= self._target:
-            self._target, self._since_s = core.last_applied + behind(core), now_s
+            self._target, self._since_s = core.last_applied + _behind_leader(core), now_s
             self._is_late = is_late  # until it reaches a target in time
         else:
             self._is_late |= is_late
 
     def is_behind(self, now_s: float, core: Status) -> bool:
-        return behind(core) > 0 and (self._is_late or now_s - self._since_s > KEEP_UP_S)
+        return _behind_leader(core) > 0 and (self._is_late or now_s - self._since_s > KEEP_UP_S)
 
 
 class Readiness:

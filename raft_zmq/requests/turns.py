@@ -22,6 +22,7 @@ class Turns:
         self._sent_bytes = 0.0  # the imagined progress of each connection
         self._heap: list[tuple[float, int, int, Pending]] = []  # where each write ends, its number, and its size
         self._ends: dict[bytes, float] = {}  # where the last write of each waiting connection ends
+        self._by_id: dict[tuple[bytes, int], Pending] = {}
         self._numbers = itertools.count()
 
     def __len__(self) -> int:
@@ -31,6 +32,11 @@ class Turns:
     def connections(self) -> int:
         return len(self._ends)
 
+    def is_waiting(self, write: Pending) -> bool:
+        """Whether the same request has already come over this connection."""
+        first = self._by_id.get((write.connection, write.request.request_id))
+        return first is not None and first.request == write.request
+
     def add(self, write: Pending, size_bytes: int) -> bool:
         """False if there is no space. No connection gets more than it leaves free, so a light one always finds some."""
         end = self._ends.get(write.connection, self._sent_bytes) + size_bytes + TURN_BYTES
@@ -39,6 +45,7 @@ class Turns:
             return False
 
         self._ends[write.connection] = end
+        self._by_id[write.connection, write.request.request_id] = write
         self.waiting_bytes += size_bytes
         heappush(self._heap, (end, next(self._numbers), size_bytes, write))
         return True
@@ -58,9 +65,12 @@ class Turns:
             if ends[write.connection] == end:
                 del ends[write.connection]
 
+            self._by_id.pop((write.connection, write.request.request_id), None)
             writes.append(write)
             sizes.append(size_bytes)
             room_bytes -= size_bytes
 
+        if heap:  # a write cannot have ended while it waits
+            self._sent_bytes = min(self._sent_bytes, heap[0][0])
         self.waiting_bytes -= sum(sizes)
         return writes, sizes

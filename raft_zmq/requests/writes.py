@@ -91,6 +91,8 @@ class Writes:
             self._responses.reject(pending, "memory_full", memory_full)
         elif kind is ClaimLock or kind is ReleaseLock or (kind is OpenSession and len(command) <= _OPENING_BYTES):
             self._urgent.append(pending)
+        elif self.turns.is_waiting(pending):  # the client has resent it, and one response will do
+            self._responses.admission.ended(pending.client)
         elif not self.turns.add(pending, len(command)):
             self._responses.retry_later(pending)
 

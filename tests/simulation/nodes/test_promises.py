@@ -47,6 +47,17 @@ def test_follower_with_a_backlog_gets_no_transfer(backlogged):
     assert cluster.leader() != follower.name
 
 
+def test_resent_writes_wait_only_once(simulate):
+    """A client resends after a second, and copies would soon use up the limit on pending requests."""
+    cluster = simulate()
+    leader = cluster[cluster.leader()]
+    slow_down(leader, 0.05)
+    start_import(cluster, 100)
+
+    cluster.run_for(3.5)
+    assert leader.node.parts.admission.pending < 50
+
+
 def test_only_the_leader_stays_ready_with_a_full_disk(simulate):
     cluster = simulate(fault_injection=True)
     for name in (*cluster.followers(), cluster.leader()):

@@ -52,6 +52,19 @@ def test_small_writes_do_not_starve_a_large_one():
     assert b"large" in taken
 
 
+def test_large_writes_that_have_left_delay_nobody():
+    turns = Turns(64 * MIB)
+    for _ in range(3000):
+        add(turns, b"import")
+    for number in range(8):
+        add(turns, b"%d" % number, MIB)
+    while turns.connections > 1:
+        take(turns, 1)
+
+    add(turns, b"light")
+    assert b"light" in take(turns, 3)
+
+
 @given(st.lists(st.tuples(st.integers(0, 30), st.integers(MIB // 2, 16 * MIB)), max_size=200))
 def test_large_writes_leave_space_for_a_small_one(arrivals):
     turns = Turns(64 * MIB)
