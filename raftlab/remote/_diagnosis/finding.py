@@ -31,6 +31,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     fix: str = ""
     look: tuple[str, ...] = ()  # the arguments of a kubectl command that shows more
     timeout_s: float = MAY_HEAL
+    has_crashed: bool = False  # which is no progress, unlike the other changes of a pod that starts
 
     @property
     def may_heal(self) -> bool:

@@ -137,6 +137,7 @@ def _about_container(objects: Objects, pod: Object, status: Object) -> Finding:
         warning=_latest_warning(objects, pod),
         log=_last_lines(objects.log(name_of(pod), name)) if has_run else (),
         look=("logs", name_of(pod), f"--container={name}", *previous) if end else (),
+        has_crashed=bool(end.get("exitCode")),
     )
 
     if state.get("waiting", {}).get("reason") in NO_IMAGE:

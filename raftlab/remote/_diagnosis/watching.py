@@ -63,7 +63,9 @@ def watch(
         if now_s - began_s > timeout_s:
             raise DeploymentError(release, findings) if findings else _timed_out(release, timeout_s)
 
-        if news := [found for found in findings if now_s >= show_at_s.setdefault(_gist(found), now_s + SILENCE_S)]:
+        for found in findings:
+            show_at_s.setdefault(_gist(found), (began_s if found.has_crashed else now_s) + SILENCE_S)
+        if news := [found for found in findings if now_s >= show_at_s[_gist(found)]]:
             show(f"Waiting up to {timeout_s:g} s. So far:\n{explain(news)}")
             show_at_s |= dict.fromkeys(map(_gist, news), math.inf)
         time.sleep(max(0.0, next_s - now_s))

@@ -290,6 +290,15 @@ def test_crash_loop_is_shown_although_its_state_keeps_changing(cluster, capsys):
     assert "has exited" in capsys.readouterr().out
 
 
+def test_crash_after_a_slow_start_is_shown_without_further_silence(cluster, capsys):
+    unbound(cluster)
+    cluster.changes = {25: partial(crashes("invalid log_level"), cluster)}
+    heal(cluster, 45)
+
+    assert deploy(cluster) == []
+    assert "invalid log_level" in capsys.readouterr().out
+
+
 def test_job_is_no_evidence_between_its_exit_and_its_completion(cluster):
     cluster.add_workload("Job", "init", {"state": {"terminated": {"exitCode": 0, "reason": "Completed"}}})
     cluster.pods[-1]["spec"]["restartPolicy"] = "Never"
