@@ -29,32 +29,16 @@ FIRST_SEED ?=
 BENCH ?=
 FUZZ_SECONDS ?= 60
 REGISTRY ?=
-# A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
-WAIT_FOR_DOCKER ?= true
 
 # Each variable lab_NAME sets that setting. Ansible reads the value from the environment, so it needs no quoting.
 SETTINGS := $(foreach name,$(filter lab_%,$(.VARIABLES)),-e "$(name)={{ lookup('ansible.builtin.env', '$(name)') }}")
 
 CODE := raft_zmq raftlab client playbooks roles tools tests examples
-# The unit tests that measure the coverage of the core. The others reach no more of it, and are faster without coverage.
 CORE_TESTS = tests/unit/node/test_settings.py $(shell grep -lE 'raft_(group|server)' tests/unit/*/test_*.py)
-OTHER_UNIT_TESTS = $(filter-out $(CORE_TESTS),$(wildcard tests/unit/*/test_*.py))
 QUICK_SIMULATIONS := $(addprefix tests/simulation/,test_golden.py test_regressions.py nodes/test_simulator.py)
-NEEDS_ROOT := (mount or btrfs or cgroup)
-# The tests on kind often wait, so these targets run at the same time.
-BESIDE_KIND := test-lab
-# These tests on kind do not disturb the lab's release.
-READ_THE_LAB := $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
-# What `make test-all` runs besides `make test`. The tests in these folders wait for no real node.
 WITHOUT_NODES := tests/unit tests/simulation tests/chart
 # The first folder has the longest tests. At the end, the last of them would run alone.
 WITH_NODES := $(addprefix tests/,machines ansible drills infra integration)
-SUBMAKE = $(MAKE) --no-print-directory
-# Runs each target even if an earlier one fails, and adds those that fail to $$failed. Only Ctrl-C stops it.
-EACH = trap 'exit 130' INT; for target in $(1); do \
-  TIMEFORMAT="make $$target: %0lR"; time $(SUBMAKE) $$target || failed="$$failed $$target"; \
-done
-NAME_FAILED := [ -z "$$failed" ] || { echo "Failed:$$failed"; exit 1; }
 VENV := .venv/installed
 DEV := .venv/installed-dev
 BIOME := .venv/biome/installed
@@ -62,13 +46,12 @@ BIOME := .venv/biome/installed
 # needs a new one, and so does an interrupted installation.
 UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || echo unusable)
 
-# build/kind.yaml exists as long as the lab has a cluster.
-NAME_LAB := [ ! -e build/kind.yaml ] || echo 'The lab on kind still runs, with its registry. `make destroy` removes both.'
-
-.PHONY: unusable each help lab destroy publish tools helm simulate golden fuzz bench site clean .venv dev
-.PHONY: check check-python check-types check-source check-yaml check-javascript
-.PHONY: quick test test-all test-rest test-processes test-simulations test-deployment test-code test-lab test-kind
-.PHONY: test-kind-more test-slow test-root test-servers test-drills test-site
+.PHONY: unusable help lab destroy publish tools helm simulate golden fuzz bench site coverage clean .venv dev
+.PHONY: quick test test-rest test-all test-processes test-simulations test-site test-kind
+.PHONY: test-kind-more test-servers test-root check check-python check-yaml check-javascript
+.PHONY: check-source check-types test-code test-deployment test-drills test-lab test-slow
+# Timeouts count real time, so two groups of tests must not share the machine.
+.NOTPARALLEL:
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z.-]+:.*## / {printf "  %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -82,115 +65,83 @@ destroy: $(VENV) ## remove the lab and nothing else; artifacts/ keeps the logs
 publish: $(VENV) ## push both images to REGISTRY= and package a chart for them
 	@ansible-playbook playbooks/publish.yml -e lab_platform=auto -e 'lab_registry=$(REGISTRY)' $(SETTINGS)
 
+# A test is `fast` if it is a unit, simulation, chart or smoke test that is not marked slow and needs no other program.
+test: check-python helm ## run the Python checks and the fast tests, within 5 minutes
+	pytest -q -n 3 --dist worksteal -m fast
+
+test-rest: check-yaml check-javascript test-processes test-simulations test-site test-kind ## run the other checks and tests
+
+test-all: test test-rest ## run both; with -k, a failure does not stop the rest
+
+test-processes: $(DEV) helm
+	pytest -q -n 4 --dist worksteal --durations 20 -m "not fast and not kind" $(WITH_NODES)
+
+test-simulations: $(DEV) helm
+	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
+
+test-site: $(DEV) ## build the web page and test it in a browser
+	pytest -q tests/site
+
+# Only the test targets ask Docker, because it can be slow to respond.
+test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
+ifeq ($(if $(filter test-%,$(MAKECMDGOALS)),$(shell docker version >/dev/null 2>&1 || echo missing)),)
+	LAB_PLATFORM=kind ansible-playbook site.yml
+	pytest -q -n 3 -m "kind and not slow" $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
+	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
+else
+	@echo 'test-kind: skipped, because `docker version` fails.'
+endif
+
+test-kind-more: $(DEV) ## run every test for kind in the running lab (hours)
+	pytest -m kind tests
+
+test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
+	pytest -m "not kind" tests/servers
+
+test-root: $(DEV) ## run the tests that need root, with sudo
+	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" \
+	  pytest -p no:cacheprovider -m "(mount or btrfs or cgroup) and not kind"
+
 quick: $(DEV) ## lint and run the fastest tests, within a minute
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	lint-imports
 	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
-# The third worker uses the time in which a test waits for a real node.
-test: $(VENV) ## run the main checks and tests, within 5 minutes
-	@$(SUBMAKE) --jobs 2 helm check-python
-	pytest -q -n 3 --dist worksteal -m fast
+coverage: $(DEV) ## print the unit tests' coverage of the core
+	coverage erase
+	coverage run -m pytest -q -n 2 --dist worksteal $(CORE_TESTS)
+	coverage combine --quiet
+	coverage report
 
-test-all: ## run everything that CI runs
-	@failed=; $(call EACH,test test-rest); $(NAME_FAILED)
+check: check-python check-yaml check-javascript ## lint Python, JavaScript and Ansible; check types and imports
 
-# The long tests do not share the machine, because their timeouts count real time. The cluster on kind comes last,
-# because it uses CPU time even when idle.
-test-rest: $(DEV) helm ## run what test-all adds to test
-	@failed=; $(call EACH,check-javascript test-processes test-simulations) </dev/null; \
-	$(SUBMAKE) test-deployment BESIDE_KIND="test-site check-yaml" || failed="$$failed test-deployment"; \
-	$(NAME_FAILED)
-
-test-processes: $(DEV)
-	pytest -q -n 4 --dist worksteal --durations 20 -m "not fast and not kind" $(WITH_NODES)
-
-test-simulations: $(DEV)
-	pytest -q -n 2 --dist worksteal --durations 20 -m "not fast and not kind" $(WITHOUT_NODES)
-
-# The background job gets its own process group, because Ctrl-C does not reach it. Its output appears at the end.
-test-deployment: $(DEV) ## run test-kind and test-lab at the same time
-	@log=$$(mktemp); failed=; \
-	set -m; nice -n 5 $(SUBMAKE) each TARGETS="$(BESIDE_KIND)" </dev/null >"$$log" 2>&1 & beside=$$!; set +m; \
-	trap "kill -- -$$beside 2>/dev/null || true; rm '$$log'" EXIT; \
-	$(call EACH,test-kind); \
-	echo "Waiting for $(BESIDE_KIND)."; wait $$beside || failed="$$failed $(BESIDE_KIND)"; \
-	trap - EXIT; cat "$$log"; rm "$$log"; \
-	$(NAME_LAB); $(NAME_FAILED)
-
-each:
-	@failed=; $(call EACH,$(TARGETS)); $(NAME_FAILED)
-
-# Node.js makes the shared input and output non-blocking, which Ansible rejects, so the two must not run together.
-check: $(DEV) ## lint Python, JavaScript and Ansible; check types and imports
-	@$(SUBMAKE) --jobs 2 check-python check-yaml
-	@$(SUBMAKE) check-javascript </dev/null
-
-check-python: check-types check-source
-
-check-types: $(DEV)
-	mypy
-
-# Collecting also covers the tests that `make test` leaves out, and compiles them once instead of in each worker. The
-# plugin checks that each test belongs to a target.
-check-source: $(DEV)
+check-python: $(DEV)
 	ruff format --check $(CODE)
 	ruff check $(CODE)
 	lint-imports | sed '/ KEPT$$/d; /^$$/d'
-	pytest --collect-only -qq -p tests.targets tests | sed '/^tests.*: [0-9]*$$/d'
+	mypy
 
-check-yaml:
+check-yaml: $(DEV)
 	yamllint .
 	ansible-lint -q
 
-# Node.js is optional, except in CI.
+# Node.js is optional, except in CI. It would leave a shared input and output non-blocking, which Ansible rejects.
 ifeq ($(shell command -v npm)$(filter true,$(CI)),)
 check-javascript:
 	@echo 'check-javascript: skipped, because npm is not on PATH. Install Node.js.'
 else
 check-javascript: $(BIOME)
-	.venv/biome/node_modules/.bin/biome lint --error-on-warnings
+	.venv/biome/node_modules/.bin/biome lint --error-on-warnings </dev/null 2>&1 | cat
 endif
 
-test-code: $(DEV) ## run the unit, simulation and integration tests
-	coverage erase
-	coverage run -m pytest -n 2 --dist worksteal $(CORE_TESTS)
-	coverage combine --quiet
-	coverage report
-	pytest -n 6 --dist worksteal -m "not slow" tests/integration $(OTHER_UNIT_TESTS) tests/simulation
-
-test-lab: $(DEV) helm ## test the chart, the playbooks and other machines
-	pytest -n 3 --dist worksteal -m "not kind and not slow" tests/machines tests/chart tests/ansible tests/infra
-
-test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
-	@$(WAIT_FOR_DOCKER)
-	@if docker version >/dev/null 2>&1; then \
-	  LAB_PLATFORM=kind ansible-playbook site.yml && \
-	  pytest -m "kind and not slow" -n 3 --dist worksteal $(READ_THE_LAB) && \
-	  pytest -m "kind and not slow" tests/infra/test_experiments.py && passed=yes || passed=; \
-	  $(NAME_LAB); [ "$$passed" ]; \
-	else \
-	  echo 'test-kind: skipped, because `docker version` failed:'; docker version 2>&1 >/dev/null || true; \
-	fi
-
-test-slow: $(DEV) helm ## run the tests that are marked slow
-	pytest -n 3 --dist worksteal -m "slow and not kind and not $(NEEDS_ROOT)" --ignore tests/drills --ignore tests/servers
-
-test-kind-more: $(DEV) ## run the slow tests in the running lab on kind (hours)
-	pytest -m kind tests/infra tests/ansible tests/drills tests/servers tests/machines
-
-test-servers: $(DEV) ## run all experiments with other servers (30 minutes)
-	pytest -m "not kind" tests/servers
-
-test-drills: $(DEV) ## solve each drill as its documentation says (2 minutes)
-	pytest -m "not kind" -n 2 --dist worksteal tests/drills
-
-test-root: $(DEV) ## run the tests that need root, with sudo
-	$(if $(filter 0,$(shell id -u)),,sudo) env "PATH=$$PATH" "CI=$${CI-}" pytest -p no:cacheprovider -m "$(NEEDS_ROOT) and not kind"
-
-test-site: $(DEV) ## build the web page and test it in a browser
-	pytest tests/site
+# The targets of earlier versions
+check-source check-types: check-python
+test-code: coverage test test-processes
+test-deployment: test-lab test-kind
+test-drills: test-processes
+test-lab: test test-processes
+test-slow: test-processes test-simulations
 
 tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
 	@ansible-playbook playbooks/preflight.yml -e lab_platform=local -e lab_tools_needed=true

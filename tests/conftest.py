@@ -145,6 +145,7 @@ NEEDS: dict[str, tuple[Callable[[], object], str]] = {
     "browser": (browser_path, "a browser: install Chromium or Chrome"),
     "databases": (has_databases, "redis-server and PostgreSQL: install Debian's packages redis-server and postgresql"),
     "firefox": (firefox_path, "Firefox"),
+    "actionlint": (lambda: shutil.which("actionlint"), "the program actionlint"),
     "prometheus": (lambda: shutil.which("prometheus"), "the program prometheus"),
     "kind": (engine_responds, "a container engine that responds"),
 }

@@ -12,7 +12,8 @@ from collections.abc import Generator
 import pytest
 
 FAST_FOLDERS = ("tests/unit/", "tests/simulation/", "tests/chart/")
-OTHER_PROGRAMS = {"browser", "databases", "firefox", "go", "java", "kind", "node", "prometheus", "rust", "typescript"}
+LANGUAGES = {"go", "java", "node", "rust", "typescript"}
+OTHER_PROGRAMS = {"actionlint", "browser", "databases", "firefox", "kind", "prometheus", *LANGUAGES}
 NOT_FAST = {"slow", *OTHER_PROGRAMS}
 
 ADDED_BY_TEST_ALL = (

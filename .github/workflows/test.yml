@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         system: [ubuntu-latest]
-        target: [lab test-kind-more, test, test-rest]
+        target: [lab test-kind-more, test, --keep-going test-rest, test-root]
         include:
           - {system: macos-latest, target: lab LAB_PLATFORM=local}
     steps:
@@ -39,6 +39,8 @@ jobs:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
       - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server prometheus redis-server python3-venv
+        if: runner.os == 'Linux'
+      - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
         if: runner.os == 'Linux'
       - name: Allow user namespaces  # Ubuntu restricts them, and a server with fixed ports needs one for each node
         run: sudo sysctl --ignore kernel.apparmor_restrict_unprivileged_userns=0

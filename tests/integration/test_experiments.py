@@ -16,7 +16,7 @@ from tests.sampling import sample
 from tests.verdicts import assert_passes
 from tests.waiting import wait_until
 
-# `make test-code` runs the first one. Only the simulator can make a clock jump.
+# Only the simulator can make a clock jump.
 NAMES = ["leader-killed", *(name for name in catalog.names() if name not in ("leader-killed", "clock-jump"))]
 
 VOTES_TWICE = Path(__file__).parents[2] / "examples" / "votes_twice.py"

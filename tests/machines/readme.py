@@ -48,7 +48,7 @@ README_STEPS = {
     "source .venv/bin/activate": Step(r"\A\Z"),
     "kubectl logs client -n raft": Step(r"find the leader.*compare the nodes", needs_docker=True),
     "kubectl logs raft-0 -n raft": Step(r'"event":"node_started","node":"raft-0"', needs_docker=True),
-    "make test": Step(r"check-python.*pytest .* -m fast", added="--dry-run"),
+    "make test": Step(r"mypy.*pytest .* -m fast", added="--dry-run"),
     "make .venv && source .venv/bin/activate": Step(r"Nothing to be done|is up to date"),
     "ansible-playbook site.yml --tags preflight,cluster,build": Step(r"✓ Build the images.*Done: "),
     "helm install raft ./chart --wait": Step(r"NAMESPACE: raft\nSTATUS: deployed", needs_docker=True),

@@ -3,7 +3,6 @@
 import os
 import re
 import shutil
-import signal
 import subprocess
 from pathlib import Path
 
@@ -99,60 +98,3 @@ def test_installation_shows_at_once_what_it_does(tmp_path: Path, open_output, fi
     os.close(screen)
     os.close(output)
     assert make.returncode == 0
-
-
-def test_lab_that_continues_to_run_is_named(tmp_path: Path) -> None:
-    """`make test-kind` leaves a cluster and a registry in the container engine."""
-    command = ["make", "--no-print-directory", f"--file={ROOT}/Makefile", "--eval", "try: ; @$(NAME_LAB)", "try"]
-
-    def shown() -> str:
-        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stdout
-
-    assert shown() == ""
-    (tmp_path / "build").mkdir()
-    (tmp_path / "build" / "kind.yaml").touch()
-    assert "`make destroy` removes both" in shown()
-
-
-def start_make(folder: Path, target: str, pytest_script: str) -> subprocess.Popen[bytes]:
-    """Run `make` as from a terminal, in a project whose programs do nothing, except for pytest."""
-    copy_build_files(folder)
-    scripts = dict.fromkeys(["ansible-lint", "ansible-playbook", "docker", "yamllint"], "")
-    scripts |= {"../biome/node_modules/.bin/biome": "", "pytest": pytest_script}
-
-    for name, script in scripts.items():
-        program = (folder / ".venv" / "bin" / name).resolve()
-        program.parent.mkdir(parents=True, exist_ok=True)
-        program.write_text(f"#!/bin/sh\n{script}\n")
-        program.chmod(0o755)
-
-    return subprocess.Popen(
-        ["make", target, "VENV=", "DEV=", "BIOME="],
-        cwd=folder,
-        env={"PATH": os.environ["PATH"]},  # without the variables of the `make` that runs this test
-        start_new_session=True,
-        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),  # a background job inherits SIG_IGN
-    )
-
-
-def test_long_tests_run_at_normal_priority(tmp_path: Path) -> None:
-    """Their timeouts count real time, which a low priority multiplies."""
-    assert start_make(tmp_path, "test-rest", 'echo "$(ps -o nice= -p $$) $*" >>calls').wait() == 0
-
-    calls = (tmp_path / "calls").read_text().splitlines()
-    for folder in ("tests/simulation", "tests/integration"):
-        assert [int(call.split()[0]) for call in calls if folder in call] == [os.nice(0)]
-
-
-@pytest.mark.timeout(60)
-def test_ctrl_c_stops_the_tests_in_the_background(tmp_path: Path) -> None:
-    """Each stand-in for pytest keeps the pipe open until it ends."""
-    pipe = tmp_path / "running"
-    os.mkfifo(pipe)
-    make = start_make(tmp_path, "test-deployment", "exec >running; echo started; exec sleep 90")
-
-    with make, pipe.open() as running:
-        assert [running.readline(), running.readline()] == ["started\n"] * 2
-        os.killpg(make.pid, signal.SIGINT)
-        assert running.read() == ""
-    assert make.returncode != 0
