@@ -7,9 +7,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.ansible.conftest import FITTING, ROOT, Play, fake_docker
+from tests.ansible.conftest import FITTING, Play, fake_docker
 from tests.chart.conftest import helm  # noqa: F401  (a fixture)
-from tests.conftest import LAB_CONTEXT
 
 
 @pytest.fixture
@@ -34,38 +33,6 @@ def test_a_published_chart_names_its_registry(package: Path, helm: str) -> None:
     names = {"raft-zmq-server:src-1", "raft-zmq-client:src-1"}
     assert images == {f"registry.example.org/team/{name}" for name in names}
     assert "imagePullPolicy: Always" not in done.stdout
-
-
-@pytest.mark.kind
-@pytest.mark.timeout(300)
-def test_a_published_chart_can_be_installed(play: Callable[..., Play], helm: str) -> None:  # noqa: F811
-    """In the lab's cluster, from another path of its registry, which has the port 5001 inside the cluster."""
-
-    def run(program: str, context: str, *arguments: str) -> str:
-        command = (program, f"{context}={LAB_CONTEXT}", *arguments)
-        return subprocess.run(command, check=True, capture_output=True, text=True, timeout=180).stdout
-
-    node = ("get", "statefulset", "raft", "--output=jsonpath={.spec.template.spec.containers[0].image}")
-    published = ("docker", "port", f"{LAB_CONTEXT.removeprefix('kind-')}-registry", "5000")
-    port = subprocess.run(published, check=True, capture_output=True, text=True, timeout=60).stdout.strip()
-    registry, inside = port.replace("127.0.0.1", "localhost") + "/published", "localhost:5001/published"
-    done = play("playbooks/publish.yml", lab_platform="kind", lab_registry=registry)
-    assert done.returncode == 0, done.output
-    (package,) = (ROOT / "build").glob("raft-*.tgz")
-    options = ("--namespace=raft-test-published", "--create-namespace", "--set=replicas=1")
-    if registry != inside:  # the lab of a second checkout
-        options += (f"--set=image.registry={inside}",)
-    try:
-        run(helm, "--kube-context", "install", "raft", str(package), *options, "--wait", "--timeout=120s")
-        assert run("kubectl", "--context", options[0], *node).startswith(f"{inside}/raft-zmq-server:src-")
-        assert run("kubectl", "--context", options[0], "exec", "raft-0", "--", "raftctl", "put", "key", "value")
-        succeeded = "--for=jsonpath={.status.phase}=Succeeded"  # with the published image of the client
-        run("kubectl", "--context", options[0], "wait", "pod/client", succeeded, "--timeout=120s")
-    finally:
-        run("kubectl", "--context", "delete", "namespace", "raft-test-published", "--ignore-not-found")
-        listing = ("docker", "image", "ls", f"--filter=reference={registry}/*", "--format={{.Repository}}:{{.Tag}}")
-        images = subprocess.run(listing, check=True, capture_output=True, text=True, timeout=60).stdout.split()
-        subprocess.run(["docker", "image", "rm", *images], check=True, timeout=60)
 
 
 def test_a_registry_is_needed(play: Callable[..., Play]) -> None:

@@ -1,0 +1,44 @@
+# A tag such as v1.2.3 publishes the images and the chart to this repository's registry, and a release with the wheel.
+name: Release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: write
+  packages: write
+
+jobs:
+  publish:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      GH_TOKEN: ${{ github.token }}
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - name: Check that the tag is the chart's version
+        run: |
+          version=$(sed -n 's/^version: &version //p' chart/Chart.yaml)
+          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
+            echo "Expected the tag v$version, found $GITHUB_REF_NAME. Set the version in chart/Chart.yaml first."
+            exit 1
+          fi
+      - name: Log in  # the name of an image must be in lowercase
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          echo "HELM_REGISTRY_CONFIG=$HOME/.docker/config.json" >>"$GITHUB_ENV"
+          echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
+      - name: Publish the images and the chart
+        run: |
+          make publish REGISTRY="$REGISTRY"
+          PATH="$PWD/.venv/bin:$PATH" helm push "build/raft-${GITHUB_REF_NAME#v}.tgz" "oci://$REGISTRY"
+      - name: Build the wheel
+        run: .venv/bin/python -m pip wheel --no-deps --wheel-dir build/release .
+      - name: Create the release
+        run: |
+          notes="helm install raft oci://$REGISTRY/raft --version ${GITHUB_REF_NAME#v}"
+          gh release create "$GITHUB_REF_NAME" build/release/*.whl --verify-tag --notes "    $notes"

@@ -1,0 +1,80 @@
+"""The workflows are valid, and the steps of a release work against the lab's registry."""
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+
+from raftlab.foreign.workflow import TEMPLATE
+from tests.ansible.conftest import ROOT
+from tests.conftest import LAB_CONTEXT
+from tests.infra.conftest import run
+
+WORKFLOWS = ROOT / ".github" / "workflows"
+STEPS = yaml.safe_load((WORKFLOWS / "release.yml").read_text())["jobs"]["publish"]["steps"]
+VERSION = yaml.safe_load((ROOT / "chart" / "Chart.yaml").read_text())["version"]
+NAMESPACE = "raft-test-released"
+INSIDE = "localhost:5001/released"  # the lab's registry has this port inside the cluster
+
+
+def run_step(name, **variables):
+    """Run it as GitHub does."""
+    (script,) = (step["run"] for step in STEPS if step.get("name") == name)
+    environment = os.environ | {"GITHUB_REF_NAME": f"v{VERSION}"} | variables
+    return subprocess.run(["bash", "-e", "-c", script], cwd=ROOT, env=environment, capture_output=True, text=True)
+
+
+@pytest.mark.actionlint
+def test_workflows_are_valid():
+    done = subprocess.run(["actionlint", *WORKFLOWS.iterdir(), TEMPLATE], capture_output=True, text=True)
+    assert (done.returncode, done.stdout) == (0, "")
+
+
+def test_tag_must_be_the_version():
+    assert run_step("Check that the tag is the chart's version").returncode == 0
+
+    refused = run_step("Check that the tag is the chart's version", GITHUB_REF_NAME="v99.0.0")
+    assert refused.returncode == 1
+    assert f"Expected the tag v{VERSION}, found v99.0.0" in refused.stdout
+
+
+@pytest.fixture
+def registry():
+    """Another path of the lab's registry. Everything that was installed or tagged from it is removed afterward."""
+    port = run("docker", "port", f"{LAB_CONTEXT.removeprefix('kind-')}-registry", "5000").strip()
+    registry = port.replace("127.0.0.1", "localhost") + "/released"
+    yield registry
+
+    run("kubectl", f"--context={LAB_CONTEXT}", "delete", "namespace", NAMESPACE, "--ignore-not-found")
+    listing = run("docker", "image", "ls", f"--filter=reference={registry}/*", "--format={{.Repository}}:{{.Tag}}")
+    for image in listing.split():
+        run("docker", "image", "rm", image)
+
+
+@pytest.mark.kind
+@pytest.mark.timeout(600)
+def test_release_can_be_installed_from_its_registry(registry, tmp_path: Path):
+    """The lab's registry has no login and no TLS, and a stand-in for `gh` records its arguments."""
+    (tmp_path / "gh").write_text('#!/bin/sh\necho "$@"\n')
+    (tmp_path / "gh").chmod(0o755)
+    (tmp_path / "plain-http.sh").write_text('helm() { command helm "$@" --plain-http; }\n')
+    variables = {"REGISTRY": registry, "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    shutil.rmtree(ROOT / "build" / "release", ignore_errors=True)
+
+    for name in ("Publish the images and the chart", "Build the wheel", "Create the release"):
+        done = run_step(name, BASH_ENV=str(tmp_path / "plain-http.sh"), **variables)
+        assert done.returncode == 0, done.stdout + done.stderr
+    assert f"release create v{VERSION} build/release/raft_zmq-{VERSION}-py3-none-any.whl" in done.stdout
+
+    install = done.stdout.partition("--notes")[2].split()
+    options = [f"--kube-context={LAB_CONTEXT}", f"--namespace={NAMESPACE}", "--create-namespace", "--plain-http"]
+    if registry != INSIDE:  # the lab of a second checkout
+        options.append(f"--set=image.registry={INSIDE}")
+    assert "STATUS: deployed" in run(*install, *options, "--set=replicas=1", timeout_s=300)
+
+    image = ("get", "pod", "client", "--output=jsonpath={.status.phase} {.spec.containers[0].image}")
+    found = run("kubectl", f"--context={LAB_CONTEXT}", f"--namespace={NAMESPACE}", *image)
+    assert found.startswith(f"Succeeded {INSIDE}/raft-zmq-client:src-")
