@@ -29,9 +29,11 @@ CODE = re.compile(r"^```.*?^```|^ {4}.*$|`[^`\n]+`", re.MULTILINE | re.DOTALL)
 
 
 def headings(path: Path) -> set[str]:
-    """The anchors that a browser knows for the headings of a page."""
-    titles = re.findall(r"^#+ (.+)$", path.read_text(encoding="utf-8"), re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
+    """The anchors that a browser knows in a page: its headings, and those written as HTML."""
+    text = path.read_text(encoding="utf-8")
+    titles = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
+    written = re.findall(r'<a id="(.+?)">', text)
+    return {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles} | set(written)
 
 
 def test_links_lead_to_files_and_headings():

@@ -53,22 +53,34 @@ README_STEPS = {
     "ansible-playbook site.yml --tags preflight,cluster,build": Step(r"✓ Build the images.*Done: "),
     "helm install raft ./chart --wait": Step(r"NAMESPACE: raft\nSTATUS: deployed", needs_docker=True),
     "ansible-playbook playbooks/collect_logs.yml": Step(r"✓ Collect the logs.*artifacts/\d+T\d+Z"),
-    "raftlab experiment run leader-killed": Step(r"kill n1 \(leader\).*PASSED  leader-killed"),
     "raftlab new my_raft.py": Step(r"Wrote my_raft\.py"),
-    "raftlab grade my_raft.py": Step(r"FAILED  NewerTerm", exit_code=1),
     "raftlab course new course/ --package git+URL --lesson 1-2 --maximum 10": Step(r"Start with course/README\.md"),
-    "raftlab grade moodle.zip --course course/raft-course.yaml --table marks.csv": Step(
-        r"10 points  Ana.*The grades are in marks\.csv", prepare=export_submissions
-    ),
     "raftlab server new my-server/server.yaml": Step(r"Wrote my-server/server\.yaml"),
-    "raftlab experiment run all --server my-server/server.yaml": Step(r"PASSED  three-writes", prepare=describe_server),
-    "make lab SERVER=my-server/server.yaml": Step(r"PASSED  three-writes.*Next steps"),
     "raftctl local up --nodes 3 --dir /tmp/raft": Step(r"Started n1, n2, n3"),
-    "export RAFTCTL_CONFIG=/tmp/raft/client.yaml": Step(r"\A\Z"),
-    "raftctl put color blue": Step(r"\Aok\n\Z"),
-    "raftctl local kill --dir /tmp/raft n1": Step(r"Killed n1\."),
-    "raftctl get color": Step(r"\Ablue\n\Z"),
-    "raftctl local down --dir /tmp/raft": Step(r"Stopped n2, n3"),
+}
+NEXT_STEPS = {  # the README gives each audience only its first command, and the guides continue with these
+    "raftlab new my_raft.py": {
+        "raftlab grade my_raft.py": Step(r"FAILED  NewerTerm", exit_code=1),
+        "raftlab experiment run leader-killed": Step(r"kill n1 \(leader\).*PASSED  leader-killed"),
+    },
+    "raftlab course new course/ --package git+URL --lesson 1-2 --maximum 10": {
+        "raftlab grade moodle.zip --course course/raft-course.yaml --table marks.csv": Step(
+            r"10 points  Ana.*The grades are in marks\.csv", prepare=export_submissions
+        ),
+    },
+    "raftlab server new my-server/server.yaml": {
+        "raftlab experiment run all --server my-server/server.yaml": Step(
+            r"PASSED  three-writes", prepare=describe_server
+        ),
+        "make lab SERVER=my-server/server.yaml": Step(r"PASSED  three-writes.*Next steps"),
+    },
+    "raftctl local up --nodes 3 --dir /tmp/raft": {
+        "export RAFTCTL_CONFIG=/tmp/raft/client.yaml": Step(r"\A\Z"),
+        "raftctl put color blue": Step(r"\Aok\n\Z"),
+        "raftctl local kill --dir /tmp/raft n1": Step(r"Killed n1\."),
+        "raftctl get color": Step(r"\Ablue\n\Z"),
+        "raftctl local down --dir /tmp/raft": Step(r"Stopped n2, n3"),
+    },
 }
 
 IN_POD = "kubectl exec raft-1 -n raft -- raftctl"
@@ -119,11 +131,10 @@ def commands(text: str) -> list[str]:
     return [re.sub(r"^\$ | +#.*", "", line) for line in lines]
 
 
-def section(title: str) -> list[str]:
-    """The commands under a heading of the README."""
-    found = commands(README.read_text().partition(f"\n## {title}\n")[2].partition("\n## ")[0])
-    assert found, title
-    return found
+def first_commands() -> dict[str, str]:
+    """The first command of each audience in the README's table."""
+    table = README.read_text().partition("\n## Other uses\n")[2].partition("\n## ")[0]
+    return dict(re.findall(r"^\| (?:<a .*</a>)?([\w ]+) \| `(.+?)` \|", table, re.MULTILINE))
 
 
 class Terminal:
@@ -150,8 +161,13 @@ class Terminal:
         return printed
 
     def follow(self, command: str) -> str:
-        """Run a documented command, and return its checked output."""
-        step = STEPS[command]
+        """Run a documented command and its next steps, and return the command's checked output."""
+        printed = self._check(command, STEPS[command])
+        for next_command, step in NEXT_STEPS.get(command, {}).items():
+            self._check(next_command, step)
+        return printed
+
+    def _check(self, command: str, step: Step) -> str:
         if step.prepare:
             step.prepare(self._folder)
         typed = f"{command.replace('/tmp/raft', str(self.cluster))} {step.added}"

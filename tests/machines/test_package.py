@@ -12,10 +12,10 @@ import uv
 
 from tests.infra.named_tests import ROOT, tracked
 from tests.machines.conftest import installed_pythons
-from tests.machines.readme import Terminal, section
+from tests.machines.readme import Terminal, first_commands
 from tests.sampling import slow
 
-SECTIONS = ("For students", "For Python developers")
+AUDIENCES = ("students", "Python developers")
 FOR_CONTRIBUTORS = (  # everything else is part of the lab
     ".ansible-lint",
     ".ci",
@@ -77,8 +77,8 @@ def test_readme_works_in_an_empty_folder(install: Callable[[Path, Path], None], 
     (folder / "queue.py").write_text("raise SystemExit('A file of the user must not replace a module of Python.')")
     terminal = Terminal(folder, tmp_path, PATH=f"{installed / 'bin'}:{os.environ['PATH']}")
     try:
-        for command in (command for title in SECTIONS for command in section(title)):
-            terminal.follow(command)
+        for audience in AUDIENCES:
+            terminal.follow(first_commands()[audience])
     finally:
         terminal.stop_cluster()
     assert "PASSED  mine" in terminal.run("raftlab experiment run mine.yaml --on local")

@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 from tests.machines.conftest import LIKE_MACOS, OWN_SETTINGS, check_passed_run, clone, has_system_python, shell
-from tests.machines.readme import README, STEPS, TUTORIAL, Terminal, commands
+from tests.machines.readme import README, STEPS, TUTORIAL, Terminal, commands, first_commands
 
 pytestmark = pytest.mark.timeout(1800)
 
-COMMANDS = commands(README.read_text())
+COMMANDS = [*commands(README.read_text()), *first_commands().values()]
 TUTORIAL_COMMANDS = commands(TUTORIAL.read_text())
 
 HAS_SYSTEM_PYTHON = has_system_python()  # any other Python, and its pip settings, may be in a private home folder
@@ -44,7 +44,8 @@ def test_tutorial_shows_the_line_that_it_changes() -> None:
 
 @pytest.mark.parametrize("language", ["console", "sh", ""])
 def test_new_block_is_noticed(language: str) -> None:
-    assert commands(f"{README.read_text()}\n```{language}\n$ make it  # new\n```\n") == [*COMMANDS, "make it"]
+    text = README.read_text()
+    assert commands(f"{text}\n```{language}\n$ make it  # new\n```\n") == [*commands(text), "make it"]
 
 
 @pytest.fixture
