@@ -3,7 +3,8 @@
 To check a rule after every step of a simulated server, add a function to raftlab/simulator/invariants.py and call it
 from raftlab/simulator/checker.py. To check it against node logs, add a function to raftlab/checker/checks and register
 it in raftlab/checker/check.py. To check it in a scripted safety test, raise it in raftlab/_safety, and list its usual
-causes in causes.py there. A rule that only measures efficiency also belongs in NOT_SAFETY, in scenario.py there.
+causes in raftlab/checker/_usual_causes.py. A rule that only measures efficiency also belongs in NOT_SAFETY, in
+raftlab/_safety/scenario.py.
 """
 
 import msgspec
@@ -98,7 +99,7 @@ DURABLE_TERM_NEVER_GOES_BACK = Rule(
     "current_term",
     failure="a server's persisted term decreased",
 )
-_OLDER_TERM_IS_REJECTED = Rule(
+OLDER_TERM_IS_REJECTED = Rule(
     "older_term_is_rejected",
     "Stale requests are rejected",
     "Figure 2, step 1 of both RPCs, §5.1",
@@ -106,14 +107,14 @@ _OLDER_TERM_IS_REJECTED = Rule(
     decided="sent",
     failure="a server accepted a request from an older term",
 )
-_NEWER_TERM_IS_ADOPTED = Rule(
+NEWER_TERM_IS_ADOPTED = Rule(
     "newer_term_is_adopted",
     "A newer term makes a follower",
     "Figure 2, All Servers, §5.1",
     "A server that sees a newer term adopts it and becomes a follower.",
     failure="a server did not become a follower in a newer term",
 )
-_ELECTION_RESTRICTION = Rule(
+ELECTION_RESTRICTION = Rule(
     "election_restriction",
     "Leader Completeness",
     "Figure 2, RequestVote step 2, §5.4.1",
@@ -353,7 +354,7 @@ LATEST_MEMBERSHIP_COUNTS = Rule(
 
 # -- progress ----------------------------------------------------------------------------------------------------------
 
-_MAJORITY_COMMITS = Rule(
+MAJORITY_COMMITS = Rule(
     "majority_commits",
     "A healthy majority commits",
     "§2, §5.6",
@@ -423,7 +424,7 @@ SIMULATOR = Rule(
     "The simulator checks the rules after every step of every node and stops at the first violation.",
     failure="the simulator stopped on an error",
 )
-_SAFETY_TESTS = Rule(
+SAFETY_TESTS = Rule(
     "safety_tests",
     "Safety tests",
     "inputs",

@@ -15,7 +15,7 @@ from typing import BinaryIO
 import click
 
 from raft_zmq.cli.backup_source import SNAPSHOT_S as SNAPSHOT_S
-from raft_zmq.cli.backup_source import _confirm_saved, receive, verified_parts
+from raft_zmq.cli.backup_source import confirm_saved, receive, verified_parts
 from raft_zmq.client.client import RaftClient
 from raft_zmq.errors import SettingsError, StorageError
 from raft_zmq.own_files import check_target, replacing
@@ -52,7 +52,7 @@ def save(
         fix = "Free up some space, or choose another disk." if is_out_of_space(error) else "Choose another file."
         raise SettingsError(f"Cannot write {file}: {str(error.strerror).lower()}. {fix}") from error
 
-    _confirm_saved(client, copy, total_bytes)
+    confirm_saved(client, copy, total_bytes)
     return meta
 
 
@@ -82,7 +82,7 @@ def download(client: RaftClient, node: str = "") -> Iterator[SnapshotPart]:
     copy = receive(client, node, lambda parts: deque(parts, maxlen=0))
     for part in verified_parts(client, copy):
         yield part
-    _confirm_saved(client, copy, part.total_bytes)
+    confirm_saved(client, copy, part.total_bytes)
 
 
 def _write(file: Path, make_space: MakeSpace, parts: Iterable[SnapshotPart]) -> None:

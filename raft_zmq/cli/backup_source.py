@@ -82,7 +82,7 @@ def _summary(problems: dict[str, str]) -> str:
     )
 
 
-def _confirm_saved(client: RaftClient, copy: Copy, total_bytes: int) -> None:
+def confirm_saved(client: RaftClient, copy: Copy, total_bytes: int) -> None:
     """Let the node count the backup in its metric. The backup is good even if the node is gone by now."""
     with suppress(RaftLabError):
         client.ask(partial(ReadSnapshot, index=copy.last_index, offset=total_bytes), SnapshotPart, copy.address)

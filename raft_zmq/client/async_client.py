@@ -12,7 +12,7 @@ from raft_zmq.client.client import DEFAULT_TIMEOUT_S
 from raft_zmq.client.config import ConfigSource, as_config
 from raft_zmq.client.lock import DEFAULT_TTL_S, Lock
 from raft_zmq.client.store import CLOSE_S, ScanCursor, Values
-from raft_zmq.client.tasks import AsyncClaim, AsyncWatch, _AsyncLockBlock
+from raft_zmq.client.tasks import AsyncClaim, AsyncLockBlock, AsyncWatch
 from raft_zmq.client.threads import Scope
 from raft_zmq.client.watch import WatchCursor
 from raft_zmq.host import REAL_HOST, Host
@@ -162,13 +162,13 @@ class AsyncClient(AbstractAsyncContextManager["AsyncClient"]):
 
     def lock(
         self, name: bytes, *, ttl_s: float = DEFAULT_TTL_S, wait_s: float = math.inf, identity: bytes | None = None
-    ) -> _AsyncLockBlock:
+    ) -> AsyncLockBlock:
         """Hold a lock for the duration of the block. Raises LockBusyError after `wait_s`.
 
         As soon as the lock may have been lost, the block is cancelled and raises LockLostError. `holder` returns the
         `identity` (default: HOST:PID).
         """
-        return _AsyncLockBlock(partial(self._hold, name, ttl_s, wait_s, identity))
+        return AsyncLockBlock(partial(self._hold, name, ttl_s, wait_s, identity))
 
     @asynccontextmanager
     async def _hold(self, name: bytes, ttl_s: float, wait_s: float, identity: bytes | None) -> AsyncIterator[Lock]:

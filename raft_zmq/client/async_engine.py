@@ -29,7 +29,7 @@ class AsyncEngine:
         self.loop = asyncio.get_running_loop()
         self._engine = Engine(config, host, host.new_loop_poller(self.loop, self._turn))
         self.store = Store(self._engine)
-        self._alarms = Alarms(self.loop, host.now_s)
+        self.alarms = Alarms(self.loop, host.now_s)
         self._turn_is_planned = False
         self._timer: asyncio.TimerHandle | None = None
         self._timer_at_s = math.inf

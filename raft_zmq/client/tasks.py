@@ -121,11 +121,11 @@ class AsyncClaim:
     async def _keep_renewing(self) -> None:
         """If the process was paused, a timer interrupts the block before any task resumes."""
         while self._lock.held:
-            self._engine._alarms.add(self._interrupt, self._lock.expires_in_s)
+            self._engine.alarms.add(self._interrupt, self._lock.expires_in_s)
             try:
                 await self._engine.run(locking.renew(self._lock, self._engine.store))
             finally:
-                self._engine._alarms.cancel(self._interrupt)
+                self._engine.alarms.cancel(self._interrupt)
 
     async def _end(self) -> None:
         self._is_stopped = True
@@ -150,7 +150,7 @@ class AsyncClaim:
                 self._engine.release_after_outage(self._lock, self._timeout_s)
 
 
-class _AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
+class AsyncLockBlock(AbstractAsyncContextManager[Lock], AsyncContextDecorator):
     """Acquires the lock once for each `async with` block, or each call of the function that it decorates."""
 
     def __init__(self, hold: Callable[[], AbstractAsyncContextManager[Lock]]) -> None:

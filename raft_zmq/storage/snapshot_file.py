@@ -23,7 +23,7 @@ from raft_zmq.storage.record import UNREADABLE, is_newer
 
 META, CHUNK, END = b"RSM1", b"RSC1", b"RSE1"
 CHUNK_BYTES_MAX = 64 << 20  # a reader holds one chunk in memory
-_BLOCK = struct.Struct("<4sIII")  # magic, block number from 0, data bytes, crc32
+BLOCK_HEADER = struct.Struct("<4sIII")  # magic, block number from 0, data bytes, crc32
 _CHECKED_BYTES = 12  # the part of a block's header that the checksum covers, followed by the data
 _END = struct.Struct("<QQ")  # number of chunks, file size in bytes
 
@@ -53,13 +53,13 @@ class _Position(NamedTuple):
 
 def encode_block(magic: bytes, number: int, data: bytes, previous_crc: int) -> tuple[bytes, int]:
     """The header to write before `data`, and the checksum for the next block."""
-    crc = crc32(data, crc32(_BLOCK.pack(magic, number, len(data), 0)[:_CHECKED_BYTES], previous_crc))
-    return _BLOCK.pack(magic, number, len(data), crc), crc
+    crc = crc32(data, crc32(BLOCK_HEADER.pack(magic, number, len(data), 0)[:_CHECKED_BYTES], previous_crc))
+    return BLOCK_HEADER.pack(magic, number, len(data), crc), crc
 
 
 def encode_end(chunks: int, bytes_before: int) -> bytes:
     """The data of the last block. `bytes_before` is the size of the file without that block."""
-    return _END.pack(chunks, bytes_before + _BLOCK.size + _END.size)
+    return _END.pack(chunks, bytes_before + BLOCK_HEADER.size + _END.size)
 
 
 class SnapshotReader(AbstractContextManager["SnapshotReader"]):
@@ -134,14 +134,14 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
     def _verify(self, position: _Position, rest: memoryview, end: int) -> _Position:
         crc, header, seen_bytes = position
         while rest:
-            if missing_bytes := _BLOCK.size - len(header):
+            if missing_bytes := BLOCK_HEADER.size - len(header):
                 header += rest[:missing_bytes]
                 rest = rest[missing_bytes:]
-                if len(header) < _BLOCK.size:
+                if len(header) < BLOCK_HEADER.size:
                     break
                 crc = crc32(header[:_CHECKED_BYTES], crc)
 
-            _, _, data_bytes, expected_crc = _BLOCK.unpack(header)
+            _, _, data_bytes, expected_crc = BLOCK_HEADER.unpack(header)
             data = rest[: data_bytes - seen_bytes]
             rest = rest[len(data) :]
             crc = crc32(data, crc)
@@ -149,24 +149,24 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
 
             if seen_bytes == data_bytes:
                 if crc != expected_crc:
-                    start = end - len(rest) - data_bytes - _BLOCK.size
+                    start = end - len(rest) - data_bytes - BLOCK_HEADER.size
                     raise CorruptionError(self.path, start, f"a block does not match its crc32 {expected_crc:08x}")
                 header = b""
                 seen_bytes = 0
         return _Position(crc, header, seen_bytes)
 
     def _read_block(self, offset: int, number: int, previous_crc: int) -> _Block:
-        header = self.read_at(offset, _BLOCK.size)
-        if len(header) < _BLOCK.size:
+        header = self.read_at(offset, BLOCK_HEADER.size)
+        if len(header) < BLOCK_HEADER.size:
             raise CorruptionError(self.path, offset, f"expected block {number}, found the end of the file")
-        magic, _, data_bytes, crc = _BLOCK.unpack(header)
+        magic, _, data_bytes, crc = BLOCK_HEADER.unpack(header)
         if any(is_newer(magic, known) for known in (META, CHUNK, END)):
             raise NewerFormatError(self.path, offset, f"expected a block of version 1, found {magic!r}")
         size_bytes = min(data_bytes, CHUNK_BYTES_MAX)  # a corrupt header may claim any size
-        data = self.read_at(offset + _BLOCK.size, size_bytes)
+        data = self.read_at(offset + BLOCK_HEADER.size, size_bytes)
         if crc32(data, crc32(header[:_CHECKED_BYTES], previous_crc)) != crc:
             raise CorruptionError(self.path, offset, f"block {number} does not match its crc32 {crc:08x}")
-        return _Block(magic, data, crc, offset + _BLOCK.size + data_bytes)
+        return _Block(magic, data, crc, offset + BLOCK_HEADER.size + data_bytes)
 
     def _decode_meta(self) -> SnapshotMeta:
         if self._first.magic != META:
@@ -178,16 +178,16 @@ class SnapshotReader(AbstractContextManager["SnapshotReader"]):
 
     def _check_length(self) -> None:
         """Check the last block first, so that an incomplete file is detected before its chunks are used."""
-        end_at = max(0, self.total_bytes - _BLOCK.size - _END.size)
-        last = self.read_at(end_at, _BLOCK.size + _END.size)
-        if last[:4] != END or _END.unpack_from(last, _BLOCK.size)[1] != self.total_bytes:
+        end_at = max(0, self.total_bytes - BLOCK_HEADER.size - _END.size)
+        last = self.read_at(end_at, BLOCK_HEADER.size + _END.size)
+        if last[:4] != END or _END.unpack_from(last, BLOCK_HEADER.size)[1] != self.total_bytes:
             raise CorruptionError(self.path, end_at, "the last block is missing: the file is incomplete")
 
 
 def meta_in(head: bytes) -> SnapshotMeta:
     """The metadata in the first bytes of a file that is not complete yet."""
-    _, _, data_bytes, _ = _BLOCK.unpack_from(head)
-    return msgspec.msgpack.decode(head[_BLOCK.size : _BLOCK.size + data_bytes], type=SnapshotMeta)
+    _, _, data_bytes, _ = BLOCK_HEADER.unpack_from(head)
+    return msgspec.msgpack.decode(head[BLOCK_HEADER.size : BLOCK_HEADER.size + data_bytes], type=SnapshotMeta)
 
 
 def verify(path: Path, disk: Disk = REAL_DISK) -> SnapshotMeta:

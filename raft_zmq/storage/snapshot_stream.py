@@ -1,7 +1,7 @@
 """Verify a snapshot file while it arrives in parts, without storing it."""
 
 from raft_zmq.errors import PeerError
-from raft_zmq.storage.snapshot_file import _BLOCK, CHUNK_BYTES_MAX, END, META, encode_block
+from raft_zmq.storage.snapshot_file import BLOCK_HEADER, CHUNK_BYTES_MAX, END, META, encode_block
 
 
 class StreamCheck:
@@ -25,15 +25,15 @@ class StreamCheck:
 
     def _check_block(self) -> bool:
         """Returns False if the next block has not arrived completely."""
-        if len(self._pending) < _BLOCK.size:
+        if len(self._pending) < BLOCK_HEADER.size:
             return False
 
-        magic, _, data_bytes, _ = _BLOCK.unpack_from(self._pending)
-        end = _BLOCK.size + min(data_bytes, CHUNK_BYTES_MAX)  # a corrupt header may claim any size
+        magic, _, data_bytes, _ = BLOCK_HEADER.unpack_from(self._pending)
+        end = BLOCK_HEADER.size + min(data_bytes, CHUNK_BYTES_MAX)  # a corrupt header may claim any size
         if len(self._pending) < end:
             return False
 
-        header, self._crc = encode_block(magic, self._blocks, bytes(self._pending[_BLOCK.size : end]), self._crc)
+        header, self._crc = encode_block(magic, self._blocks, bytes(self._pending[BLOCK_HEADER.size : end]), self._crc)
         if not self._pending.startswith(header):
             raise self._damage()
         self._last_magic = magic

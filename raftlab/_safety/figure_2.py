@@ -12,9 +12,9 @@ import msgspec
 from raft_zmq.core.interface import RaftFactory
 from raft_zmq.wire.commands import Get
 from raftlab import rules
-from raftlab._safety.causes import COMMITS_WHAT_ALL_HAVE
 from raftlab._safety.peers import ELECTION_S, EVENTS_MAX, HEARTBEAT_S, REACTION_S, Peers, Terms
 from raftlab._safety.scenario import NotReachedError, with_details
+from raftlab.checker._usual_causes import COMMITS_WHAT_ALL_HAVE
 from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.options import Options
@@ -129,7 +129,7 @@ def newer_terms(stage: Stage) -> None:
         send(peers, term + 2)
 
         if peers.is_leader and "vote" not in kind:  # a leader may ignore elections (§6)
-            raise violated(rules._NEWER_TERM_IS_ADOPTED, f"n1 remains the leader after {kind} from term {term + 2}.")
+            raise violated(rules.NEWER_TERM_IS_ADOPTED, f"n1 remains the leader after {kind} from term {term + 2}.")
         if role == "candidate":
             peers.vote(["n3"], term)
         peers.command()

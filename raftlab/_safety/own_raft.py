@@ -209,7 +209,7 @@ class OwnRaft:
             return StuckError(f"{problem} It stopped in {function}." if function else problem)
         if not is_cluster:
             return NotReachedError(problem)
-        return with_details(violated(rules._SAFETY_TESTS, str(problem)), function=function)
+        return with_details(violated(rules.SAFETY_TESTS, str(problem)), function=function)
 
 
 def _play(script: Callable[[figure_2.Stage], None], make_raft: RaftFactory) -> None:

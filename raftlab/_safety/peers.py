@@ -30,8 +30,8 @@ from raft_zmq.core.stored import Stored
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
 from raftlab import rules
-from raftlab._safety.causes import STORES_WHAT_WAS_SENT
 from raftlab._safety.scenario import NotReachedError
+from raftlab.checker._usual_causes import STORES_WHAT_WAS_SENT
 from raftlab.rules import Rule
 from raftlab.simulator._violated import violated
 from raftlab.simulator.disk import seal
@@ -133,11 +133,11 @@ class Peers(World):
             return False
 
         what = f"n1 granted {candidate} its vote for term {term}, although"
-        _check(term >= own_term, rules._OLDER_TERM_IS_REJECTED, f"{what} it was in term {own_term}.")
-        _check(self.term >= term, rules._NEWER_TERM_IS_ADOPTED, f"{what} it stays in term {self.term}.")
+        _check(term >= own_term, rules.OLDER_TERM_IS_REJECTED, f"{what} it was in term {own_term}.")
+        _check(self.term >= term, rules.NEWER_TERM_IS_ADOPTED, f"{what} it stays in term {self.term}.")
         self._check_vote(term, candidate)
         logs = f"it has {_in_words(own)}, and {candidate} has {_in_words(log)}."
-        _check(_end(log) >= _end(own), rules._ELECTION_RESTRICTION, f"{what} {logs}")
+        _check(_end(log) >= _end(own), rules.ELECTION_RESTRICTION, f"{what} {logs}")
         return True
 
     def append(self, leader: str, term: int, log: Terms, after: int, through: int, commit: int = 0) -> bool:
@@ -148,7 +148,7 @@ class Peers(World):
 
         if term < own_term:
             what = f"n1 accepted AppendEntries from term {term}, although it was in term {own_term}."
-            _check(not accepted and self.log[: len(before)] == before, rules._OLDER_TERM_IS_REJECTED, what)
+            _check(not accepted and self.log[: len(before)] == before, rules.OLDER_TERM_IS_REJECTED, what)
             return False
 
         self._check_kept(before, log)
@@ -158,7 +158,7 @@ class Peers(World):
         self._check_stored(before, log, term, range(after, through))
         if accepted:
             what = f"n1 accepted AppendEntries from term {term}, but stays in term {self.term}."
-            _check(self.term >= term, rules._NEWER_TERM_IS_ADOPTED, what)
+            _check(self.term >= term, rules.NEWER_TERM_IS_ADOPTED, what)
             self._check_acknowledged(max(accepted), before, log)
         return bool(accepted)
 
@@ -369,7 +369,7 @@ class Peers(World):
             self._check_vote(message.term, ME)
             claimed = f"entry {message.last_log_index} from term {message.last_log_term}"
             what = f"n1 requested votes for a log that ends with {claimed}, but it has {_in_words(self.log)}."
-            _check((message.last_log_term, message.last_log_index) <= _end(self.log), rules._ELECTION_RESTRICTION, what)
+            _check((message.last_log_term, message.last_log_index) <= _end(self.log), rules.ELECTION_RESTRICTION, what)
         elif isinstance(message, AppendEntries) and self.is_leader and message.term == self.term:
             self._check_request(message)
             if self._are_following:
@@ -396,7 +396,7 @@ class Peers(World):
         term = self.term
         what = f"n1 adopted term {term} from another server, but did not become a follower."
         _check(
-            self.server.core.status().voted_for == ME or self._votes_received[term], rules._NEWER_TERM_IS_ADOPTED, what
+            self.server.core.status().voted_for == ME or self._votes_received[term], rules.NEWER_TERM_IS_ADOPTED, what
         )
 
         votes = 1 + len(self._votes_received[term])

@@ -13,9 +13,9 @@ from pathlib import Path
 import msgspec
 
 from raft_zmq.errors import SettingsError
-from raftlab._safety.causes import usual_causes
 from raftlab._safety.scenario import NotReachedError, Outcome, Scenario, StuckError
 from raftlab.checker._safety_tests import SafetyTests
+from raftlab.checker._usual_causes import causes_in_simulator
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import listed
 from raftlab.learning.runtime.languages import built
@@ -91,7 +91,7 @@ def outcome_of(scenario: Scenario) -> Outcome:
         with _cpu_limit():
             scenario.run()
     except ViolationError as error:
-        causes = error.violation.usual_causes or usual_causes(error.rule)
+        causes = error.violation.usual_causes or causes_in_simulator(error.rule)
         found = msgspec.structs.replace(error.violation, ts="", simulated=True, usual_causes=causes)
         return Outcome(scenario.name, violation=msgspec.convert(msgspec.to_builtins(found, enc_hook=str), Violation))
     except NotReachedError as error:

@@ -62,7 +62,7 @@ def with_details(error: ViolationError, **details: object) -> ViolationError:
 def crashed(error: Exception) -> ViolationError:
     """Report an exception in the engine, at the innermost of its functions."""
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if "raft_zmq" in Path(frame.filename).parts]
-    found = violated(rules._SAFETY_TESTS, f"The engine raised {traceback.format_exception_only(error)[-1].strip()}")
+    found = violated(rules.SAFETY_TESTS, f"The engine raised {traceback.format_exception_only(error)[-1].strip()}")
     return with_details(
         found, function=function_at(Path(frames[-1].filename), frames[-1].lineno or 0) if frames else ""
     )

@@ -31,7 +31,7 @@ def add_rows(rows: Rows, tests: SafetyTests) -> None:
     """Fail the row of each violated rule. Without a violation, the tests get one row of their own."""
     if tests.missing or (tests.passed and not tests.violations):
         detail = f"{tests.code} passed {counted(len(tests.passed), 'simulated scenario')}"
-        rows[rules._SAFETY_TESTS.title] = rules._SAFETY_TESTS, Checked(len(tests.passed), detail, missing=tests.missing)
+        rows[rules.SAFETY_TESTS.title] = rules.SAFETY_TESTS, Checked(len(tests.passed), detail, missing=tests.missing)
 
     for found in tests.violations:
         rule = Rule(found.rule_id, found.rule, found.section, found.claim, failure=found.failure)

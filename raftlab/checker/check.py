@@ -7,7 +7,7 @@ import msgspec
 
 from raftlab import rules
 from raftlab.checker import _safety_tests
-from raftlab.checker._usual_causes import USUAL_CAUSES
+from raftlab.checker._usual_causes import cause_in_logs
 from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
 from raftlab.checker.coverage import cover
 from raftlab.checker.facts import Run
@@ -15,7 +15,7 @@ from raftlab.checker.fault_words import faults_before
 from raftlab.checker.period import judge_period
 from raftlab.checker.promises import as_promised
 from raftlab.checker.remedy import remedies
-from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, _by_time, of, to_check
+from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, by_time, of, to_check
 from raftlab.rules import Rule
 
 # A check returns None if it does not apply: the run has no client scenario, simulator or expectations.
@@ -36,7 +36,7 @@ CHECKS: dict[Rule, Check] = {
     **CHECKS_OF_EVENTS,
     rules.STATE_SURVIVES_RESTARTS: fault_scenario.state_survives_restarts,
     rules.ACKNOWLEDGED_BY_A_MAJORITY: fault_scenario.writes_need_majority,
-    rules._MAJORITY_COMMITS: fault_scenario.majority_commits,
+    rules.MAJORITY_COMMITS: fault_scenario.majority_commits,
     rules.ACKNOWLEDGED_WRITES: clients.acknowledged_writes,
     rules.LINEARIZABILITY: clients.linearizability,
     rules.CLIENT_SCENARIO: clients.scenario,
@@ -124,7 +124,7 @@ def _order(run: Run, one: Violation) -> tuple[bool, str]:
     """
     is_lost_write = one.rule_id == rules.ACKNOWLEDGED_WRITES.id
     is_secondary = not is_lost_write if run.primary else is_lost_write and run.fault_scenario is not None
-    return is_secondary, _by_time(one)
+    return is_secondary, by_time(one)
 
 
 def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
@@ -142,5 +142,5 @@ def _violations(run: Run, rule: Rule, checked: Checked) -> Iterator[Violation]:
 
 def _usual_causes(run: Run, violation: Violation) -> tuple[str, ...]:
     """Only in the lab is the code the suspect. Elsewhere, somebody may have replaced a disk."""
-    cause = USUAL_CAUSES.get(violation.rule_id)
+    cause = cause_in_logs(violation.rule_id)
     return (cause,) if cause and run.fault_scenario else ()

@@ -211,7 +211,7 @@ class Reached(msgspec.Struct, frozen=True):
     duty: str = ""
 
 
-class _Restart(msgspec.Struct, frozen=True):
+class Restart(msgspec.Struct, frozen=True):
     """A process run that began during the fault scenario. The state that it loaded identifies it without a clock."""
 
     node: str
@@ -242,7 +242,7 @@ class FaultScenario(msgspec.Struct):
     not_tested: list[str] = []
     violations: list[Violation] = []
     stopped_in: Reached | None = None
-    restarts: list[_Restart] | None = None
+    restarts: list[Restart] | None = None
     read_term: int = 0
 
 

@@ -34,11 +34,11 @@ def faults_of(run: Run) -> list[Fault]:
 def _injected(run: Run) -> Iterator[Fault]:
     for log in run.logs:
         for number, line in enumerate(log.events):
-            if has(line, FaultInjected) and not _only_ends_a_fault(line.event):
+            if has(line, FaultInjected) and not only_ends_a_fault(line.event):
                 yield _requested(log.node, line, log.events[number:])
 
 
-def _only_ends_a_fault(request: FaultInjected) -> bool:
+def only_ends_a_fault(request: FaultInjected) -> bool:
     return 0 < request.duration_s < MOMENT_S and not action_named(request.kind).stops
 
 

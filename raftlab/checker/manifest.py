@@ -60,7 +60,7 @@ class Period(msgspec.Struct, frozen=True, kw_only=True):
     problems: tuple[str, ...] = ()  # what kept the client from producing complete evidence
 
 
-class _Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
+class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
     """Why the deployment cannot work."""
 
     summary: str
@@ -76,7 +76,7 @@ class Manifest(msgspec.Struct, frozen=True, kw_only=True):
     collected: str
     files: tuple[LogFile, ...]
     period: Period | None = None
-    diagnosis: _Diagnosis | None = None
+    diagnosis: Diagnosis | None = None
 
     def file_of(self, node: str) -> LogFile | None:
         return next((file for file in self.files if file.role == "node" and file.pod == node), None)

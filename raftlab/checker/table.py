@@ -14,7 +14,7 @@ from raftlab import rules
 from raftlab.checker.gaps import describe_gap
 from raftlab.checker.gather import REPORT_FILE
 from raftlab.checker.times import with_run_times
-from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, _by_time
+from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, by_time
 from raftlab.checker.words import capitalized, clock, counted
 
 STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
@@ -99,7 +99,7 @@ def _list_violations(heading: str, violations: list[Violation], console: Console
         return
 
     first: dict[str, Violation] = {}
-    for violation in sorted(violations, key=_by_time):
+    for violation in sorted(violations, key=by_time):
         first.setdefault(violation.rule, violation)
 
     print_wrapped(console, heading, style="bold")

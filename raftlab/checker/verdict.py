@@ -60,7 +60,7 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     simulated: bool = False  # found by the safety tests, so it has no time and no lines in this run's logs
 
 
-def _by_time(violation: Violation) -> str:
+def by_time(violation: Violation) -> str:
     """A sort key that puts violations without a time last."""
     return violation.ts or "later"  # a word sorts after every timestamp
 

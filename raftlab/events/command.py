@@ -8,7 +8,7 @@ import click
 from raft_zmq.errors import SettingsError
 from raftlab.events import sources
 from raftlab.events.columns import show
-from raftlab.remote.release import Release, _release_name_option, release_options
+from raftlab.remote.release import Release, release_name_option, release_options
 
 
 @click.command("log")
@@ -17,7 +17,7 @@ from raftlab.remote.release import Release, _release_name_option, release_option
 )
 @click.option("--follow", "-f", is_flag=True, help="Keep printing new events until Ctrl-C.")
 @release_options
-@_release_name_option
+@release_name_option
 def log(folder: Path | None, follow: bool, namespace: str, context: str, release: str = "") -> None:
     """Show all nodes' events as one merged log.
 

@@ -15,7 +15,7 @@ from raftlab.checker.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.lines import json_object
 from raftlab.checker.timestamps import in_utc
 from raftlab.checker.words import in_order
-from raftlab.remote.pods import _node_pods, find_nodes
+from raftlab.remote.pods import find_nodes, node_pods
 from raftlab.remote.release import Release
 
 Event = dict[str, Any]
@@ -130,7 +130,7 @@ def file_commands(folder: Path) -> dict[str, list[str]]:
 def pod_commands(release: Release) -> dict[str, list[str]]:
     """Commands for the pods that run nodes. Raises SettingsError unless there is exactly one release."""
     find_nodes(release)
-    names = in_order(pod["metadata"]["name"] for pod in _node_pods(release))
+    names = in_order(pod["metadata"]["name"] for pod in node_pods(release))
     return {name: [*release.command, "logs", "--follow", name] for name in names}
 
 

@@ -10,7 +10,8 @@ import yaml
 from raft_zmq.errors import RaftLabError
 from raftlab.evidence.allowed import allowed_event, allowed_fields, allowed_values
 from raftlab.remote import programs
-from raftlab.remote._diagnosis.objects import Event, Object, name_of
+from raftlab.remote._diagnosis.objects import Event
+from raftlab.remote.objects import Object, name_of
 from raftlab.remote.release import Release
 
 KINDS = "statefulsets,pods,services,pvc,poddisruptionbudgets"
@@ -33,7 +34,7 @@ def state_files(release: Release, selector: str, objects: list[Object]) -> dict[
 
 def _output(command: list[str], select: Callable[[str], str] = str) -> str:
     try:
-        text, error = programs._capture(command)
+        text, error = programs.capture(command)
         return (select(text) if text else "") + error
     except (RaftLabError, ValueError, yaml.YAMLError) as error:  # the logs are useful even without Helm
         return str(error) if isinstance(error, RaftLabError) else f"Unexpected output from {command[0]}."

@@ -10,7 +10,7 @@ from raftlab.evidence.collect import collect
 from raftlab.evidence.progress import progress_option, show_progress
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._nodes import wait_for_nodes
-from raftlab.remote.pod_states import PodsError, _wait_until_exited
+from raftlab.remote.pod_states import PodsError, wait_until_exited
 from raftlab.remote.pods import find_nodes
 from raftlab.remote.release import Release, release_options
 
@@ -48,7 +48,7 @@ def client(context: str, namespace: str, timeout_s: float) -> None:
     """Wait until the pod `client` has exited, and print its log."""
     release = Release(context, namespace)
     try:
-        code = _wait_until_exited(release, "client", ("client", "history"), timeout_s)
+        code = wait_until_exited(release, "client", ("client", "history"), timeout_s)
         problem = f"The client exited with code {code}. Its output is in client.log." if code else ""
     except PodsError as error:
         problem = f"The client did not run to its end.\n{error}"

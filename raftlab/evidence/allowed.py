@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from raft_zmq.settings import Settings
 from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.objects import Event, Object
+from raftlab.remote._diagnosis.objects import Event
+from raftlab.remote.objects import Object
 
 HIDDEN = "(not collected)"
 

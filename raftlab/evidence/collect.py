@@ -10,7 +10,7 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.gather import FAULTS_FOLDER
-from raftlab.checker.manifest import LogFile, Manifest, Period, _Diagnosis, write_manifest
+from raftlab.checker.manifest import Diagnosis, LogFile, Manifest, Period, write_manifest
 from raftlab.checker.words import utc
 from raftlab.evidence._cluster_state import state_files
 from raftlab.evidence.allowed import allowed_finding
@@ -25,7 +25,8 @@ from raftlab.evidence.containers import (
 )
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._nodes import diagnose_nodes
-from raftlab.remote.pods import Object, _list_nodes, _node_pods, _own_objects
+from raftlab.remote.objects import Object
+from raftlab.remote.pods import list_nodes, node_pods, own_objects
 from raftlab.remote.release import Release
 
 PARALLEL_COMMANDS = 8
@@ -46,17 +47,17 @@ def collect(
     `removed` has the logs of pods that the lab deleted. `cause` has ended a wait for the release, or
     explains the problems in `period`.
     """
-    release = release._named(name)
+    release = release.named(name)
     now = utc(time.time())
-    sets = _list_nodes(release)
-    nodes = [found["spec"]["template"] for found in sets] or _node_pods(release)
+    sets = list_nodes(release)
+    nodes = [found["spec"]["template"] for found in sets] or node_pods(release)
     if not nodes:
         raise SettingsError(
             f"expected pods of the release {name} in namespace {release.namespace} of {release.context}, found "
             f"none. {SELECT_RELEASE}, or install it with `ansible-playbook playbooks/deploy.yml`."
         )
 
-    selector = _own_objects(release, nodes[0])
+    selector = own_objects(release, nodes[0])
     pods = json.loads(release.kubectl("get", "pods", selector, "--output=json"))["items"]
     kept = [] if period else _kept_folders(pods, removed)
     saved = {path.name: path for source in kept for path in source.glob("*.log")}
@@ -93,7 +94,7 @@ def collect(
     return manifest
 
 
-def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | None, folder: Path) -> _Diagnosis | None:
+def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | None, folder: Path) -> Diagnosis | None:
     """If the deployment cannot work, also write the explanation with which the playbooks end."""
     findings = cause.findings if cause else []
     if not findings and len(sets) == 1:
@@ -105,7 +106,7 @@ def _diagnose(release: Release, sets: list[Object], cause: DeploymentError | Non
     allowed = list(map(allowed_finding, findings))
     saved = DeploymentError(release, allowed)
     (folder / _DIAGNOSIS_FILE).write_text(f"{saved}\n", encoding="utf-8")
-    return _Diagnosis(summary=allowed[0].sentence(), command=saved.command)
+    return Diagnosis(summary=allowed[0].sentence(), command=saved.command)
 
 
 def _has_earlier_client(pods: list[Object], sets: list[Object]) -> bool:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from raftlab.checker.gather import CLIENT_LOG, HISTORY
 from raftlab.checker.manifest import Role
-from raftlab.remote.pods import Object
+from raftlab.remote.objects import Object
 
 NODE_CONTAINER = "raft"
 CLUSTER_FOLDER = "cluster"  # for files that the checker does not read

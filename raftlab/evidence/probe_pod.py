@@ -14,11 +14,11 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.manifest import Period
 from raftlab.checker.words import shortened, utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
-from raftlab.remote._diagnosis.objects import statuses_of
 from raftlab.remote._diagnosis.watching import DeploymentError
 from raftlab.remote._nodes import service_of, wait_for_nodes
-from raftlab.remote.pod_states import PodsError, _wait_until_exited
-from raftlab.remote.pods import Object, _create, _node_pods, _pick, _pod_beside, _settings_of, container_of, find_nodes
+from raftlab.remote.objects import Object, statuses_of
+from raftlab.remote.pod_states import PodsError, wait_until_exited
+from raftlab.remote.pods import container_of, create_pod, find_nodes, node_pods, pick_fields, pod_beside, settings_of
 from raftlab.remote.release import Release
 
 PROGRAM = Path(__file__).with_name("probe.py")
@@ -42,14 +42,14 @@ def run_probe(release: Release, name: str, show: Callable[[str], None] = click.e
 
     Other errors become the period's problems.
     """
-    release = release._named(name)
+    release = release.named(name)
     nodes = find_nodes(release)
     _check_settings(release, nodes)
 
     begin = utc(time.time())
     try:
         _wait_for_rollout(release, nodes, show)
-        pod = describe_pod(nodes, _node_pods(release))
+        pod = describe_pod(nodes, node_pods(release))
         return with_missing_members(read_report(_run_pod(release, pod)), nodes)
     except DeploymentError:
         raise
@@ -62,7 +62,7 @@ def _wait_for_rollout(release: Release, nodes: Object, show: Callable[[str], Non
     try:
         wait_for_nodes(release, nodes, ROLLOUT_S, show, verifies=False)
     except PodsError:
-        statuses = [status for pod in _node_pods(release) for status in statuses_of(pod)]
+        statuses = [status for pod in node_pods(release) for status in statuses_of(pod)]
         if not any(status["name"] == NODE_CONTAINER and "running" in status["state"] for status in statuses):
             raise
 
@@ -79,7 +79,7 @@ def with_missing_members(report: Report, nodes: Object) -> Report:
 
 
 def _check_settings(release: Release, nodes: Object) -> None:
-    settings = _settings_of(release, nodes)
+    settings = settings_of(release, nodes)
     helm = shlex.join(["helm", f"--kube-context={release.context}", f"--namespace={release.namespace}"])
 
     if settings.get("state_machine"):
@@ -102,7 +102,7 @@ def describe_pod(nodes: Object, pods: list[Object]) -> Object:
     node = container_of(nodes)
     arguments = [name, "/history/history.jsonl", f"{service_of(nodes)}:{CLIENT_PORT}"]
     container = {
-        **_pick(node, "name", "env", "envFrom"),
+        **pick_fields(node, "name", "env", "envFrom"),
         "command": ["python", "-c", PROGRAM.read_text(encoding="utf-8"), *arguments],
         "resources": RESOURCES,
         "volumeMounts": [*_config(node["volumeMounts"]), {"name": "history", "mountPath": "/history"}],
@@ -113,7 +113,7 @@ def describe_pod(nodes: Object, pods: list[Object]) -> Object:
         "terminationGracePeriodSeconds": _REMOVE_KEYS_S,
         "volumes": [*_config(nodes["spec"]["template"]["spec"]["volumes"]), {"name": "history", "emptyDir": {}}],
     }
-    return _pod_beside(nodes, list(filter(runs_node, pods)), name, container, **spec)
+    return pod_beside(nodes, list(filter(runs_node, pods)), name, container, **spec)
 
 
 def _config(volumes: list[Object]) -> list[Object]:
@@ -124,8 +124,8 @@ def _run_pod(release: Release, pod: Object) -> str:
     """Return the pod's output, and delete the pod. Raises RaftLabError."""
     name = pod["metadata"]["name"]
     try:
-        _create(release, pod)
-        _wait_until_exited(release, name, [NODE_CONTAINER], POD_S)
+        create_pod(release, pod)
+        wait_until_exited(release, name, [NODE_CONTAINER], POD_S)
         return release.kubectl("logs", name, f"--container={NODE_CONTAINER}")
     finally:
         with contextlib.suppress(RaftLabError):  # keep the original error; the pod has a deadline

@@ -18,7 +18,7 @@ from raftlab.experiments.raft_nodes import CONTROL, NodeFaults, RaftNodes
 from raftlab.experiments.run_folder import RUNS
 from raftlab.experiments.targets import Fault
 from raftlab.remote._pod_logs import NodeLogs
-from raftlab.remote.pods import _name_of_release, find_nodes, start_beside
+from raftlab.remote.pods import find_nodes, name_of_release, start_beside
 from raftlab.remote.release import NAMESPACE, Release, explain
 
 POD_FOLDER = "/experiment"
@@ -38,7 +38,7 @@ class ReleaseNodes(RaftNodes):
     def __enter__(self) -> Self:
         super().__enter__()
         self._set = find_nodes(self._release)
-        self._release.name = _name_of_release(self._set) or self._release.name
+        self._release.name = name_of_release(self._set) or self._release.name
         self._name: str = self._set["metadata"]["name"]
         self._replicas = int(self._set["spec"]["replicas"])
         self.control_pod = f"{self._name}-{self._pod_suffix}"

@@ -29,7 +29,7 @@ from raftlab.experiments.simulator import BUG_NAMES
 from raftlab.experiments.streams import drawn
 from raftlab.foreign.file import describes_pods, read_running
 from raftlab.learning.lessons.child import check_file
-from raftlab.remote.release import _release_name_option, release_options
+from raftlab.remote.release import release_name_option, release_options
 
 DEFAULT = ParameterSource.DEFAULT
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
@@ -108,7 +108,7 @@ def show(name: str) -> None:
     help="With --on local: experiments that `all` runs in parallel (default: one per two idle cores, up to 4).",
 )
 @release_options
-@_release_name_option
+@release_name_option
 @click.option(
     "--registry",
     help="With --server: registry that the cluster pulls images from (default: the lab's registry on kind).",

@@ -16,6 +16,7 @@ from raftlab.experiments.deployment import DATA, Deployment, Pace
 from raftlab.experiments.describe import Experiment, Step
 from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platform import Injector
+from raftlab.foreign._manifests import read_settings
 from raftlab.foreign.cluster import Cluster, local_cluster
 from raftlab.foreign.contract import MORE_OPERATIONS, Behavior, ServerDescription
 from raftlab.foreign.file import read_server
@@ -23,7 +24,6 @@ from raftlab.foreign.image import find_registry, provide
 from raftlab.foreign.kubernetes import PodCluster
 from raftlab.foreign.manifest import Pod
 from raftlab.foreign.network_choice import NetworkChoice
-from raftlab.foreign.own_manifest import read_settings
 from raftlab.foreign.trial import NO_PROXY, Trial
 from raftlab.remote import sockets, system_calls
 from raftlab.remote.release import Release

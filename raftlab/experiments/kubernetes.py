@@ -15,7 +15,7 @@ from raftlab.experiments._release_nodes import POD_FOLDER, ReleaseNodes
 from raftlab.experiments.describe import Experiment
 from raftlab.experiments.raft_nodes import CHANGE_S, voters_of
 from raftlab.remote.pod_states import PLACE_S, START_S, PodsError, why_not_ready
-from raftlab.remote.pods import _of_release
+from raftlab.remote.pods import of_release
 
 LEADER_S = 120.0
 
@@ -124,4 +124,4 @@ class Kubernetes(ReleaseNodes):
         self._replicas = nodes
 
     def _why_not_ready(self) -> str:
-        return why_not_ready(self._release, _of_release(self._release), self._replicas)
+        return why_not_ready(self._release, of_release(self._release), self._replicas)

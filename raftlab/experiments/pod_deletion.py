@@ -8,10 +8,10 @@ from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
 from raftlab.checker.words import listed
 from raftlab.experiments.targets import Effect, Fault
-from raftlab.remote._diagnosis.objects import Object, name_of
 from raftlab.remote._pod_logs import NodeLogs
+from raftlab.remote.objects import Object, name_of
 from raftlab.remote.pod_states import POLL_S
-from raftlab.remote.pods import _node_pods
+from raftlab.remote.pods import node_pods
 from raftlab.remote.release import TIMEOUT_S, Release
 
 
@@ -28,7 +28,7 @@ class PodDeletion:
         """Return once the pods are gone."""
         began_s = time.monotonic()
         try:
-            uids = {pod["metadata"]["uid"] for pod in _node_pods(self._release) if name_of(pod) in fault.nodes}
+            uids = {pod["metadata"]["uid"] for pod in node_pods(self._release) if name_of(pod) in fault.nodes}
             with self._logs.keeping(fault.nodes):
                 fault.at_s += time.monotonic() - began_s  # until now, the pods were undisturbed
                 self._delete(fault.nodes, uids)
@@ -44,7 +44,7 @@ class PodDeletion:
         """The exit code proves nothing, and kubectl can wait forever for a pod whose successor has the same name."""
 
         def remaining() -> list[Object]:
-            return [pod for pod in _node_pods(self._release) if pod["metadata"]["uid"] in uids]
+            return [pod for pod in node_pods(self._release) if pod["metadata"]["uid"] in uids]
 
         said = self._release.kubectl("delete", "pod", *names, "--wait=false")
         if untouched := [name_of(pod) for pod in remaining() if "deletionTimestamp" not in pod["metadata"]]:

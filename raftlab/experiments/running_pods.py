@@ -25,12 +25,13 @@ from raftlab.foreign._client_files import add_client_files
 from raftlab.foreign._own_cluster import own_release
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.file import read_running
-from raftlab.foreign.guests import Guests, Object
+from raftlab.foreign.guests import Guests
 from raftlab.foreign.image import find_registry
 from raftlab.foreign.manifest import namespace as lab_namespace
 from raftlab.foreign.node_pods import current_pods, deployment_of
 from raftlab.foreign.running import Means, RunningCluster, database_of, owners_of, volumes_of
 from raftlab.foreign.trial import Trial
+from raftlab.remote.objects import Object
 from raftlab.remote.release import Release
 
 PodAction = Literal["restart", "lose_disk", "kill", "pause", "partition"]

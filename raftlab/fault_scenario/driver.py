@@ -22,7 +22,7 @@ from raftlab.fault_scenario import proofs
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.situations import Situation
 from raftlab.fault_scenario.stall import Statuses, find_stall
-from raftlab.fault_scenario.watch import BrokenError, _Watch
+from raftlab.fault_scenario.watch import BrokenError, Watch
 from raftlab.rules import Rule
 
 T = TypeVar("T")
@@ -63,8 +63,8 @@ class Driver:
         self.scenario = scenario
         self.slowdown = 1
         self.election_timeout_s = ELECTION_TIMEOUT_S_MAX
-        self.watch = _Watch(cluster, scenario)
-        self._before_stop: proofs._Positions = {}  # before the latest fault that ended processes
+        self.watch = Watch(cluster, scenario)
+        self._before_stop: proofs.Positions = {}  # before the latest fault that ended processes
         self._say = say
         self._situation: Reached | None = None  # the one that the lab is causing or has just reached
 
@@ -280,7 +280,7 @@ class Driver:
             stall = find_stall(statuses, logs[0], logs[-1], self.cluster.active, self.election_timeout_s)
             if not (stall and is_long):
                 raise
-            self.scenario.violations.append(of(rules._MAJORITY_COMMITS, replace(stall, ts=utc(self.cluster.now_s()))))
+            self.scenario.violations.append(of(rules.MAJORITY_COMMITS, replace(stall, ts=utc(self.cluster.now_s()))))
             raise BrokenError(stall.what) from None
 
     def _repeat(self, otherwise: str, attempt: Callable[[], T], timeout_s: float, observe: Callable[[], object]) -> T:

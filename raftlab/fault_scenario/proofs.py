@@ -23,14 +23,14 @@ from raft_zmq.events import (
     PeerEvent,
     VoteGranted,
 )
-from raftlab.checker.logged_faults import _only_ends_a_fault
+from raftlab.checker.logged_faults import only_ends_a_fault
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import entry, listed
 
 Lines = Sequence[Line[Event]]
 Logs = Mapping[str, Lines]  # by node
-_Positions = Mapping[str, int]  # the number of events in each node's log at some moment
+Positions = Mapping[str, int]  # the number of events in each node's log at some moment
 Candidacy = Line[BecamePreCandidate] | Line[BecameCandidate]
 
 DELIVERY_S = 0.1  # for a message on a working link
@@ -63,7 +63,7 @@ def stale_candidacy(logs: Logs, candidate: str, voters: Sequence[str], position:
 
 
 def _frees_requests(line: Line[Event]) -> bool:
-    return has(line, FaultInjected) and line.event.kind == "drop_vote_requests" and _only_ends_a_fault(line.event)
+    return has(line, FaultInjected) and line.event.kind == "drop_vote_requests" and only_ends_a_fault(line.event)
 
 
 def _knows_leader(line: Line[Event]) -> bool:
@@ -141,7 +141,7 @@ def rival_candidates(logs: Logs, voter: str, term: int, silent_s: float, latency
 
     The voter's latest fault began `silent_s` ago, which gives the current time on the nodes' clock.
     """
-    faults = [line for line in logs[voter] if has(line, FaultInjected) and not _only_ends_a_fault(line.event)]
+    faults = [line for line in logs[voter] if has(line, FaultInjected) and not only_ends_a_fault(line.event)]
     if not faults:
         return ""
 
@@ -181,7 +181,7 @@ def truncation(lines: Lines, term: int) -> str:
     return ""
 
 
-def restarts(logs: Logs, nodes: Sequence[str], positions: _Positions) -> list[Line[NodeStarted]]:
+def restarts(logs: Logs, nodes: Sequence[str], positions: Positions) -> list[Line[NodeStarted]]:
     """The latest start of each node; empty until all of them have restarted."""
     starts = {node: line for node in nodes for line in logs[node][positions[node] :] if has(line, NodeStarted)}
     return list(starts.values()) if len(starts) == len(nodes) else []

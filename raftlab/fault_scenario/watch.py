@@ -6,13 +6,13 @@ from raft_zmq.events import NodeStarted, NodeStopped
 from raftlab import rules
 from raftlab.checker.check import CHECKS_OF_EVENTS
 from raftlab.checker.checks.fault_scenario import state_survives_restarts
-from raftlab.checker.facts import FaultScenario, NodeLog, Run, _Restart
+from raftlab.checker.facts import FaultScenario, NodeLog, Restart, Run
 from raftlab.checker.gather import read_node_log
 from raftlab.checker.node_events import has
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import utc
 from raftlab.fault_scenario.clusters import LabCluster
-from raftlab.fault_scenario.proofs import Logs, _Positions
+from raftlab.fault_scenario.proofs import Logs, Positions
 
 TRACEBACK = "Traceback (most recent call last):"
 
@@ -21,7 +21,7 @@ class BrokenError(Exception):
     """The cluster has violated a rule or has stopped working, so further faults would prove nothing."""
 
 
-class _Watch:
+class Watch:
     """Tells the scenario's lines from earlier ones by their position, because the nodes' clocks may step.
 
     `positions` are those of the latest reading. They may lag behind the nodes, but are never ahead of them.
@@ -30,8 +30,8 @@ class _Watch:
     def __init__(self, cluster: LabCluster, scenario: FaultScenario) -> None:
         self._cluster = cluster
         self._scenario = scenario
-        self.positions: _Positions = {}
-        self._begin: _Positions = {}
+        self.positions: Positions = {}
+        self._begin: Positions = {}
         self._earlier_violations: list[tuple[str, tuple[str, ...]]] = []
 
     def begin(self) -> None:
@@ -45,7 +45,7 @@ class _Watch:
         """The events of all nodes so far. Raises BrokenError if they show a new violation or a crash."""
         logs, texts = self._read()
         recent = (line for log in logs for line in log.events[self._begin[log.node] :])
-        self._scenario.restarts = [_Restart.of(line) for line in recent if has(line, NodeStarted)]
+        self._scenario.restarts = [Restart.of(line) for line in recent if has(line, NodeStarted)]
 
         for log in logs:
             self._check_alive(log, texts[log.node])

@@ -1,12 +1,14 @@
-"""Look at a user's Kubernetes objects, to find the nodes and the namespace. The lab never changes them."""
+"""Look at a user's Kubernetes objects, for the nodes, the namespace and pod settings. The lab never changes them."""
 
 import re
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from raft_zmq.errors import SettingsError
-
-Object = dict[str, Any]
+from raft_zmq.text_file import read_text
+from raft_zmq.yaml_file import parse_documents
+from raftlab.remote.objects import Object, field_of, name_of
 
 DEFAULT_NAMESPACE = "default"
 WORKLOAD_KINDS = ("StatefulSet", "Deployment")
@@ -18,19 +20,19 @@ BUILT_IN_GROUPS = (  # without the suffix .k8s.io
     *("admissionregistration", "apiextensions", "apiregistration", "certificates", "coordination", "discovery"),
     *("flowcontrol.apiserver", "networking", "node", "rbac.authorization", "resource", "scheduling", "storage"),
 )
+# What the lab copies into the pods that it starts for a server
+POD_FIELDS = (
+    "affinity",
+    "imagePullSecrets",
+    "nodeSelector",
+    "securityContext",
+    "serviceAccountName",
+    "tolerations",
+    "volumes",
+)
+CONTAINER_FIELDS = ("env", "envFrom", "imagePullPolicy", "resources", "securityContext", "volumeMounts")
 TERM = re.compile(r"(?:[^,(]|\([^)]*\))+")  # of a label selector
 COMPARISON = re.compile(r"\s*([^\s!=]+)\s*(==?|!=|(?<=\s)(?:in|notin)\b)\s*\(?([^()]*)\)?\s*")
-
-
-def field_of(found: object, *path: str) -> Any:
-    """A nested field; None if it is missing. Kubernetes has not validated the object yet."""
-    for name in path:
-        found = found.get(name) if isinstance(found, dict) else None
-    return found
-
-
-def name_of(found: Object) -> str:
-    return str(field_of(found, "metadata", "name"))
 
 
 def has_name(found: Object) -> bool:
@@ -135,3 +137,23 @@ def count_nodes(workloads: Sequence[Object]) -> int:
             "others must still be a majority."
         )
     return int(count)
+
+
+def read_settings(path: Path) -> tuple[Object, Object]:
+    """The settings of the manifest's first pod and of its first container. Raises SettingsError."""
+    try:
+        objects = [document for document in parse_documents(read_text(path), path) if isinstance(document, dict)]
+    except OSError as error:
+        raise SettingsError(f"Cannot read the manifest {path}: {error.strerror}.") from None
+    for item in objects:
+        spec = item.get("spec") or {}
+        pod = spec if item.get("kind") == "Pod" else (spec.get("template") or {}).get("spec") or {}
+        if containers := pod.get("containers"):
+            return _chosen(pod, POD_FIELDS), _chosen(containers[0], CONTAINER_FIELDS)
+    raise SettingsError(
+        f"{path} does not define a pod. Specify the file that contains your server's StatefulSet, Deployment or Pod."
+    )
+
+
+def _chosen(settings: Object, names: tuple[str, ...]) -> Object:
+    return {name: settings[name] for name in names if settings.get(name)}

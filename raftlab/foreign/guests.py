@@ -19,10 +19,9 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.foreign import certificates, clients, portable
 from raftlab.foreign.manifest import LAB, PYTHON, RESTRICTED_CONTAINER, RESTRICTED_POD
 from raftlab.remote.connection import Connection, open_calls
+from raftlab.remote.objects import Object
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
-
-Object = dict[str, Any]
 
 LABELS = {"app.kubernetes.io/name": "raftlab-guest", "app.kubernetes.io/managed-by": "raftlab"}
 INSTANCE = "app.kubernetes.io/instance"  # label whose value is the server's namespace
@@ -70,7 +69,7 @@ class Guests:
         self._folder = Path()
 
     def __enter__(self) -> Self:
-        _require_linux()
+        require_linux()
         self._release.kubectl(*self._delete)  # left over from an interrupted run
         self._folder = Path(tempfile.mkdtemp(prefix="raftlab-"))
         guard = ["sh", "-c", GUARD, "sh", str(self._folder), *self._release.command, *self._delete, "--wait=false"]
@@ -235,7 +234,7 @@ class Guests:
         }
 
 
-def _require_linux() -> None:
+def require_linux() -> None:
     if sys.platform != "linux":
         raise SettingsError("The lab copies its own Python into pods, so it must run on Linux.")
 

@@ -20,6 +20,7 @@ from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import ServerDescription
 from raftlab.remote.connection import Broadcast, Connection, open_calls, start_process
+from raftlab.remote.objects import Object
 from raftlab.remote.pod_states import wait_until_ready
 from raftlab.remote.release import Release
 
@@ -78,9 +79,9 @@ class PodCluster(Cluster):
         self._create_object(manifest.service(owner))
         self._create_object(manifest.stateful_set(common, count, owner))
 
-    def _create_object(self, described: manifest.Object) -> manifest.Object:
+    def _create_object(self, described: Object) -> Object:
         text = self._release.kubectl("create", "--filename=-", "--output=json", text=json.dumps(described))
-        created: manifest.Object = json.loads(text)
+        created: Object = json.loads(text)
         return created
 
     def _delete(self) -> None:

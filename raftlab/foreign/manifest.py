@@ -4,10 +4,11 @@ The client Job owns all of them. It exits with the lab's process, even on SIGKIL
 everything.
 """
 
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from raftlab.foreign import clients, portable
 from raftlab.foreign.layout import POD_DATA
+from raftlab.remote.objects import Object
 
 NAME = "server"  # of the StatefulSet, its Service and the container; the pods are server-0, server-1, …
 CLIENTS = "server-clients"
@@ -19,7 +20,6 @@ HISTORY = "/raftlab-history"
 PYTHON = portable.command(LAB)
 WAIT = "from signal import *; pthread_sigmask(SIG_BLOCK, [SIGTERM]); sigwait([SIGTERM])"
 
-Object = dict[str, Any]
 
 # What the `restricted` Pod Security level requires of a pod and of each container
 RESTRICTED_POD = {

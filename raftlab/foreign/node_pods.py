@@ -9,8 +9,7 @@ from collections.abc import Iterable
 
 from raft_zmq.errors import RaftLabError
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.guests import Object
-from raftlab.remote._diagnosis.objects import is_ready, name_of
+from raftlab.remote.objects import Object, is_ready, name_of
 from raftlab.remote.release import Release
 
 TEMPLATE_HASH = "pod-template-hash"  # a Deployment appends this label's value to the names of its ReplicaSets

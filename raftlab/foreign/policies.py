@@ -8,8 +8,9 @@ import json
 from collections.abc import Collection, Mapping
 
 from raft_zmq.errors import RaftLabError
-from raftlab.foreign.guests import LABELS, Guests, Object
+from raftlab.foreign.guests import LABELS, Guests
 from raftlab.remote import witness
+from raftlab.remote.objects import Object
 from raftlab.remote.release import Release
 
 WITNESS = "raftlab-witness"

@@ -10,9 +10,10 @@ import yaml
 from raft_zmq.errors import RaftLabError, SettingsError
 from raft_zmq.text_file import read_text
 from raft_zmq.yaml_file import parse_documents
-from raftlab.foreign._manifests import DEFAULT_NAMESPACE, Object
+from raftlab.foreign._manifests import DEFAULT_NAMESPACE
 from raftlab.foreign.contract import Chart, RunningServer
 from raftlab.remote import programs
+from raftlab.remote.objects import Object
 from raftlab.remote.release import Release, lab_context
 
 SUFFIXES = (".yaml", ".yml", ".json")

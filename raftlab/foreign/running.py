@@ -14,7 +14,7 @@ from raftlab.foreign.addresses import NodeProgram
 from raftlab.foreign.answers import ERRORS
 from raftlab.foreign.cluster import Cluster
 from raftlab.foreign.contract import RunningServer
-from raftlab.foreign.guests import Guests, Object
+from raftlab.foreign.guests import Guests
 from raftlab.foreign.manifest import LAB, PYTHON
 from raftlab.foreign.node_pods import current_pods, list_pods, no_pods_error, pods_by_node, uids_of, workload_of
 from raftlab.foreign.policies import Policies
@@ -22,6 +22,7 @@ from raftlab.foreign.shortcuts import Shortcut
 from raftlab.history import SERVICE
 from raftlab.remote import machine, pod_log, processes
 from raftlab.remote.connection import Connection, start_process
+from raftlab.remote.objects import Object
 from raftlab.remote.release import Release
 
 CLIENTS = "raftlab-clients"

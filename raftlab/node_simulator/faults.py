@@ -162,7 +162,7 @@ class Faults:
         if error is not None and not isinstance(error, DiskFullError):
             is_io_error = getattr(error.__cause__, "errno", 0) == errno.EIO
             if not is_io_error or node.name not in self._failed_syncs:
-                raise violated(rules._SAFETY_TESTS, f"{node.name} has exited: {error}")
+                raise violated(rules.SAFETY_TESTS, f"{node.name} has exited: {error}")
         node.start()
 
     def _missed(self, kind: str, node: SimulatedNode) -> None:

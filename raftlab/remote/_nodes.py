@@ -7,10 +7,11 @@ import click
 
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.objects import Object, Objects, is_rolled_out, name_of
+from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import watch
-from raftlab.remote.pods import _own_objects, _settings_of, find_nodes
+from raftlab.remote.objects import Object, is_rolled_out, name_of
+from raftlab.remote.pods import find_nodes, own_objects, settings_of
 from raftlab.remote.release import TIMEOUT_S, Release
 
 # The client, `helm test` and the backups report their own results.
@@ -50,10 +51,10 @@ def service_of(nodes: Object) -> str:
 
 
 def _data_dir(release: Release, nodes: Object) -> str:
-    data_dir = str(_settings_of(release, nodes).get("data_dir", ""))
+    data_dir = str(settings_of(release, nodes).get("data_dir", ""))
     return data_dir if data_dir.startswith("/") else ""
 
 
 def _reader(release: Release, nodes: Object, data_dir: str) -> Callable[[], Objects]:
-    selection = f"{_own_objects(release, nodes['spec']['template'])},{NEEDED}"
+    selection = f"{own_objects(release, nodes['spec']['template'])},{NEEDED}"
     return partial(read_objects, release, selection, data_dir, service=service_of(nodes))

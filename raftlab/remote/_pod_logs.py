@@ -21,7 +21,7 @@ EARLY_END_S = 0.3  # a kubelet that cannot follow a log gives up right after its
 
 def read_log(release: Release, pod: str, container: str, *options: str) -> tuple[str, str]:
     """A container's log, and the error if it could not be read to its end."""
-    text, error = release._capture("logs", pod, f"--container={container}", *options)
+    text, error = release.capture("logs", pod, f"--container={container}", *options)
     return ("", text.strip()) if text.startswith(KUBELET_ERRORS) else (text, error)
 
 

@@ -6,9 +6,9 @@ from functools import partial
 
 from raft_zmq.waiting import wait
 from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.objects import Object, is_ready, statuses_of
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import PodsError, watch
+from raftlab.remote.objects import Object, is_ready, statuses_of
 from raftlab.remote.release import Release
 
 __all__ = ["PLACE_S", "POLL_S", "START_S", "Pod", "PodsError", "named", "wait_until_ready", "why_not_ready"]
@@ -26,19 +26,19 @@ def wait_until_ready(release: Release, selection: str, count: int = 1) -> list[P
     pods: list[Pod] = []
 
     def are_ready() -> bool:
-        pods[:] = _get(release, selection)
+        pods[:] = get_pods(release, selection)
         return len(pods) == count and all(map(is_ready, pods))
 
     watch(release, partial(read_objects, release, selection), partial(wait, are_ready, pause_s=POLL_S), START_S)
     return pods
 
 
-def _wait_until_exited(release: Release, name: str, containers: Collection[str], timeout_s: float) -> int:
+def wait_until_exited(release: Release, name: str, containers: Collection[str], timeout_s: float) -> int:
     """The highest exit code of these containers. An injected one may never exit. Raises PodsError."""
     codes: list[int] = []
 
     def has_exited() -> bool:
-        pods = _get(release, named(name))
+        pods = get_pods(release, named(name))
         statuses = [status for pod in pods for status in statuses_of(pod) if status["name"] in containers]
         codes[:] = [each["state"]["terminated"]["exitCode"] for each in statuses if "terminated" in each["state"]]
         return 0 < len(codes) == len(statuses)
@@ -65,6 +65,6 @@ def named(pod: str) -> str:
     return f"--field-selector=metadata.name={pod}"
 
 
-def _get(release: Release, selection: str) -> list[Pod]:
+def get_pods(release: Release, selection: str) -> list[Pod]:
     pods: list[Pod] = json.loads(release.kubectl("get", "pods", selection, "--output=json"))["items"]
     return pods

@@ -10,9 +10,9 @@ from typing import Any
 import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.remote._diagnosis.objects import containers_of, is_ready, is_rolled_out, labels_of, name_of
 from raftlab.remote._diagnosis.placement import rejected
 from raftlab.remote._diagnosis.watching import DeploymentError
+from raftlab.remote.objects import Object, containers_of, is_ready, is_rolled_out, labels_of, name_of
 from raftlab.remote.pod_states import named, wait_until_ready
 from raftlab.remote.release import Release
 
@@ -22,12 +22,10 @@ _INSTANCE = "app.kubernetes.io/instance"
 _CHART = "app.kubernetes.io/name"
 _DEFAULT_CONTAINER = "kubectl.kubernetes.io/default-container"
 
-Object = dict[str, Any]
-
 
 def find_nodes(release: Release, selector: str = NODES) -> Object:
     """The nodes' StatefulSet. Raises SettingsError unless there is exactly one."""
-    found = _list_nodes(release, selector)
+    found = list_nodes(release, selector)
     if len(found) == 1:
         return found[0]
 
@@ -39,18 +37,18 @@ def find_nodes(release: Release, selector: str = NODES) -> Object:
         )
     if not found:
         raise SettingsError(f"There is no release of the Helm chart in {place}. Choose another with --namespace.")
-    names = ", ".join(_name_of_release(nodes) or name_of(nodes) for nodes in found)
+    names = ", ".join(name_of_release(nodes) or name_of(nodes) for nodes in found)
     raise SettingsError(f"Expected one release in {place}, found {names}. Choose one with --release.")
 
 
-def _list_nodes(release: Release, selector: str = NODES) -> list[Object]:
+def list_nodes(release: Release, selector: str = NODES) -> list[Object]:
     """Other charts also have the component `server`, even in the same release."""
-    found = json.loads(release.kubectl("get", "statefulsets", _of_release(release, selector), "--output=json"))["items"]
+    found = json.loads(release.kubectl("get", "statefulsets", of_release(release, selector), "--output=json"))["items"]
     return [nodes for nodes in found if _has_node(nodes["spec"]["template"])]
 
 
-def _node_pods(release: Release) -> list[Object]:
-    found = json.loads(release.kubectl("get", "pods", _of_release(release), "--output=json"))["items"]
+def node_pods(release: Release) -> list[Object]:
+    found = json.loads(release.kubectl("get", "pods", of_release(release), "--output=json"))["items"]
     return list(filter(_has_node, found))
 
 
@@ -58,21 +56,21 @@ def _has_node(pod: Object) -> bool:
     return any(container["name"] == "raft" for container in containers_of(pod))
 
 
-def _of_release(release: Release, selector: str = NODES) -> str:
+def of_release(release: Release, selector: str = NODES) -> str:
     return f"{selector},{_INSTANCE}={release.name}" if release.name else selector
 
 
-def _name_of_release(found: Object) -> str:
+def name_of_release(found: Object) -> str:
     return labels_of(found).get(_INSTANCE, "")
 
 
-def _own_objects(release: Release, node: Object) -> str:
+def own_objects(release: Release, node: Object) -> str:
     """The kubectl option that selects what the chart has created with this pod or template, but no parent chart."""
     labels = {_INSTANCE: release.name} | labels_of(node)
     return "--selector=" + ",".join(f"{name}={labels[name]}" for name in (_INSTANCE, _CHART) if name in labels)
 
 
-def _settings_of(release: Release, nodes: Object) -> Object:
+def settings_of(release: Release, nodes: Object) -> Object:
     """The nodes' settings, as far as their ConfigMap and their environment show them."""
     read = ("get", "configmap", name_of(nodes), "--ignore-not-found", r"--output=jsonpath={.data.raft\.yaml}")
     settings: Object = yaml.safe_load(release.kubectl(*read)) or {}
@@ -92,28 +90,28 @@ def container_of(nodes: Object) -> Object:
 def start_beside(release: Release, nodes: Object, container: Object, **spec: Any) -> None:
     """Start a pod named after its container, and wait until it is running. Raises RaftLabError."""
     may_have_failed = "status" in nodes and not is_rolled_out(nodes)
-    pods = _node_pods(release) if may_have_failed else []
+    pods = node_pods(release) if may_have_failed else []
 
-    _create(release, _pod_beside(nodes, pods, container["name"], container, **spec))
+    create_pod(release, pod_beside(nodes, pods, container["name"], container, **spec))
     wait_until_ready(release, named(container["name"]))
 
 
-def _pod_beside(nodes: Object, pods: list[Object], name: str, container: Object, /, **spec: Any) -> Object:
+def pod_beside(nodes: Object, pods: list[Object], name: str, container: Object, /, **spec: Any) -> Object:
     """A pod that is admitted like the one of `helm test`. What `container` and `spec` omit is as in a node."""
     template = nodes["spec"]["template"]
     labels = {**labels_of(template), "app.kubernetes.io/component": "test", f"{name_of(nodes)}-client": "true"}
     annotations = {**template.get("metadata", {}).get("annotations", {}), _DEFAULT_CONTAINER: container["name"]}
 
-    inherited = _pick(container_of(nodes), "image", "imagePullPolicy", "securityContext", "resources")
+    inherited = pick_fields(container_of(nodes), "image", "imagePullPolicy", "securityContext", "resources")
     if ready := [pod for pod in pods if is_ready(pod)]:  # after a failed upgrade, the new image may not exist
-        inherited |= _pick(container_of({"spec": {"template": ready[0]}}), "image")
+        inherited |= pick_fields(container_of({"spec": {"template": ready[0]}}), "image")
 
     return {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": {"name": name, "labels": labels, "annotations": annotations},
         "spec": {
-            **_pick(template["spec"], *SHARED, "priorityClassName", "enableServiceLinks"),
+            **pick_fields(template["spec"], *SHARED, "priorityClassName", "enableServiceLinks"),
             "automountServiceAccountToken": False,
             "terminationGracePeriodSeconds": 2,
             "containers": [inherited | container],
@@ -122,11 +120,11 @@ def _pod_beside(nodes: Object, pods: list[Object], name: str, container: Object,
     }
 
 
-def _pick(source: Object, *fields: str) -> Object:
+def pick_fields(source: Object, *fields: str) -> Object:
     return {field: source[field] for field in fields if field in source}
 
 
-def _create(release: Release, pod: Object) -> None:
+def create_pod(release: Release, pod: Object) -> None:
     """Raises DeploymentError if a quota or a policy rejects the pod."""
     try:
         release.kubectl("create", "--filename=-", text=json.dumps(pod))

@@ -20,7 +20,7 @@ def run(command: Sequence[str], **options: Any) -> "subprocess.CompletedProcess[
         ) from None
 
 
-def _capture(command: Sequence[str]) -> tuple[str, str]:
+def capture(command: Sequence[str]) -> tuple[str, str]:
     """Return a command's output, and its error message if it failed."""
     try:
         done = run(command, timeout=_CAPTURE_S, encoding="utf-8", errors="replace")

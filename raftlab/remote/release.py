@@ -36,7 +36,7 @@ class Release:
         # A kuberc can change the default of any option. The one in Kubernetes' manual makes `delete` ask first.
         os.environ["KUBERC"] = "off"
 
-    def _named(self, name: str) -> Self:
+    def named(self, name: str) -> Self:
         release = copy.copy(self)
         release.name = name
         return release
@@ -55,9 +55,9 @@ class Release:
             raise RaftLabError(_problem(done.stderr))
         return done.stdout
 
-    def _capture(self, *arguments: str) -> tuple[str, str]:
+    def capture(self, *arguments: str) -> tuple[str, str]:
         """The output of kubectl, even if it fails, and its error message."""
-        return programs._capture([*self.command, *arguments])
+        return programs.capture([*self.command, *arguments])
 
     def security_level(self) -> str:
         """The namespace's Pod Security level; "" if it has none or cannot be read."""
@@ -101,7 +101,7 @@ def release_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return click.option("--namespace", "-n", default=NAMESPACE, help="Namespace of the pods.")(command)
 
 
-_release_name_option = click.option(
+release_name_option = click.option(
     "--release", default="", show_default=False, help="Name of the Helm release, if the namespace has several."
 )
 

@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 from raftlab.checker.facts import Run
 from raftlab.checker.finding_text import by_severity
-from raftlab.checker.verdict import Verdict, _by_time
+from raftlab.checker.verdict import Verdict, by_time
 
 
 class Broken(NamedTuple):
@@ -30,7 +30,7 @@ def broken_rules(run: Run, verdict: Verdict) -> BrokenRules:
     cause, *others = _by_rule(verdict, list(range(len(verdict.violations))))
     on_nodes = "On the deployed nodes" if verdict.violations[cause.first].simulated else "Probable consequences"
     consequences: dict[str, list[Broken]] = {}
-    for broken in sorted(others, key=lambda broken: _by_time(verdict.violations[broken.first])):
+    for broken in sorted(others, key=lambda broken: by_time(verdict.violations[broken.first])):
         heading = "Also in the simulator" if verdict.violations[broken.first].simulated else on_nodes
         consequences.setdefault(heading, []).append(broken)
     return BrokenRules([cause], consequences)

@@ -62,7 +62,7 @@ def _stalled(world: World, servers: Sequence[Server], trace: Sequence[Line], sit
     )
     why = (*_rejections(trace), *stall.evidence)
     found = Violation(ts=utc(world.now_s), what=what, why=why, usual_causes=stall.usual_causes)
-    return ViolationError(rules._MAJORITY_COMMITS, found)
+    return ViolationError(rules.MAJORITY_COMMITS, found)
 
 
 def _position(server: Server) -> Position:

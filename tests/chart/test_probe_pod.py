@@ -8,7 +8,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.checker.manifest import Period
 from raftlab.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
 from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote.pods import _pod_beside
+from raftlab.remote.pods import pod_beside
 from raftlab.remote.release import Release
 
 
@@ -71,7 +71,7 @@ def test_pod_that_has_not_joined_is_a_problem(render):
 def test_pod_of_the_fault_scenario_is_admitted_like_the_test_pod(render):
     manifests = render({"podLabels": {"team": "a"}, "podAnnotations": {"mesh": "off"}})
 
-    metadata = _pod_beside(manifests["StatefulSet", "raft"], [], "faults", {"name": "faults"})["metadata"]
+    metadata = pod_beside(manifests["StatefulSet", "raft"], [], "faults", {"name": "faults"})["metadata"]
 
     assert metadata["labels"].items() <= manifests["Pod", "raft-test"]["metadata"]["labels"].items()
     assert {"team", "raft-client", "app.kubernetes.io/component"} <= metadata["labels"].keys()

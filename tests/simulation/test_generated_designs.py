@@ -51,7 +51,7 @@ MISTAKES = {  # in SAVES_LATE: the text, its replacement, the rule, and a part o
     "commit scan stops at an earlier term": (
         "            if self.log[index].term == self.current_term and ",
         "            if self.log[index].term != self.current_term:\n                break\n            if ",
-        rules._MAJORITY_COMMITS,
+        rules.MAJORITY_COMMITS,
         "stops at an entry from an earlier term",
     ),
 }

@@ -7,15 +7,15 @@ import pytest
 
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendReply, Entry, EntryKind, HardState, SnapshotReply, VoteReply, VoteRequest
-from raftlab._safety.causes import USUAL_CAUSES
+from raftlab.checker._usual_causes import USUAL_CAUSES
 from raftlab.checker.check import CHECKS
 from raftlab.rules import (
-    _SAFETY_TESTS,
     APPLYING_YIELDS,
     ENGINE_GUARANTEES,
     NEEDED_ENTRIES_ARE_KEPT,
     RECOVERS_FROM_FAULTS,
     RULES,
+    SAFETY_TESTS,
 )
 from raftlab.simulator import checker, invariants
 from raftlab.simulator.disk import Log
@@ -340,5 +340,5 @@ def test_every_invariant_has_a_rule_and_test():
 
 def test_every_rule_is_checked():
     of_the_engine = (APPLYING_YIELDS, ENGINE_GUARANTEES, NEEDED_ENTRIES_ARE_KEPT, RECOVERS_FROM_FAULTS)
-    checked = {*invariants.RULES.values(), *CHECKS, *USUAL_CAUSES, *of_the_engine, _SAFETY_TESTS}
+    checked = {*invariants.RULES.values(), *CHECKS, *USUAL_CAUSES, *of_the_engine, SAFETY_TESTS}
     assert [rule.id for rule in RULES if rule not in checked] == [], "the first lines of rules.py name the places"

@@ -101,7 +101,7 @@ IN_DESIGNS = {  # the design, the text, its replacement, the rule and the functi
         "e_patient",
         "fresh = request.last_log_term > tip.term",
         "fresh = request.last_log_term > tip.term or request.last_log_index > tip.index",
-        rules._ELECTION_RESTRICTION,
+        rules.ELECTION_RESTRICTION,
         "_consider",
     ),
     "acknowledges its whole log": (

@@ -60,10 +60,10 @@ MISTAKES = {  # in the example: the text, its replacement, the rule and the func
     "the longer log wins": (
         "(request.last_log_term, request.last_log_index) >= (self.log[-1].term, self.log[-1].index)",
         "request.last_log_index >= self.log[-1].index",
-        rules._ELECTION_RESTRICTION,
+        rules.ELECTION_RESTRICTION,
         "on_request_vote",
     ),
-    "never commits": ("self.commit_index = index\n", "pass\n", rules._MAJORITY_COMMITS, ""),
+    "never commits": ("self.commit_index = index\n", "pass\n", rules.MAJORITY_COMMITS, ""),
 }
 ENGINE_BUGS = {  # from docs/known-bugs.md
     "commits_an_earlier_term_by_counting": rules.LEADER_COMMITS_ITS_OWN_TERM,
@@ -85,10 +85,10 @@ ENGINE_BUGS = {  # from docs/known-bugs.md
     "write_vouches_for_truncated_entries": rules.COUNTS_ONLY_WHAT_IS_SYNCED,
     "acknowledges_by_index_alone": rules.ACKNOWLEDGED_WRITES,
     "an_empty_disk_founds_a_cluster": rules.LOG_MATCHING,
-    "heartbeat_leaves_the_leader_in_office": rules._NEWER_TERM_IS_ADOPTED,
+    "heartbeat_leaves_the_leader_in_office": rules.NEWER_TERM_IS_ADOPTED,
     "lease_counts_from_the_reply": rules.READ_IS_FRESH,
     "vote_in_known_term_is_not_saved": rules.PROMISE_IS_DURABLE,
-    "longer_log_wins_the_vote": rules._ELECTION_RESTRICTION,
+    "longer_log_wins_the_vote": rules.ELECTION_RESTRICTION,
 }
 STORAGE_BUGS = {  # from the same page; the core's simulator does not run their code
     "replaced_entry_is_read_back": rules.LOG_MATCHING,

@@ -54,7 +54,7 @@ def test_stall_is_found_and_explained(name, tmp_path):
     with pytest.raises(ViolationError, match=STALLS[name][2]) as stalled:
         run_seeds(planted(tmp_path, name))
 
-    assert stalled.value.rule == rules._MAJORITY_COMMITS
+    assert stalled.value.rule == rules.MAJORITY_COMMITS
     assert stalled.value.violation.usual_causes
 
 

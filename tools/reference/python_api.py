@@ -78,7 +78,7 @@ def _signature(definition: ast.FunctionDef | ast.AsyncFunctionDef, name: str) ->
     call = f"{name}({parameters.replace('=', ' = ')})"
     if definition.name == "__init__":
         return call
-    if "asynccontextmanager" in decorators or result == "_AsyncLockBlock":
+    if "asynccontextmanager" in decorators or result == "AsyncLockBlock":
         return f"async with {call}"
     if isinstance(definition, ast.AsyncFunctionDef):
         return f"async {call} -> {result}"

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from raft_zmq.events import BecameCandidate, Checkpoint, Event, NodeStarted, VoteGranted
 from raftlab import rules
 from raftlab.actions import action_named
-from raftlab.checker.facts import NO_EFFECT, Fault, FaultScenario, Run, _Restart
+from raftlab.checker.facts import NO_EFFECT, Fault, FaultScenario, Restart, Run
 from raftlab.checker.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.verdict import Checked, Violation
@@ -87,7 +87,7 @@ def writes_need_majority(run: Run) -> Checked | None:
 
 def majority_commits(run: Run) -> Checked | None:
     """Report a stall that the scenario has proven. Without one, `completed` covers the cluster's progress."""
-    stalls = _observed(run.fault_scenario, rules._MAJORITY_COMMITS) if run.fault_scenario else []
+    stalls = _observed(run.fault_scenario, rules.MAJORITY_COMMITS) if run.fault_scenario else []
     return Checked(len(stalls), "a running, connected majority was observed", stalls) if stalls else None
 
 
@@ -132,7 +132,7 @@ def _restarts(run: Run, scenario: FaultScenario) -> Iterator[tuple[Lines, Line[N
 def _is_during(scenario: FaultScenario, start: Line[NodeStarted]) -> bool:
     if scenario.restarts is None:
         return scenario.begin < start.ts < scenario.end
-    return _Restart.of(start) in scenario.restarts
+    return Restart.of(start) in scenario.restarts
 
 
 def _loss(before: Lines, start: Line[NodeStarted]) -> Violation | None:

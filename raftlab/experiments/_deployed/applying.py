@@ -8,14 +8,15 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.waiting import wait
-from raftlab.foreign._manifests import Object, field_of, mapping_at, may_be_custom
+from raftlab.foreign._manifests import mapping_at, may_be_custom
 from raftlab.foreign.node_pods import workload_of
 from raftlab.foreign.rendering import Manifest, objects_of
-from raftlab.remote._diagnosis.objects import Objects, is_ready, name_of, statuses_of
+from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import watch
 from raftlab.remote._pod_logs import read_log
-from raftlab.remote.pod_states import POLL_S, START_S, _get
+from raftlab.remote.objects import Object, field_of, is_ready, name_of, statuses_of
+from raftlab.remote.pod_states import POLL_S, START_S, get_pods
 from raftlab.remote.release import Release
 
 CLIENT_KINDS = ("Pod", "Job")
@@ -62,7 +63,7 @@ class Applied:
 
     def wait_for_nodes(self, selector: str, count: int, timeout_s: float) -> None:
         def are_ready() -> bool:
-            pods = _get(self.release, f"--selector={selector}")
+            pods = get_pods(self.release, f"--selector={selector}")
             nodes = filter(workload_of, pods)  # a client may have their labels
             return sum(map(is_ready, nodes)) == count
 
@@ -77,7 +78,7 @@ class Applied:
     def save_logs(self, folder: Path, left_out: Sequence[str] = ()) -> None:
         """Write POD.log for each pod, with every container's log and that of its previous run."""
         folder.mkdir(exist_ok=True)
-        for pod in _get(self.release, THEIRS):
+        for pod in get_pods(self.release, THEIRS):
             if name_of(pod) not in left_out:
                 (folder / f"{name_of(pod)}.log").write_text("".join(self._logs_of(pod)), encoding="utf-8")
 

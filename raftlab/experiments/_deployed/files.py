@@ -4,12 +4,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from raftlab.foreign._client_files import client_files
-from raftlab.foreign._manifests import count_nodes, find_nodes, name_of, namespace_of
+from raftlab.foreign._manifests import count_nodes, find_nodes, namespace_of
 from raftlab.foreign._own_cluster import parse_reference
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.file import read_running
-from raftlab.foreign.guests import _require_linux
+from raftlab.foreign.guests import require_linux
 from raftlab.foreign.rendering import Manifest, objects_of, render_all
+from raftlab.remote.objects import name_of
 
 
 class Deployment(NamedTuple):
@@ -32,5 +33,5 @@ def read_deployment(file: Path) -> Deployment:
     for name in server.images:
         parse_reference(name)
     client_files(server, file.parent)
-    _require_linux()
+    require_linux()
     return Deployment(server, manifests, nodes, [f"{found['kind'].lower()}/{name_of(found)}" for found in workloads])

@@ -22,15 +22,14 @@ from raftlab.experiments.foreign import RunningPods
 from raftlab.experiments.recovery import Recovery
 from raftlab.experiments.show import Row
 from raftlab.experiments.targets import Fault
-from raftlab.foreign._manifests import Object
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.node_pods import current_pods, deployment_of, pods_by_node
 from raftlab.foreign.running import RunningCluster, volumes_of
 from raftlab.foreign.trial import ServerFailedError, some_lines
 from raftlab.history import SERVICE
 from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.objects import containers_of, name_of
 from raftlab.remote._diagnosis.watching import PodsError, watch
+from raftlab.remote.objects import Object, containers_of, name_of
 
 SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
 POLL_S = 0.5

@@ -9,12 +9,11 @@ from typing import ClassVar, NamedTuple
 
 from raftlab.checker.words import listed
 from raftlab.experiments.targets import Effect, Fault
-from raftlab.foreign._manifests import Object, field_of
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.node_pods import current_pods, is_terminating, pods_by_node, uids_of, workload_of
 from raftlab.foreign.running import RunningCluster
 from raftlab.history import Operation
-from raftlab.remote._diagnosis.objects import is_ready
+from raftlab.remote.objects import Object, field_of, is_ready
 from raftlab.remote.release import Release
 
 POLL_S = 0.3

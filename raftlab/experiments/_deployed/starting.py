@@ -9,10 +9,10 @@ from collections.abc import Callable, Iterator
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.times import to_unix_s
 from raftlab.experiments._deployed.applying import Applied
-from raftlab.foreign._manifests import field_of
 from raftlab.foreign.contract import RunningServer
 from raftlab.foreign.node_pods import pods_by_node
 from raftlab.remote._diagnosis.watching import PodsError
+from raftlab.remote.objects import field_of
 from raftlab.remote.pod_states import START_S
 
 

@@ -5,11 +5,10 @@ from collections.abc import Iterator
 from raft_zmq.waiting import wait
 from raftlab.experiments._deployed.applying import THEIRS, Applied
 from raftlab.experiments.show import Row
-from raftlab.foreign._manifests import Object, field_of
 from raftlab.remote._diagnosis import diagnose
 from raftlab.remote._diagnosis.finding import target_of
-from raftlab.remote._diagnosis.objects import labels_of, name_of
-from raftlab.remote.pod_states import _get
+from raftlab.remote.objects import Object, field_of, labels_of, name_of
+from raftlab.remote.pod_states import get_pods
 
 STEP = "your-client"
 CLIENT_S = 30.0
@@ -41,7 +40,7 @@ def run_client(applied: Applied) -> Row | str:
 
 
 def _pods_by_client(applied: Applied) -> Iterator[tuple[Object, list[Object]]]:
-    pods = _get(applied.release, THEIRS)
+    pods = get_pods(applied.release, THEIRS)
     for client in applied.clients:
         if client["kind"] == "Job":
             yield client, [pod for pod in pods if labels_of(pod).get("job-name") == name_of(client)]

@@ -6,10 +6,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from raftlab.foreign._manifests import Object
 from raftlab.foreign.draft.dockerfiles import Dockerfile, is_dockerfile
 from raftlab.foreign.draft.files import distance, join, relative, text_of
 from raftlab.foreign.draft.scripts import Command, is_script
+from raftlab.remote.objects import Object
 
 LOCAL_REGISTRY = re.compile(r"(?:localhost|127\.0\.0\.1|kind-registry)[:/]")
 STATIC = "CGO_ENABLED=0"  # scratch and alpine lack the C library of this machine

@@ -9,13 +9,14 @@ from pathlib import Path
 import yaml
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign._manifests import NODES_RULE, Object, field_of, is_built_in, name_of, namespaces_of, replicas_of
+from raftlab.foreign._manifests import NODES_RULE, is_built_in, namespaces_of, replicas_of
 from raftlab.foreign.contract import Chart
 from raftlab.foreign.draft.addresses import selects_nodes
 from raftlab.foreign.draft.files import distance, join, relative, text_of
 from raftlab.foreign.draft.nodes import Nodes, containers_of, possible_nodes
 from raftlab.foreign.draft.scripts import Command, applied_files
 from raftlab.foreign.rendering import CHART_FILE, KUSTOMIZATION_FILES, SUFFIXES, objects_of, render
+from raftlab.remote.objects import Object, field_of, name_of
 
 IS_MANIFEST = re.compile(r"""(?=.*\bapiVersion["']?\s*:)(?=.*\bkind["']?\s*:)""", re.DOTALL)
 CHART_NAME = re.compile(r"""^name:\s*["']?([a-z0-9][a-z0-9-]*)""", re.MULTILINE)

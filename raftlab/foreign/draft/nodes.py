@@ -8,13 +8,12 @@ from raftlab.foreign._manifests import (
     NODE_COUNTS,
     POD_NAME_LABEL,
     WORKLOAD_KINDS,
-    Object,
     count_nodes,
-    field_of,
     matches,
     pod_labels,
     replicas_of,
 )
+from raftlab.remote.objects import Object, field_of
 
 VERSION_LABELS = ("helm.sh/chart", "app.kubernetes.io/version")  # the selector must survive the next release
 UNPUBLISHED_TAGS = ("", "latest", "dev", "local")

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from raftlab.foreign import go_client
-from raftlab.foreign._manifests import Object, field_of, has_name, name_of, namespaces_of
+from raftlab.foreign._manifests import has_name, namespaces_of
 from raftlab.foreign.contract import Chart
 from raftlab.foreign.draft.addresses import Port, add_addresses
 from raftlab.foreign.draft.files import list_files, relative, text_of
@@ -14,6 +14,7 @@ from raftlab.foreign.draft.manifests import Choice, DoesNotFitError, Manifests
 from raftlab.foreign.draft.nodes import Nodes, containers_of, items_at, possible_nodes, selector_of
 from raftlab.foreign.draft.scripts import Command, is_script, read_script
 from raftlab.foreign.draft.text import Draft, scalar
+from raftlab.remote.objects import Object, field_of, name_of
 
 PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")
 HTTP_CLIENT = """\

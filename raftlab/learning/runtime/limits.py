@@ -50,7 +50,7 @@ def limit_process() -> None:
             resource.setrlimit(getattr(resource, name), (value, value))
 
 
-def _limited_command(*command: str) -> list[str]:
+def limited_command(*command: str) -> list[str]:
     """A command with the limits of `limit_process`. As a `preexec_fn`, that function makes Python copy its process."""
     limits = {
         "t": PROCESS_S_MAX,

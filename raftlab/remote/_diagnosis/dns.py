@@ -9,9 +9,10 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from raftlab.remote._diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
-from raftlab.remote._diagnosis.objects import (
+from raftlab.remote._diagnosis.objects import Objects
+from raftlab.remote._diagnosis.services import is_headless
+from raftlab.remote.objects import (
     Object,
-    Objects,
     containers_of,
     has_readiness_probe,
     is_ready,
@@ -19,7 +20,6 @@ from raftlab.remote._diagnosis.objects import (
     name_of,
     statuses_of,
 )
-from raftlab.remote._diagnosis.services import is_headless
 
 UNRESOLVED = re.compile(
     r"does not resolve|no such host|name or service not known|name resolution|unknown ?host|NXDOMAIN|ENOTFOUND|"

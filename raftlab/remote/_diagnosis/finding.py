@@ -6,7 +6,8 @@ from collections.abc import Sequence
 
 import msgspec
 
-from raftlab.remote._diagnosis.objects import Event, Object, name_of
+from raftlab.remote._diagnosis.objects import Event
+from raftlab.remote.objects import Object, name_of
 
 # How long a finding must last before waiting is pointless
 CERTAIN = 0.0

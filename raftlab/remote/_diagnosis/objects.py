@@ -1,11 +1,11 @@
 """What the diagnosis knows about a deployment."""
 
 from collections.abc import Callable
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 
-Object = dict[str, Any]
+from raftlab.remote.objects import Object, labels_of
 
 
 class Event(NamedTuple):
@@ -77,43 +77,3 @@ class Objects(msgspec.Struct, frozen=True, kw_only=True):
 
 def _time_of(event: Object) -> str:
     return str(event.get("lastTimestamp") or event.get("eventTime") or "")
-
-
-def name_of(found: Object) -> str:
-    return str(found["metadata"]["name"])
-
-
-def labels_of(found: Object) -> dict[str, str]:
-    return dict(found.get("metadata", {}).get("labels") or {})
-
-
-def containers_of(pod: Object) -> list[Object]:
-    """The regular containers of a pod or a pod template."""
-    return list(pod.get("spec", {}).get("containers", ()))
-
-
-def all_containers_of(pod: Object) -> list[Object]:
-    """Including the init containers, which may be sidecars."""
-    return [*pod.get("spec", {}).get("initContainers", ()), *containers_of(pod)]
-
-
-def statuses_of(pod: Object) -> list[Object]:
-    status = pod.get("status", {})
-    return [*status.get("initContainerStatuses", ()), *status.get("containerStatuses", ())]
-
-
-def is_ready(pod: Object) -> bool:
-    conditions = pod.get("status", {}).get("conditions", ())
-    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
-
-
-def has_readiness_probe(pod: Object) -> bool:
-    return any("readinessProbe" in container for container in containers_of(pod))
-
-
-def is_rolled_out(nodes: Object) -> bool:
-    """Whether all pods of a StatefulSet have its current template and are ready."""
-    status = nodes.get("status", {})
-    counts = {status.get(name, 0) for name in ("replicas", "updatedReplicas", "readyReplicas")}
-    is_current = status.get("observedGeneration", 0) >= nodes["metadata"].get("generation", 0)
-    return is_current and counts == {nodes["spec"]["replicas"]}

@@ -5,7 +5,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from raftlab.remote._diagnosis.finding import BRIEFLY_S, Finding, target_of
-from raftlab.remote._diagnosis.objects import Event, Object, Objects, is_ready
+from raftlab.remote._diagnosis.objects import Event, Objects
+from raftlab.remote.objects import Object, is_ready
 
 # A full quota or a missing ServiceAccount may heal, but these messages are about the pod itself.
 POD_IS_WRONG = (" is invalid: ", "violates PodSecurity", "must specify")

@@ -6,16 +6,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from raftlab.remote._diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
-from raftlab.remote._diagnosis.objects import (
-    Event,
-    Object,
-    Objects,
-    all_containers_of,
-    is_ready,
-    labels_of,
-    name_of,
-    statuses_of,
-)
+from raftlab.remote._diagnosis.objects import Event, Objects
+from raftlab.remote.objects import Object, all_containers_of, is_ready, labels_of, name_of, statuses_of
 
 LOG_LINES = 3
 LINE_CHARACTERS = 300

@@ -6,8 +6,9 @@ import re
 from functools import cache, partial
 
 from raft_zmq.errors import RaftLabError
-from raftlab.remote._diagnosis.objects import Object, Objects, name_of
+from raftlab.remote._diagnosis.objects import Objects
 from raftlab.remote._pod_logs import read_log
+from raftlab.remote.objects import Object, name_of
 from raftlab.remote.release import Release
 
 KINDS = "statefulsets,jobs,services,endpointslices,persistentvolumeclaims"

@@ -5,15 +5,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from raftlab.remote._diagnosis.finding import BRIEFLY_S, CERTAIN, MAY_HEAL, Finding, target_of
-from raftlab.remote._diagnosis.objects import (
-    Object,
-    Objects,
-    all_containers_of,
-    has_readiness_probe,
-    is_ready,
-    labels_of,
-    name_of,
-)
+from raftlab.remote._diagnosis.objects import Objects
+from raftlab.remote.objects import Object, all_containers_of, has_readiness_probe, is_ready, labels_of, name_of
 
 
 def is_headless(service: Object) -> bool:

@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from pathlib import PurePosixPath
 
 from raftlab.remote._diagnosis.finding import CERTAIN, Finding, target_of
-from raftlab.remote._diagnosis.objects import Object, Objects, containers_of, name_of
+from raftlab.remote._diagnosis.objects import Objects
+from raftlab.remote.objects import Object, containers_of, name_of
 
 DELETED_WITH_THE_POD = ("emptyDir", "ephemeral")
 NO_VOLUME = "The nodes have no persistent volume, so a deleted pod loses its data."

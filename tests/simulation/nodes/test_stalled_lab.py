@@ -25,7 +25,7 @@ def test_elections_that_keep_failing_are_a_violation(monkeypatch, tmp_path):
 
     (stall,) = verdict_of(diverge_and_repair, monkeypatch, tmp_path, raft).violations
 
-    assert stall.rule_id == rules._MAJORITY_COMMITS.id
+    assert stall.rule_id == rules.MAJORITY_COMMITS.id
     assert "Elections keep failing" in stall.what
     assert stall.why[0].endswith("whose log is at least as up to date.")
     assert "The voter refuses a log" in stall.usual_causes[0]

@@ -39,7 +39,7 @@ def test_stuck_rollout_stops_the_check_only_if_no_node_runs(monkeypatch):
         {"status": {"containerStatuses": [{"name": "raft", "state": {state: {}}}]}} for state in ("waiting", "running")
     ]
     monkeypatch.setattr(probe_pod, "wait_for_nodes", Mock(side_effect=PodsError("No image.")))
-    monkeypatch.setattr(probe_pod, "_node_pods", lambda _: pods)
+    monkeypatch.setattr(probe_pod, "node_pods", lambda _: pods)
     probe_pod._wait_for_rollout(Release(), {}, print)
 
     pods.pop()

@@ -35,7 +35,7 @@ class Cluster:
             return json.dumps({"items": [event]})
         return json.dumps({"items": [NODES] if arguments[1].startswith("statefulsets") else []})
 
-    def _capture(self, *_):
+    def capture(self, *_):
         return "", "NotFound"
 
     def statuses(self):

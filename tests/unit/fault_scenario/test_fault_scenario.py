@@ -7,7 +7,7 @@ import pytest
 
 from raftlab import rules
 from raftlab.checker.check import CHECKS, check_run
-from raftlab.checker.facts import Fault, FaultScenario, Reached, Run, _Restart
+from raftlab.checker.facts import Fault, FaultScenario, Reached, Restart, Run
 from raftlab.checker.gather import read_node_log
 from raftlab.checker.words import utc
 from raftlab.experiments import targets
@@ -49,7 +49,7 @@ def test_each_guarantee_is_tested_by_a_local_lab():
     possible, _ = plan(3, has_pods=False, is_new=True)
     tested = {rule for phase in possible for situation in phase.situations for rule in situation.tests}
     guarantees = {rule for rule in CHECKS if rule.section not in ("inputs", "experiment file")}
-    assert tested == guarantees - {rules._MAJORITY_COMMITS}  # it has a row only if it fails
+    assert tested == guarantees - {rules.MAJORITY_COMMITS}  # it has a row only if it fails
 
 
 def test_existing_data_is_never_put_at_risk():
@@ -260,7 +260,7 @@ def test_restart_that_the_lab_did_not_cause_is_inconclusive():
 @pytest.mark.parametrize(("restarts", "status"), [(1, "pass"), (2, "inconclusive")])
 def test_each_fault_explains_one_restart_at_any_time(restarts, status):
     run = run_with(started(500, term=3))
-    run.fault_scenario.restarts = [_Restart("n1", "disk", 3, 9)] * restarts
+    run.fault_scenario.restarts = [Restart("n1", "disk", 3, 9)] * restarts
 
     assert check_of(run, rules.STATE_SURVIVES_RESTARTS).status == "pass"
     assert check_of(run, rules.FAULT_SCENARIO).status == status

@@ -209,7 +209,7 @@ def docker(tmp_path, monkeypatch):
     monkeypatch.setattr(_own_cluster, "run_tool", programs)
     monkeypatch.setattr(_own_cluster, "lab_context", lambda: LAB)
     monkeypatch.setattr(_own_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
-    monkeypatch.setattr("raftlab.experiments._deployed.files._require_linux", lambda: None)
+    monkeypatch.setattr("raftlab.experiments._deployed.files.require_linux", lambda: None)
     return programs
 
 

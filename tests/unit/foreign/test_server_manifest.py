@@ -4,10 +4,10 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.foreign import manifest
+from raftlab.foreign._manifests import read_settings
 from raftlab.foreign.contract import ServerDescription
 from raftlab.foreign.kubernetes import in_utc, pod_links
 from raftlab.foreign.layout import plan_pods
-from raftlab.foreign.own_manifest import read_settings
 from raftlab.foreign.pod import PodNode
 from tests.chart.pod_security import violations
 

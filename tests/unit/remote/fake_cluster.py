@@ -98,7 +98,7 @@ class FakeCluster(Release):
                 return json.dumps({"items": [found for found in self.others if f"{found['kind'].lower()}s" in kinds]})
         raise AssertionError(arguments)
 
-    def _capture(self, _logs, pod, *options):
+    def capture(self, _logs, pod, *options):
         return (self.previous_logs if "--previous" in options else self.logs).get(pod, ""), ""
 
 

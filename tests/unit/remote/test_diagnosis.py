@@ -7,9 +7,9 @@ import pytest
 
 from raft_zmq.waiting import wait
 from raftlab.remote import pod_states
-from raftlab.remote._diagnosis.objects import is_rolled_out
 from raftlab.remote._diagnosis.reading import read_objects
 from raftlab.remote._diagnosis.watching import DeploymentError, watch
+from raftlab.remote.objects import is_rolled_out
 from tests.unit.remote.fake_cluster import FakeCluster, made
 
 TIMEOUT_S = 180
@@ -477,11 +477,11 @@ def test_exit_code_of_a_pod_is_its_result_but_a_missing_image_is_an_error(cluste
 
     cluster.set_state({"terminated": {"exitCode": 3}})
     cluster.pods[0]["status"]["containerStatuses"].append({"name": "injected", "state": {"running": {}}})
-    assert pod_states._wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S) == 3
+    assert pod_states.wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S) == 3
 
     waiting("ErrImagePull", "not found")(cluster)
     with pytest.raises(DeploymentError, match="cannot be pulled"):
-        pod_states._wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S)
+        pod_states.wait_until_exited(cluster, "ss-0", ["srv"], TIMEOUT_S)
 
 
 def test_label_that_the_leader_gives_itself_is_waited_for(cluster):

@@ -84,7 +84,7 @@ def of_lessons() -> Iterator[str]:
         yield from (text for text in found if isinstance(text, str) and re.match(r"[\w§{].* ", text))
     for scenario in (scenario for lesson in (*LESSONS, SERVICE_LESSON) for scenario in lesson.scenarios()):
         yield from (scenario.rule, scenario.hint)
-    for rule in (*invariants.RULES.values(), LINEARIZABILITY, rules._MAJORITY_COMMITS):
+    for rule in (*invariants.RULES.values(), LINEARIZABILITY, rules.MAJORITY_COMMITS):
         yield from (rule.title, rule.section, rule.claim, rule.hint)
 
 

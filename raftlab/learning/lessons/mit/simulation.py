@@ -19,8 +19,8 @@ from raftlab.learning.runtime.limits import (
     PRINTED_LINES_MAX,
     PROCESS_LIMITS,
     PROCESS_S_MAX,
-    _limited_command,
     environment,
+    limited_command,
 )
 from raftlab.remote.process_group import send_signal
 from raftlab.texts import Text
@@ -158,7 +158,7 @@ class Simulation:
         with (self._folder / "output").open("wb") as output, (self._folder / "crash").open("wb") as crash:
             passed = (requests_in, responses_out, crash.fileno())
             self._process = subprocess.Popen(
-                _limited_command(*map(str, (self._program, *passed, self._seed))),
+                limited_command(*map(str, (self._program, *passed, self._seed))),
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
