@@ -21,7 +21,7 @@ from raft_zmq.client.engine import Engine
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.commands import Get, Increment
 from raft_zmq.wire.invocations import Invocation, Result, to_wire
-from raftlab.remote.process_group import send_signal
+from raftlab.remote.linux.process_group import send_signal
 from raftlab.workload.clients import Workload, run
 from raftlab.workload.history import HistoryOutput, HistoryWriter, to_history
 

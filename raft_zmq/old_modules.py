@@ -8,7 +8,7 @@ from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_loader
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
 from raft_zmq.old_names import MOVED, MOVED_MODULES, find, warn
@@ -22,7 +22,8 @@ def new_name(old: str) -> str:
     package, rest = old, ""
     while package:
         if package in MOVED_MODULES:
-            return MOVED_MODULES[package] + rest
+            moved = MOVED_MODULES[package] + rest
+            return new_name(moved) or moved  # a module of a renamed package may have moved again
         package, dot, name = package.rpartition(".")
         rest = dot + name + rest
     return ""
@@ -60,6 +61,12 @@ class OldModules:
         """Restore the module's own spec, which the import system has just replaced."""
         assert module.__spec__
         module.__spec__ = module.__spec__.loader_state
+
+    def get_code(self, old: str) -> CodeType:
+        """The program that `python -m` runs for an old name."""
+        new = new_name(old)
+        warn(f"{old.removesuffix('.__main__')} is deprecated. Use {new}.")
+        return compile(f"import runpy; runpy.run_module({new!r}, run_name='__main__', alter_sys=True)", old, "exec")
 
 
 def _find_spec(

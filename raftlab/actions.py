@@ -1,7 +1,7 @@
 """The actions that experiments can perform, with their descriptions and options.
 
-Injectors carry them out: on simulated nodes (experiments/simulated_faults.py), on this project's nodes
-(experiments/raft_nodes.py), or on any server's nodes (experiments/injectors.py).
+Injectors carry them out: on simulated nodes (experiments/our_nodes/simulated_faults.py), on this project's nodes
+(experiments/our_nodes/raft_nodes.py), or on any server's nodes (experiments/fault_injectors.py).
 """
 
 from typing import Literal, NamedTuple
@@ -33,7 +33,7 @@ ActionName = Literal[
 class Action(NamedTuple):
     """What an action does during its step, and the options it takes besides `at` and `duration`.
 
-    `done` completes the sentence "n1 and n2 were …"; it is "" if checker/fault_words.py has a special sentence.
+    `done` completes the sentence "n1 and n2 were …"; it is "" if the checker's fault_words.py has its own.
     """
 
     meaning: str

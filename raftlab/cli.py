@@ -9,13 +9,13 @@ from raftlab.texts import for_terminal, said
 
 COMMANDS = {  # title: {name: module}
     "Inject faults": {
-        "experiment": "raftlab.experiments.command",
-        "server": "raftlab.experiments.server_command",
+        "experiment": "raftlab.experiments.commands.experiment",
+        "server": "raftlab.experiments.commands.server",
         "simulate": "raftlab.node_simulator.command",
-        "safety": "raftlab._safety.command",
-        "kill": "raftlab.remote.release",
+        "safety": "raftlab.safety.command",
+        "kill": "raftlab.remote.kubernetes.release",
     },
-    "Deploy": {"init": "raftlab.lab_folder", "chart": "raftlab.remote.chart"},
+    "Deploy": {"init": "raftlab.lab_folder", "chart": "raftlab.remote.kubernetes.chart"},
     "See what happened": {
         "verify": "raftlab.checker.command",
         "report": "raftlab.report.command",

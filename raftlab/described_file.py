@@ -73,7 +73,7 @@ def _explain(text: str, error: str, structs: Structs) -> str:
         allowed = ", ".join(_hints(structs[field]))
         return f"{_line(fields[unknown[1]][0])}: unknown field {unknown[1]}. Allowed: {allowed}."
     name = what.partition(":")[0]
-    if name in fields:  # an error raised by the structs in experiments/describe.py
+    if name in fields:  # an error raised by the structs in experiments/plan/experiment_format.py
         return f"{_line(fields[name][0])}: {what}"
     line = _line(node) if node else 1
     if "missing" in what or not (expected := _describe(field, structs)):

@@ -2,9 +2,9 @@
 
 To check a rule after every step of a simulated server, add a function to raftlab/simulator/invariants.py and call it
 from raftlab/simulator/checker.py. To check it against node logs, add a function to raftlab/checker/checks and register
-it in raftlab/checker/check.py. To check it in a scripted safety test, raise it in raftlab/_safety, and list its usual
-causes in raftlab/checker/_usual_causes.py. A rule that only measures efficiency also belongs in NOT_SAFETY, in
-raftlab/_safety/scenario.py.
+it in raftlab/checker/check.py. To check it in a scripted safety test, raise it in raftlab/safety, and list its usual
+causes in raftlab/checker/explaining/usual_causes.py. A rule that only measures efficiency also belongs in
+NOT_SAFETY, in raftlab/safety/scenario.py.
 """
 
 import msgspec

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, settings
 
-from raftlab.remote.release import lab_context
+from raftlab.remote.kubernetes.release import lab_context
 
 # pytest-xdist sets a terminal width of 80 columns for its workers, but tests check tables without a limit.
 os.environ.pop("COLUMNS", None)

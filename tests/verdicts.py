@@ -6,9 +6,9 @@ from typing import TypeVar
 
 import pytest
 
-from raftlab.experiments import catalog
-from raftlab.experiments.expectations import LAB, Result
-from raftlab.experiments.judge import verdict
+from raftlab.experiments.judging.expectations import LAB, Result
+from raftlab.experiments.judging.judge import verdict
+from raftlab.experiments.plan import catalog
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 

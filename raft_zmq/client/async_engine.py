@@ -8,7 +8,7 @@ from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 from weakref import WeakSet
 
-from raft_zmq.client._alarms import Alarms
+from raft_zmq.client.alarms import Alarms
 from raft_zmq.client.calls import Call, CallState
 from raft_zmq.client.config import ClientConfig
 from raft_zmq.client.engine import Engine
@@ -104,6 +104,10 @@ class AsyncEngine:
             self._engine.end_calls()
         self._engine.close()
 
+    def disown(self) -> None:
+        """In a forked child, leave the sockets and the loop to the parent."""
+        self.is_inherited = self._closed = True
+
     def close_when_idle(self) -> None:
         """Close after the background tasks, which may still be releasing locks."""
         if self.tasks:
@@ -145,7 +149,7 @@ class AsyncEngine:
 
 def _disown_engines() -> None:
     for engine in _engines:
-        engine.is_inherited = engine._closed = True
+        engine.disown()
 
 
 _engines: WeakSet[AsyncEngine] = WeakSet()

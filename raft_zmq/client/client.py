@@ -429,7 +429,7 @@ def _close_store(store: Store, timeout_s: float) -> None:
 def _unpickle(kind: type[RaftClient], config: ClientConfig, timeout_s: float) -> RaftClient:
     """A process pool unpickles a client for each task and never closes it, so these clients share their sessions."""
     client = kind(config, timeout_s=timeout_s)
-    client._stores = _stores_of_process(config)
+    client._stores = _stores_of_process(config)  # noqa: SLF001  # of this module's own class
     return client
 
 

@@ -11,8 +11,8 @@ from contextlib import AbstractAsyncContextManager, AsyncContextDecorator, conte
 from typing import Any, Self
 
 from raft_zmq.client import lock as locking
-from raft_zmq.client._blocks import OpenBlocks
 from raft_zmq.client.async_engine import AsyncEngine
+from raft_zmq.client.blocks import OpenBlocks
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.interruption import Interruption
 from raft_zmq.client.lock import Lock

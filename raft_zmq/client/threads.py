@@ -17,7 +17,7 @@ from math import inf
 from typing import Any, ParamSpec, TypeVar
 
 from raft_zmq.client import lock as locking
-from raft_zmq.client._blocks import OpenBlocks
+from raft_zmq.client.blocks import OpenBlocks
 from raft_zmq.client.checks import check_seconds
 from raft_zmq.client.lock import Lock
 from raft_zmq.client.outages import RETRY_S

@@ -17,9 +17,9 @@ from raft_zmq.host import Host
 from raft_zmq.node.mailbox import Mailbox
 from raft_zmq.node.worker import Worker
 from raft_zmq.observability.log import EventLog
-from raft_zmq.storage._checks import Scrub
 from raft_zmq.storage.damage import damage_in
 from raft_zmq.storage.errors import DiskFullError
+from raft_zmq.storage.file_checks import Scrub
 from raft_zmq.storage.storage import Storage
 
 SCRUB_INTERVAL_S: Final = 60.0  # the shortest pause between two passes

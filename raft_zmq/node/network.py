@@ -19,10 +19,10 @@ from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings, parse_members
 from raft_zmq.state_machine import version_1
 from raft_zmq.transport import sockets
-from raft_zmq.transport._unresolved import UnresolvedNames
 from raft_zmq.transport.clients import ClientPort
 from raft_zmq.transport.peers import PeerTransport
 from raft_zmq.transport.rejections import PEERS, Rejections, TransportCounters
+from raft_zmq.transport.unresolved import UnresolvedNames
 from raft_zmq.transport.zap import ZapHandler
 from raft_zmq.wire.client_messages import Batch, Response
 from raft_zmq.wire.node_messages import NodeMessage

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from raft_zmq.core.interface import LogView
 from raft_zmq.errors import StorageError
-from raft_zmq.storage import _checks
+from raft_zmq.storage import file_checks
 from raft_zmq.storage import identity as identities
 from raft_zmq.storage.disk import rename_durably, storage_errors
 from raft_zmq.storage.errors import CorruptionError, NewerFormatError
@@ -18,7 +18,7 @@ from raft_zmq.storage.snapshots import SnapshotStore
 from raft_zmq.storage.wal import Wal
 
 _UNREADABLE = {errno.EIO: "the disk cannot read the file", errno.EACCES: "the node has no permission to use the file"}
-_REASONS = {errno.ENOENT: _checks.MISSING, **_UNREADABLE}
+_REASONS = {errno.ENOENT: file_checks.MISSING, **_UNREADABLE}
 
 
 def damage_in(error: StorageError) -> str:
@@ -67,13 +67,13 @@ class Damage:
     def quick_checks(self) -> dict[Path, Callable[[], None]]:
         """Check the name, size and identity of each file that a start would read. Any thread may do that."""
         checks: dict[Path, Callable[[], None]] = {
-            path: partial(_checks.reject_unexpected, path) for path in self._unexpected_files()
+            path: partial(file_checks.reject_unexpected, path) for path in self._unexpected_files()
         }
-        checks[self._identity_path] = lambda: _checks.check_identity(self._disk, self._directory, self._identity())
+        checks[self._identity_path] = lambda: file_checks.check_identity(self._disk, self._directory, self._identity())
         if self._snapshots.newest.index:
-            checks[self.snapshot_path] = partial(_checks.check_snapshot, self._snapshots)
+            checks[self.snapshot_path] = partial(file_checks.check_snapshot, self._snapshots)
         for segment in tuple(self._wal.segments):
-            checks[segment.path] = partial(_checks.check_segment, self._disk, self._wal, segment)
+            checks[segment.path] = partial(file_checks.check_segment, self._disk, self._wal, segment)
         return checks
 
     def shows_damage(self, path: Path, check: Callable[[], None]) -> bool:
@@ -84,15 +84,15 @@ class Damage:
             return bool(damage_in(error)) and path.name not in self.files and path in self.quick_checks()
         return False
 
-    def scrubs(self) -> dict[Path, _checks.Scrub]:
+    def scrubs(self) -> dict[Path, file_checks.Scrub]:
         """Read every byte of these files from the device. They may run in any thread."""
-        scrubs: dict[Path, _checks.Scrub] = {
-            self._identity_path: partial(_checks.scrub_identity, self._disk, self._identity_path)
+        scrubs: dict[Path, file_checks.Scrub] = {
+            self._identity_path: partial(file_checks.scrub_identity, self._disk, self._identity_path)
         }
         if self._snapshots.newest.index:
-            scrubs[self.snapshot_path] = partial(_checks.scrub_snapshot, self._snapshots, self.snapshot_path)
+            scrubs[self.snapshot_path] = partial(file_checks.scrub_snapshot, self._snapshots, self.snapshot_path)
         for segment in self._wal.segments:
-            scrubs[segment.path] = partial(_checks.scrub_segment, self._disk, segment)
+            scrubs[segment.path] = partial(file_checks.scrub_segment, self._disk, segment)
         return scrubs
 
     def add(self, path: Path, error: StorageError) -> bool:

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raft_zmq.errors import StorageError
-from raft_zmq.storage import _page_cache
+from raft_zmq.storage import page_cache
 from raft_zmq.storage.errors import DiskFullError
 
 Bytes = bytes | bytearray | memoryview
@@ -53,7 +53,7 @@ class Disk:
     def drop_cache(self, descriptor: int, length: int) -> None:
         """Make the next read of the first `length` bytes come from the device, if the file system allows that."""
         with contextlib.suppress(OSError):
-            _page_cache.evict(descriptor, length)
+            page_cache.evict(descriptor, length)
 
     def pwrite(self, descriptor: int, data: Bytes, offset: int) -> int:
         """Write at `offset` and return the number of bytes written, which may be fewer than all."""

@@ -1,6 +1,7 @@
 """The checker reads a run's logs and histories, and verifies Raft's properties.
 
-`gather.py` reads a run's directory into facts (`facts.py`): the node logs (`lines.py`, `node_events.py`), the client
-log, and the histories. `checks/` contains one function per property, and `check.py` lists them. `verdict.py` defines
-the result, and `table.py` prints it.
+1. `formats` parses the files, and `reading` collects them into `facts.py`.
+2. `check.py` runs the functions in `checks`, one for each property. Start there.
+3. They rely on `node_logs` for what the nodes logged, and on `histories` and `linearizability` for what clients saw.
+4. `verdict.py` and `findings.py` are the result, `explaining` words it, and `printed_verdict.py` prints it.
 """

@@ -6,15 +6,15 @@ from functools import partial
 import msgspec
 
 from raftlab import rules
-from raftlab.checker import _safety_tests
-from raftlab.checker._usual_causes import cause_in_logs
+from raftlab.checker import safety_tests
 from raftlab.checker.checks import clients, elections, fault_scenario, inputs, logs
-from raftlab.checker.coverage import cover
+from raftlab.checker.checks.check_playbook import judge_period
+from raftlab.checker.explaining.fault_words import faults_before
+from raftlab.checker.explaining.promises import as_promised
+from raftlab.checker.explaining.remedy import remedies
+from raftlab.checker.explaining.usual_causes import cause_in_logs
 from raftlab.checker.facts import Run
-from raftlab.checker.fault_words import faults_before
-from raftlab.checker.period import judge_period
-from raftlab.checker.promises import as_promised
-from raftlab.checker.remedy import remedies
+from raftlab.checker.node_logs.coverage import cover
 from raftlab.checker.verdict import VIOLATIONS_MAX, Checked, Result, Verdict, Violation, by_time, of, to_check
 from raftlab.rules import Rule
 
@@ -58,7 +58,7 @@ def check_run(run: Run) -> Verdict:
     if run.simulated and (broken := run.simulated.violation):
         _add_simulated_violation(results, broken)
     if run.safety_tests:
-        _safety_tests.add_rows(results, run.safety_tests)
+        safety_tests.add_rows(results, run.safety_tests)
     untested += _remove_untested(results)
     results = {name: (as_promised(rule, run), check) for name, (rule, check) in results.items()}
     if run.primary:
@@ -96,7 +96,7 @@ def _not_simulated(run: Run) -> list[str]:
     """Only a run of the lab is expected to have safety tests."""
     if run.safety_tests:
         return run.safety_tests.not_tested
-    return [_safety_tests.SKIPPED] if run.fault_scenario else []
+    return [safety_tests.SKIPPED] if run.fault_scenario else []
 
 
 def _add_simulated_violation(results: dict[str, tuple[Rule, Checked]], broken: Violation) -> None:

@@ -5,10 +5,10 @@ from pathlib import Path
 import click
 import msgspec
 
-from raftlab.checker import table
+from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import ANY_VALUE, Run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Verdict
 
 VERDICT_FILE = "verdict.json"
@@ -41,7 +41,7 @@ def verify(folder: Path, initial_value: str | None, allow_stale_reads: bool) -> 
         write_verdict(folder if folder.is_dir() else folder.parent, verdict)
     except OSError as error:  # test output is often owned by a container's root user
         click.echo(f"Warning: cannot write {error.filename}: {error.strerror}.", err=True)
-    table.show(verdict)
+    printed_verdict.show(verdict)
     raise SystemExit(0 if verdict.ok else 1)
 
 

@@ -10,8 +10,10 @@ from typing import Literal, Self, TypeVar
 import msgspec
 
 from raft_zmq.events import Event, NodeStarted
-from raftlab.checker._safety_tests import SafetyTests
+from raftlab.checker.ambiguous_responses import Weighed, weigh
 from raftlab.checker.findings import Finding
+from raftlab.checker.formats.evidence_file import Manifest, Period
+from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.linearizability import Durability, Explanation, KeyVerdict, Loss, initial_writes
 from raftlab.checker.linearizability.final_state import (
     SETTLED_NS,
@@ -21,10 +23,8 @@ from raftlab.checker.linearizability.final_state import (
     final_state,
 )
 from raftlab.checker.linearizability.lost import explain_final_state
-from raftlab.checker.manifest import Manifest, Period
-from raftlab.checker.node_events import Line, has
+from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation
-from raftlab.checker.weigh import Weighed, weigh
 from raftlab.history import Operation
 
 E = TypeVar("E", bound=Event)

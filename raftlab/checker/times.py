@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from raft_zmq.events import BecameLeader, Checkpoint, Event
 from raftlab.checker.facts import Run
-from raftlab.checker.node_events import Line
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.words import utc
 
 SLACK_S = 5.0  # clients may begin before the first log line and end after the last one

@@ -4,7 +4,7 @@ import datetime
 from collections.abc import Iterable
 
 from raft_zmq.events import Event
-from raftlab.checker.node_events import Line
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.verdict import Violation
 from raftlab.texts import Text
 

@@ -14,7 +14,7 @@ from raftlab.drills.kubernetes import KubernetesSituation
 from raftlab.drills.local import LocalSituation
 from raftlab.drills.situation import DrillState, Situation, load_state, own_files
 from raftlab.drills.table import DRILLS, Drill
-from raftlab.remote.release import lab_context
+from raftlab.remote.kubernetes.release import lab_context
 
 FOLDER = Path("build") / "drill"
 NAMESPACE = "drill"

@@ -20,10 +20,11 @@ from raft_zmq.settings import Settings
 from raft_zmq.waiting import wait
 from raftlab.drills.customer import HISTORY, Order, read_orders
 from raftlab.drills.situation import POLL_S, DrillState, Situation
-from raftlab.remote import chart, programs
-from raftlab.remote.pod_states import named, wait_until_ready
-from raftlab.remote.pods import NODES, container_of, find_nodes, forwarded, start_beside
-from raftlab.remote.release import KILLED, Release, lab_context
+from raftlab.remote import programs
+from raftlab.remote.kubernetes import chart
+from raftlab.remote.kubernetes.pod_states import named, wait_until_ready
+from raftlab.remote.kubernetes.pods import NODES, container_of, find_nodes, forwarded, start_beside
+from raftlab.remote.kubernetes.release import KILLED, Release, lab_context
 
 CHART = chart.FOLDER
 RELEASE = "raft"

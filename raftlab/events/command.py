@@ -8,7 +8,7 @@ import click
 from raft_zmq.errors import SettingsError
 from raftlab.events import sources
 from raftlab.events.columns import show
-from raftlab.remote.release import Release, release_name_option, release_options
+from raftlab.remote.kubernetes.release import Release, release_name_option, release_options
 
 
 @click.command("log")

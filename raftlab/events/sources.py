@@ -8,15 +8,15 @@ from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from raftlab.checker._saved_logs import oldest_first, split_into_runs
+from raftlab.checker.explaining.fault_words import describe
 from raftlab.checker.facts import Fault
-from raftlab.checker.fault_words import describe
-from raftlab.checker.gather import OUTPUT, node_files, read_faults, read_output
-from raftlab.checker.lines import json_object
-from raftlab.checker.timestamps import in_utc
+from raftlab.checker.formats.lines import json_object
+from raftlab.checker.formats.saved_logs import oldest_first, split_into_runs
+from raftlab.checker.formats.timestamps import in_utc
+from raftlab.checker.reading.gather import OUTPUT, node_files, read_faults, read_output
 from raftlab.checker.words import in_order
-from raftlab.remote.pods import find_nodes, node_pods
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.pods import find_nodes, node_pods
+from raftlab.remote.kubernetes.release import Release
 
 Event = dict[str, Any]
 

@@ -8,18 +8,18 @@ from pathlib import Path
 import click
 
 from raft_zmq.client import command_line
-from raftlab.checker.gather import HISTORY, REPEAT_FILE
-from raftlab.checker.manifest import Manifest, Period
-from raftlab.checker.remedy import check_command
+from raftlab.checker.explaining.remedy import check_command
+from raftlab.checker.formats.evidence_file import Manifest, Period
+from raftlab.checker.reading.gather import HISTORY, REPEAT_FILE
 from raftlab.checker.words import utc
 from raftlab.evidence.collect import collect
 from raftlab.evidence.probe_pod import Report, run_probe
 from raftlab.evidence.progress import progress_option, show_progress
-from raftlab.remote._diagnosis.volumes import NO_VOLUME
-from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._nodes import diagnose_nodes
-from raftlab.remote.pods import find_nodes
-from raftlab.remote.release import Release, release_options
+from raftlab.remote.kubernetes.diagnosis.volumes import NO_VOLUME
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.pods import find_nodes
+from raftlab.remote.kubernetes.release import Release, release_options
+from raftlab.remote.kubernetes.release_diagnosis import diagnose_nodes
 
 PATH = click.Path(path_type=Path)
 

@@ -10,9 +10,9 @@ from typing import Any
 from msgspec.structs import replace
 
 from raft_zmq.settings import Settings
-from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.objects import Event
-from raftlab.remote.objects import Object
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.objects import Event
+from raftlab.remote.kubernetes.objects import Object
 
 HIDDEN = "(not collected)"
 

@@ -9,11 +9,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.checker.gather import FAULTS_FOLDER
-from raftlab.checker.manifest import Diagnosis, LogFile, Manifest, Period, write_manifest
+from raftlab.checker.formats.evidence_file import Diagnosis, LogFile, Manifest, Period, write_manifest
+from raftlab.checker.reading.gather import FAULTS_FOLDER
 from raftlab.checker.words import utc
-from raftlab.evidence._cluster_state import state_files
 from raftlab.evidence.allowed import allowed_finding
+from raftlab.evidence.cluster_state import state_files
 from raftlab.evidence.container_log import save_log
 from raftlab.evidence.containers import (
     CLUSTER_FOLDER,
@@ -23,11 +23,11 @@ from raftlab.evidence.containers import (
     list_containers,
     runs_node,
 )
-from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._nodes import diagnose_nodes
-from raftlab.remote.objects import Object
-from raftlab.remote.pods import list_nodes, node_pods, own_objects
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.objects import Object
+from raftlab.remote.kubernetes.pods import list_nodes, node_pods, own_objects
+from raftlab.remote.kubernetes.release import Release
+from raftlab.remote.kubernetes.release_diagnosis import diagnose_nodes
 
 PARALLEL_COMMANDS = 8
 SELECT_RELEASE = "Select the release with -e kube_context=…, -e lab_namespace=… and -e lab_release=…"

@@ -4,13 +4,13 @@ from itertools import takewhile
 from pathlib import Path
 from typing import NamedTuple
 
-from raftlab.checker.lines import event_time, once, read_lines
-from raftlab.checker.manifest import ContainerRun, LogFile
+from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
+from raftlab.checker.formats.lines import event_time, once, read_lines
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.evidence.containers import Container
-from raftlab.remote._pod_logs import read_log
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.pod_logs import read_log
+from raftlab.remote.kubernetes.release import Release
 
 
 class Output(NamedTuple):

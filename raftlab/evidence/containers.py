@@ -3,9 +3,9 @@
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from raftlab.checker.gather import CLIENT_LOG, HISTORY
-from raftlab.checker.manifest import Role
-from raftlab.remote.objects import Object
+from raftlab.checker.formats.evidence_file import Role
+from raftlab.checker.reading.gather import CLIENT_LOG, HISTORY
+from raftlab.remote.kubernetes.objects import Object
 
 NODE_CONTAINER = "raft"
 CLUSTER_FOLDER = "cluster"  # for files that the checker does not read

@@ -34,7 +34,7 @@ MARGIN_S = 1.0  # between the nodes' readiness and the period, because their clo
 
 
 class Probe:
-    """One run. `period` has the fields of raftlab.checker.manifest.Period."""
+    """One run. `period` has the fields of raftlab.checker.formats.evidence_file.Period."""
 
     def __init__(self, client: RaftClient, prefix: str) -> None:
         self._client = client

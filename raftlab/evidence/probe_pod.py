@@ -11,15 +11,23 @@ import click
 import msgspec
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.checker.manifest import Period
+from raftlab.checker.formats.evidence_file import Period
 from raftlab.checker.words import shortened, utc
 from raftlab.evidence.containers import NODE_CONTAINER, runs_node
-from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._nodes import service_of, wait_for_nodes
-from raftlab.remote.objects import Object, statuses_of
-from raftlab.remote.pod_states import PodsError, wait_until_exited
-from raftlab.remote.pods import container_of, create_pod, find_nodes, node_pods, pick_fields, pod_beside, settings_of
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.objects import Object, statuses_of
+from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
+from raftlab.remote.kubernetes.pods import (
+    container_of,
+    create_pod,
+    find_nodes,
+    node_pods,
+    pick_fields,
+    pod_beside,
+    settings_of,
+)
+from raftlab.remote.kubernetes.release import Release
+from raftlab.remote.kubernetes.release_diagnosis import service_of, wait_for_nodes
 
 PROGRAM = Path(__file__).with_name("probe.py")
 ROLLOUT_S = 120

@@ -14,7 +14,7 @@ from raftlab.checker.facts import Run
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import counted, listed
-from raftlab.experiments.describe import Experiment, Step, schedule, seconds
+from raftlab.experiments.plan.experiment_format import Experiment, Step, schedule, seconds
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.runner import examine

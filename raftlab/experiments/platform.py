@@ -15,14 +15,14 @@ from typing import Any, ClassVar, Protocol, Self
 
 from raftlab.checker.facts import Histories
 from raftlab.experiments import run_folder
-from raftlab.experiments.describe import Experiment, Step
-from raftlab.experiments.expectations import Evidence, Observed, Result
-from raftlab.experiments.situations import Limits
+from raftlab.experiments.judging.expectations import Evidence, Observed, Result
+from raftlab.experiments.judging.situations import Limits
+from raftlab.experiments.plan.experiment_format import Experiment, Step
+from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.steps import Cluster
-from raftlab.experiments.targets import Effect, Fault
 from raftlab.history import Operation, decode
 from raftlab.learning.runtime.adapter import LACKS
-from raftlab.remote.lateness import Lateness
+from raftlab.remote.linux.own_stalls import Lateness
 
 CONTROL = "control"  # the part of the lab that starts nodes and injects faults
 RECENT_S = 5.0  # operations that started this long before a fault can still be part of its situation

@@ -6,11 +6,11 @@ from typing import NamedTuple
 
 import click
 
-from raftlab.experiments.foreign import ForeignPods, ForeignServer, RunningPods
-from raftlab.experiments.kubernetes import Kubernetes
-from raftlab.experiments.local import Local
+from raftlab.experiments.other_servers.server_platform import ForeignPods, ForeignServer, RunningPods
+from raftlab.experiments.our_nodes.kubernetes import Kubernetes
+from raftlab.experiments.our_nodes.local import Local
+from raftlab.experiments.our_nodes.simulator import Simulator
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.simulator import Simulator
 
 
 class Place(NamedTuple):

@@ -12,15 +12,15 @@ from msgspec import UNSET
 from msgspec.structs import replace
 
 from raft_zmq.errors import InvariantError
-from raftlab.experiments.describe import Experiment, Step, length_s, seconds
-from raftlab.experiments.expectations import HEALTHY_AGAIN, RULES, Observed, Result, expected_values
-from raftlab.experiments.judge import as_observed, check
-from raftlab.experiments.majority import unconfirmed
+from raftlab.experiments.judging.expectations import HEALTHY_AGAIN, RULES, Observed, Result, expected_values
+from raftlab.experiments.judging.judge import as_observed, check
+from raftlab.experiments.judging.majority import unconfirmed
+from raftlab.experiments.judging.situations import SITUATIONS, Seen, proof
+from raftlab.experiments.plan.experiment_format import Experiment, Step, length_s, seconds
+from raftlab.experiments.plan.random_steps import drawn
+from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.platform import Platform
-from raftlab.experiments.situations import SITUATIONS, Seen, proof
 from raftlab.experiments.steps import POLL_S, play
-from raftlab.experiments.streams import drawn
-from raftlab.experiments.targets import Fault
 from raftlab.simulator.checker import ViolationError
 
 HEALTHY_S = 60.0  # timeout before and after the steps

@@ -11,14 +11,14 @@ from msgspec.structs import replace
 from raft_zmq.errors import SettingsError
 from raftlab.checker.facts import Fault as RecordedFault
 from raftlab.checker.facts import Histories
-from raftlab.checker.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE, gather
-from raftlab.checker.lines import write_lines
+from raftlab.checker.formats.lines import write_lines
+from raftlab.checker.reading.gather import EXPECTATIONS_FILE, EXPERIMENT_FILE, FAULTS_FILE, REPEAT_FILE, gather
 from raftlab.checker.words import in_order, utc
-from raftlab.experiments.describe import Experiment
-from raftlab.experiments.expectations import PROMISES, RULES, Observed, Result
-from raftlab.experiments.judge import check
-from raftlab.experiments.situations import SITUATIONS
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.judging.expectations import PROMISES, RULES, Observed, Result
+from raftlab.experiments.judging.judge import check
+from raftlab.experiments.judging.situations import SITUATIONS
+from raftlab.experiments.plan.experiment_format import Experiment
+from raftlab.experiments.plan.targets import Fault
 
 RUNS = Path("artifacts") / "experiments"
 RECORD_FILE = "observed.json"

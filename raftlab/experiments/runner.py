@@ -17,20 +17,20 @@ from rich.text import Text
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.check import check_run
 from raftlab.checker.command import write_verdict
+from raftlab.checker.explaining.finding_text import headline
 from raftlab.checker.facts import Run
-from raftlab.checker.finding_text import headline
-from raftlab.checker.gather import gather
-from raftlab.checker.table import RESULT_STYLES, new_console
+from raftlab.checker.printed_verdict import RESULT_STYLES, new_console
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Verdict
 from raftlab.experiments import run_folder
-from raftlab.experiments.describe import Experiment, length_s
-from raftlab.experiments.expectations import LAB, REACH, RULES, Result, expected_values
-from raftlab.experiments.judge import verdict
+from raftlab.experiments.judging.expectations import LAB, REACH, RULES, Result, expected_values
+from raftlab.experiments.judging.judge import verdict
+from raftlab.experiments.plan.experiment_format import Experiment, length_s
 from raftlab.experiments.platform import Platform
 from raftlab.experiments.run import run
 from raftlab.experiments.show import NOT_RUN, Row, code, evidence, explain, fill, show_results, wrapped
-from raftlab.foreign.trial import ServerFailedError
-from raftlab.remote.pod_states import PodsError
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError
+from raftlab.remote.kubernetes.pod_states import PodsError
 from raftlab.report.page import write_report
 
 RESERVE = 2.0  # safety factor for an experiment's overhead

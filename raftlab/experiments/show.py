@@ -13,17 +13,17 @@ from rich.console import Console
 from rich.text import Text
 
 from raft_zmq.errors import RaftLabError
-from raftlab.checker import table as verdict_table
+from raftlab.checker import printed_verdict as verdict_table
+from raftlab.checker.explaining.finding_text import by_severity
 from raftlab.checker.facts import Run
-from raftlab.checker.finding_text import by_severity
-from raftlab.checker.gather import read_output
-from raftlab.checker.table import RESULT_STYLES, TEXT_WIDTH_MIN, new_console
+from raftlab.checker.printed_verdict import RESULT_STYLES, TEXT_WIDTH_MIN, new_console
+from raftlab.checker.reading.gather import read_output
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import clock, counted, shortened
 from raftlab.events.columns import sentence, show
 from raftlab.events.sources import Event, fault_events, time_of
-from raftlab.experiments.expectations import Result
+from raftlab.experiments.judging.expectations import Result
 from raftlab.report.foreign import near
 
 NOT_RUN = "not run"

@@ -6,10 +6,10 @@ from abc import abstractmethod
 from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Protocol
 
-from raftlab.experiments import targets
-from raftlab.experiments.describe import GROUPS, RANDOM_GROUPS, Step, schedule, seconds
-from raftlab.experiments.situations import Seen, proof
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.judging.situations import Seen, proof
+from raftlab.experiments.plan import targets
+from raftlab.experiments.plan.experiment_format import GROUPS, RANDOM_GROUPS, Step, schedule, seconds
+from raftlab.experiments.plan.targets import Fault
 
 TARGET_S = 10.0  # how long a step waits for a leader to target
 POLL_S = 0.1

@@ -7,11 +7,11 @@ import click
 from raft_zmq.client import command_line
 from raft_zmq.errors import OutcomeUnknownError
 from raftlab.checker.facts import Reached
-from raftlab.checker.table import new_console, print_wrapped
+from raftlab.checker.printed_verdict import new_console, print_wrapped
 from raftlab.checker.words import capitalized
 from raftlab.fault_scenario.clusters import LabProcesses, LabRelease
 from raftlab.fault_scenario.run import has_stopped_early, run
-from raftlab.remote.release import release_options
+from raftlab.remote.kubernetes.release import release_options
 
 TITLE_COLUMNS = 34
 

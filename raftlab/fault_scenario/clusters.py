@@ -7,10 +7,10 @@ from pathlib import Path
 
 from raft_zmq.client import config as client_config
 from raft_zmq.local import folder as files
-from raftlab.checker.gather import FAULTS_FOLDER
-from raftlab.experiments._release_nodes import ReleaseNodes
-from raftlab.experiments.describe import Experiment
-from raftlab.experiments.raft_nodes import NodeFaults, RaftNodes
+from raftlab.checker.reading.gather import FAULTS_FOLDER
+from raftlab.experiments.our_nodes.raft_nodes import NodeFaults, RaftNodes
+from raftlab.experiments.our_nodes.release_nodes import ReleaseNodes
+from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.fault_scenario.control import ScriptedControl
 
 

@@ -23,9 +23,9 @@ from raft_zmq.host import REAL_HOST, Host
 from raft_zmq.wire.client_messages import NodeStatus, Read, Status, Write
 from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import steady_clock
-from raftlab.experiments._background import Background
+from raftlab.experiments.background import Background
 from raftlab.experiments.control import OPERATION_S, Control, main
-from raftlab.experiments.situations import PROBE
+from raftlab.experiments.judging.situations import PROBE
 from raftlab.workload.history import to_history
 from raftlab.workload.loop import Loop, Requests, Steps, output_of_call
 

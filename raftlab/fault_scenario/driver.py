@@ -14,10 +14,10 @@ from raftlab.actions import ActionName
 from raftlab.checker.facts import FaultScenario, Reached
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import listed, utc
-from raftlab.experiments.describe import Step, seconds
-from raftlab.experiments.raft_nodes import leader_of
-from raftlab.experiments.situations import Seen, proof
-from raftlab.experiments.targets import Fault, links
+from raftlab.experiments.judging.situations import Seen, proof
+from raftlab.experiments.our_nodes.raft_nodes import leader_of
+from raftlab.experiments.plan.experiment_format import Step, seconds
+from raftlab.experiments.plan.targets import Fault, links
 from raftlab.fault_scenario import proofs
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.situations import Situation

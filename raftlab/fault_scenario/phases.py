@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from raft_zmq.node.process_faults import RESPONSE_S
 from raftlab import rules
 from raftlab.checker.words import listed
-from raftlab.experiments.majority import check_majority
-from raftlab.experiments.situations import PROBE
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.judging.majority import check_majority
+from raftlab.experiments.judging.situations import PROBE
+from raftlab.experiments.plan.targets import Fault
 from raftlab.fault_scenario import proofs, situations
 from raftlab.fault_scenario.driver import SITUATION_S, Driver, MissedError
 from raftlab.fault_scenario.situations import Situation

@@ -1,6 +1,6 @@
 """Find situations in the nodes' logs.
 
-Like those in experiments/situations.py, each proof is a sentence, or "" if the situation has not occurred.
+Like those in experiments/judging/situations.py, each proof is a sentence, or "" if the situation has not occurred.
 
 The nodes' clocks may step, and the lab's does not. A line is therefore related to a fault by its position or its term.
 Times only relate the recent lines of different nodes.
@@ -23,8 +23,8 @@ from raft_zmq.events import (
     PeerEvent,
     VoteGranted,
 )
-from raftlab.checker.logged_faults import only_ends_a_fault
-from raftlab.checker.node_events import Line, has
+from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.logged_faults import only_ends_a_fault
 from raftlab.checker.times import unix_s
 from raftlab.checker.words import entry, listed
 

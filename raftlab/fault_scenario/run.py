@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable, Sequence
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.gather import SITUATIONS_FILE
-from raftlab.checker.lines import write_lines
+from raftlab.checker.formats.lines import write_lines
+from raftlab.checker.reading.gather import SITUATIONS_FILE
 from raftlab.checker.words import capitalized, utc
-from raftlab.experiments.describe import Expectations, Experiment
+from raftlab.experiments.plan.experiment_format import Expectations, Experiment
 from raftlab.experiments.run_folder import write_faults
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.driver import Driver, MissedError

@@ -14,10 +14,10 @@ from raft_zmq.events import (
     VoteGranted,
 )
 from raft_zmq.wire.client_messages import NodeStatus
-from raftlab.checker.stall import Elections, Position, explain_stall
+from raftlab.checker.explaining.stall import Elections, Position, explain_stall
 from raftlab.checker.verdict import Violation
 from raftlab.checker.words import listed
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.plan.targets import Fault
 from raftlab.fault_scenario.proofs import Logs
 
 Statuses = Mapping[str, NodeStatus]

@@ -7,8 +7,8 @@ from raftlab import rules
 from raftlab.checker.check import CHECKS_OF_EVENTS
 from raftlab.checker.checks.fault_scenario import state_survives_restarts
 from raftlab.checker.facts import FaultScenario, NodeLog, Restart, Run
-from raftlab.checker.gather import read_node_log
-from raftlab.checker.node_events import has
+from raftlab.checker.formats.node_events import has
+from raftlab.checker.reading.gather import read_node_log
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import utc
 from raftlab.fault_scenario.clusters import LabCluster

@@ -1,7 +1,12 @@
 """Test a third-party server: run its nodes, record what clients observe, and inject faults from outside.
 
-`contract.py` defines server.yaml, and `layout.py` fills in its placeholders. `cluster.py` starts three helper
-processes, which exit with the lab: `remote/processes.py` runs the server, `switch.py` or `proxy.py` carries the
-messages between its nodes, and `clients.py` runs the clients. `experiments/foreign.py` combines them into a platform
-for `raftlab experiment`.
+- `description`: server.yaml, and what follows from it. `draft` writes one for a folder, and `templates` has examples.
+- `manifests`: the user's own Kubernetes objects.
+- `clients`: send operations, and understand the responses. `databases` has client programs for PostgreSQL and Redis.
+- `network`: carry and drop the nodes' messages.
+- `smoke_test`: the first operations, before any experiment.
+- `pods`: the server, and the lab's own pods, on Kubernetes.
+
+Start with `cluster.py`, which runs the nodes, the network and the clients as helper processes.
+`experiments/other_servers` turns them into a platform for `raftlab experiment`.
 """

@@ -7,19 +7,22 @@ from typing import cast
 import msgspec
 from msgspec.structs import replace
 
-from raftlab.checker.gather import HISTORY, OUTPUT
-from raftlab.foreign import clients, layout, proxy, switch
-from raftlab.foreign.addresses import NodeProgram
-from raftlab.foreign.answers import ERRORS
-from raftlab.foreign.carrier import Carrier
-from raftlab.foreign.clients import Clients
-from raftlab.foreign.contract import Behavior, ServerDescription
-from raftlab.foreign.network_choice import NetworkChoice
-from raftlab.foreign.programs import find_files
-from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
-from raftlab.remote import processes, sockets
+from raftlab.checker.reading.gather import HISTORY, OUTPUT
+from raftlab.foreign.clients import workload
+from raftlab.foreign.clients.drivers import ERRORS
+from raftlab.foreign.clients.workload import Clients
+from raftlab.foreign.description import node_commands
+from raftlab.foreign.description.addresses import NodeProgram
+from raftlab.foreign.description.command_files import find_files
+from raftlab.foreign.description.server_format import Behavior, ServerDescription
+from raftlab.foreign.network import proxy, switch
+from raftlab.foreign.network.bypasses import Shortcut, find_shortcuts
+from raftlab.foreign.network.choice import NetworkChoice
+from raftlab.foreign.network.faults import Carrier
+from raftlab.remote import processes
 from raftlab.remote.connection import PYTHON, Broadcast, Connection, start_process
-from raftlab.remote.namespaces import HUB
+from raftlab.remote.linux import sockets
+from raftlab.remote.linux.namespaces import HUB
 from raftlab.remote.processes import ProcessControl
 
 
@@ -107,14 +110,14 @@ class LocalCluster(Cluster):
         self._start_helpers()
 
     def _start_helpers(self) -> None:
-        hosts = layout.own_hosts(self._count) if self.has_namespaces else {}
-        nodes, links = layout.plan(self._server, self._home, self._root / processes.DATA, self._count, hosts)
+        hosts = node_commands.own_hosts(self._count) if self.has_namespaces else {}
+        nodes, links = node_commands.plan(self._server, self._home, self._root / processes.DATA, self._count, hosts)
         addresses = {node.name: node.serves for node in nodes}
-        setup = clients.setup_for(self._server, addresses, lambda words: find_files(words, self._home))
+        setup = workload.setup_for(self._server, addresses, lambda words: find_files(words, self._home))
         carrier = start_process(switch, hosts) if hosts else start_process(proxy, links)
         control = start_process(processes, str(self._root))
         prefixes = carrier.prefixes() if hosts else {}
-        super().__init__(nodes, control, carrier, start_process(clients, setup, [*prefixes.get(HUB, ()), *PYTHON]))
+        super().__init__(nodes, control, carrier, start_process(workload, setup, [*prefixes.get(HUB, ()), *PYTHON]))
         self._programs = [replace(node, command=(*prefixes.get(node.name, ()), *node.command)) for node in nodes]
 
     def use_proxy(self, why: str) -> None:

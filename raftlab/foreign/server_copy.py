@@ -14,11 +14,11 @@ import msgspec
 from raft_zmq.errors import RaftLabError
 from raftlab.described_file import to_yaml
 from raftlab.foreign.cluster import local_cluster
-from raftlab.foreign.contract import HttpClient, ServerDescription
-from raftlab.foreign.file import read_server
-from raftlab.foreign.programs import FOLDER, PART, fill_folder, program, split_variables
-from raftlab.foreign.trial import begin
-from raftlab.remote.process_group import run
+from raftlab.foreign.description.command_files import FOLDER, PART, fill_folder, program, split_variables
+from raftlab.foreign.description.reading import read_server
+from raftlab.foreign.description.server_format import HttpClient, ServerDescription
+from raftlab.foreign.smoke_test.first_operations import begin
+from raftlab.remote.linux.process_group import run
 
 FILE = "server.yaml"
 NODES = 3

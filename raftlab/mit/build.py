@@ -15,7 +15,7 @@ from typing import Literal
 
 from raft_zmq.errors import SettingsError
 from raftlab.mit.solution import Solution, read_go, source_files
-from raftlab.remote.process_group import run
+from raftlab.remote.linux.process_group import run
 from raftlab.texts import Text
 
 Program = Literal["server", "lessons"]

@@ -30,10 +30,10 @@ from raftlab.node_simulator.disk import offline
 from raftlab.node_simulator.durable import Durable
 from raftlab.node_simulator.model import Model
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.simulator._violated import violated
 from raftlab.simulator.checker import CheckedServer, InvariantChecker
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.invariants import won_by_a_majority
+from raftlab.simulator.violated import violated
 
 
 class _NoValues:

@@ -34,8 +34,8 @@ from raftlab.node_simulator.network import Machine, Network
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.processes import Scheduler, Wakeup
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload
-from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import TooSlowError
+from raftlab.simulator.violated import violated
 
 WAIT_S = 10.0  # default timeout for all waits: 20 maximum election timeouts
 CHECK_S = 0.01  # polling interval for conditions

@@ -11,8 +11,8 @@ from raft_zmq.storage.snapshots import SNAPSHOT_NAME
 from raftlab import rules
 from raftlab.node_simulator.disk import File, offline
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.simulator._violated import violated
 from raftlab.simulator.disk import Log
+from raftlab.simulator.violated import violated
 
 META_BYTES_MAX = 4096
 

@@ -20,14 +20,14 @@ from raft_zmq.settings import parse_members
 from raft_zmq.storage.errors import DiskFullError
 from raft_zmq.wire.client_messages import CopyData
 from raftlab import rules
-from raftlab.node_simulator._applying import apply_slowly, import_keys
+from raftlab.node_simulator.applying import apply_slowly, import_keys
 from raftlab.node_simulator.cluster import CLIENTS, SimulatedCluster
 from raftlab.node_simulator.damage import damage_until_repaired
 from raftlab.node_simulator.disk import os_error
 from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.workloads import CLIENT_ERRORS
-from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import Steps
+from raftlab.simulator.violated import violated
 
 DURATION_S = (0.05, 2.0)  # from a fraction of an election timeout to several timeouts
 SLOW_SNAPSHOT_S = 0.7

@@ -3,7 +3,7 @@
 from raft_zmq import events
 from raftlab import rules
 from raftlab.node_simulator.node import SimulatedNode
-from raftlab.simulator._violated import violated
+from raftlab.simulator.violated import violated
 
 
 class Invariants:

@@ -14,7 +14,7 @@ from raft_zmq.state_machine.sessions import id_of
 from raft_zmq.wire import commands
 from raft_zmq.wire.commands import Change
 from raftlab import rules
-from raftlab.simulator._violated import violated
+from raftlab.simulator.violated import violated
 
 CLOCK_DRIFT_MAX = 0.02  # keeps the drift between any two clocks within what leases tolerate
 

@@ -11,7 +11,7 @@ from raftlab import rules
 from raftlab.node_simulator import situations
 from raftlab.node_simulator.model import Model
 from raftlab.node_simulator.workloads import Workload
-from raftlab.simulator._violated import violated
+from raftlab.simulator.violated import violated
 
 SMALL = b"random/"  # the keys of RandomOperations
 FAR_BYTES = 1 << 20

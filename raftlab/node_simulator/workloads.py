@@ -22,8 +22,8 @@ from raft_zmq.wire.invocations import Invocation, to_wire
 from raftlab import rules
 from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.history import Operation, begin
-from raftlab.simulator._violated import violated
 from raftlab.simulator.simulation import UndecidedError
+from raftlab.simulator.violated import violated
 from raftlab.workload.clients import Keys
 from raftlab.workload.history import result_of, to_history
 

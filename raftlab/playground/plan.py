@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from raftlab.experiments.describe import Experiment
+from raftlab.experiments.plan.experiment_format import Experiment
 
 SERVERS_MAX = 7
 ACTIONS_MAX = 500

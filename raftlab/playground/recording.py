@@ -24,12 +24,12 @@ from raft_zmq.wire.client_messages import Done, Response
 from raft_zmq.wire.commands import Get, describe
 from raftlab.checker.facts import Expectation
 from raftlab.checker.verdict import Violation
-from raftlab.experiments.describe import Experiment, Step
-from raftlab.experiments.expectations import Observed
-from raftlab.experiments.judge import check, verdict
-from raftlab.experiments.simulated_faults import SimulatedFaults, evidence_of
+from raftlab.experiments.judging.expectations import Observed
+from raftlab.experiments.judging.judge import check, verdict
+from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults, evidence_of
+from raftlab.experiments.plan.experiment_format import Experiment, Step
+from raftlab.experiments.plan.targets import Effect, Fault, Link
 from raftlab.experiments.steps import play
-from raftlab.experiments.targets import Effect, Fault, Link
 from raftlab.learning.runtime.failure import EndlessLoopError
 from raftlab.playground import own_raft
 from raftlab.playground.happened import done

@@ -1,6 +1,6 @@
 """Remote control of processes and pods.
 
-`connection.py` calls methods on an object in another process, locally or in a pod, and `calls.py` is the receiving end.
-`processes.py` runs nodes, `process_tree.py` signals them, `disk.py` injects disk faults, and `children.py` kills
-leftover processes. `namespaces.py` gives nodes their own networks. `release.py` accesses a Helm release.
+Start with `connection.py`, which calls methods on an object in another process, locally or in a pod. `calls.py` is the
+receiving end, and `processes.py` runs the nodes. `linux` has the processes, disks and networks of one machine, and
+`kubernetes` has releases, pods and their logs.
 """

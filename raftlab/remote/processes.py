@@ -21,15 +21,15 @@ from typing import Protocol
 import msgspec
 
 from raftlab import steady_clock
-from raftlab.checker.gather import OUTPUT
+from raftlab.checker.reading.gather import OUTPUT
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from raftlab.remote.calls import open_input, open_pipe, serve
-from raftlab.remote.children import adopt_orphans, environment, kill_children
-from raftlab.remote.disk import Disk, Loss
-from raftlab.remote.lateness import Lateness
-from raftlab.remote.process_tree import MARKER, ProcessTree
-from raftlab.remote.sockets import Connection, connections_of, is_possible
+from raftlab.remote.linux.children import adopt_orphans, environment, kill_children
+from raftlab.remote.linux.disk_faults import Disk, Loss
+from raftlab.remote.linux.own_stalls import Lateness
+from raftlab.remote.linux.process_tree import MARKER, ProcessTree
+from raftlab.remote.linux.sockets import Connection, connections_of, is_possible
 
 OUTPUT_BYTES_MAX = 64 << 20  # per node
 OUTPUT_LINE_BYTES_MAX = 64 << 10
@@ -55,7 +55,7 @@ class Program(msgspec.Struct, frozen=True):
 
 
 class Process:
-    """One node. Disk faults can be injected only if it is `watched` (disk.py)."""
+    """One node. Disk faults can be injected only if it is `watched` (linux/disk_faults.py)."""
 
     def __init__(self, node: Program, store: Callable[[str, bytes], None], watched: bool) -> None:
         self.node, self._is_watched = node, watched

@@ -6,7 +6,7 @@ import click
 
 from raftlab.checker.check import check_run
 from raftlab.checker.command import initial_value_option, stale_reads_option
-from raftlab.checker.gather import REPORT_FILE, gather
+from raftlab.checker.reading.gather import REPORT_FILE, gather
 from raftlab.report.page import write_report
 
 

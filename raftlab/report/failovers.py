@@ -8,9 +8,9 @@ import msgspec
 from raft_zmq.events import BecameLeader, Event, NodeStopped, SteppedDown
 from raft_zmq.sentences import sentence
 from raftlab.actions import action_named
+from raftlab.checker.explaining.fault_words import describe, faults_of
 from raftlab.checker.facts import Fault, Run
-from raftlab.checker.fault_words import describe, faults_of
-from raftlab.checker.node_events import Line, has
+from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s, with_run_times
 from raftlab.checker.verdict import Gap
 from raftlab.checker.words import clock

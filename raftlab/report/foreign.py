@@ -7,7 +7,7 @@ from typing import Any
 
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, Run
-from raftlab.checker.gather import read_output
+from raftlab.checker.reading.gather import read_output
 from raftlab.checker.times import to_unix_s
 from raftlab.report.states import NodeState
 

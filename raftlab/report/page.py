@@ -13,12 +13,12 @@ import msgspec
 from markupsafe import Markup, escape
 
 from raftlab.checker.facts import Run
-from raftlab.checker.gaps import describe_gap
-from raftlab.checker.gather import REPORT_FILE
+from raftlab.checker.node_logs.gaps import describe_gap
+from raftlab.checker.reading.gather import REPORT_FILE
 from raftlab.checker.times import seconds, to_unix_s, with_run_times
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import capitalized, clock, counted, utc
-from raftlab.report import _situations, _violations, experiment, failovers, foreign, latency, logs, reported_logs
+from raftlab.report import experiment, failovers, foreign, latency, logs, reported_logs, situations, violations
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.timeline import begin_s, build_timeline
 from raftlab.rules import ACKNOWLEDGED_WRITES
@@ -53,14 +53,14 @@ def render(folder: Path, run: Run, verdict: Verdict) -> str:
         tried=tried,
         deployment=describe_deployment(folder, run),
         fault_rows=failovers.rows_of(run, zero_s, gaps),
-        stories=_situations.stories_of(run, verdict, zero_s),
+        stories=situations.stories_of(run, verdict, zero_s),
         scenario=run.fault_scenario,
         safety_tests=run.safety_tests,
         verdict=verdict,
         raft_logs=simulated_logs or reported_logs.at_first_violation(run, verdict.violations),
         headline=headline(verdict, counts_losses=run.primary is not None),
         leads=foreign.leads(run) if run.outputs or run.has_only_history else "",
-        broken=_violations.broken_rules(run, verdict),
+        broken=violations.broken_rules(run, verdict),
         timeline=timeline,
         seconds=lambda at: seconds(at - timeline.zero),
         run_time=lambda ts: seconds(to_unix_s(ts) - zero_s),

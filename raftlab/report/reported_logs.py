@@ -9,9 +9,9 @@ from itertools import takewhile
 
 from raft_zmq import events
 from raftlab import rules
+from raftlab.checker.explaining.fault_words import faults_of
 from raftlab.checker.facts import NodeLog, RaftLog, Run
-from raftlab.checker.fault_words import faults_of
-from raftlab.checker.node_events import Line
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Violation
 from raftlab.report.logs import COLUMNS, UNKNOWN, Cell, Table

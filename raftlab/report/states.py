@@ -23,7 +23,7 @@ from raft_zmq.events import (
 )
 from raftlab.actions import action_named
 from raftlab.checker.facts import Fault, NodeLog
-from raftlab.checker.node_events import Line
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.times import to_unix_s, unix_s
 
 TOLERANCE_S = 0.1  # a process may log its last line shortly after the recorded start of the fault that kills it

@@ -13,11 +13,11 @@ import msgspec
 
 from raft_zmq.events import Applied
 from raft_zmq.sentences import HEAD, sentence
-from raftlab.checker.client_words import describe, successive_clients
+from raftlab.checker.explaining.client_words import describe, successive_clients
+from raftlab.checker.explaining.fault_words import describe as describe_fault
+from raftlab.checker.explaining.fault_words import faults_of
 from raftlab.checker.facts import Fault, NodeLog, Run
-from raftlab.checker.fault_words import describe as describe_fault
-from raftlab.checker.fault_words import faults_of
-from raftlab.checker.gather import MESSAGES_FILE
+from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.times import ROUNDING_MS, to_unix_s, unix_s, utc_offset_s, with_run_times
 from raftlab.checker.verdict import Verdict, Violation
 from raftlab.checker.words import in_order

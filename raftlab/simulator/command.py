@@ -6,7 +6,7 @@ from multiprocessing import Pool
 
 import click
 
-from raftlab.checker.table import new_console, show_violation
+from raftlab.checker.printed_verdict import new_console, show_violation
 from raftlab.simulator.faults import CONSEQUENCES, KINDS
 from raftlab.simulator.plan import draw
 from raftlab.simulator.run import Result, run_plan, run_seed

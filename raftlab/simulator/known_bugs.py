@@ -25,16 +25,16 @@ from raft_zmq.core.raft import Raft
 from raft_zmq.core.state import State
 from raft_zmq.errors import InvariantError
 from raft_zmq.requests.requests import Requests
-from raftlab.simulator._scenarios import (
+from raftlab.simulator.faults import ADDRESSES
+from raftlab.simulator.network import Conditions
+from raftlab.simulator.plan import Plan, draw
+from raftlab.simulator.run import run_plan
+from raftlab.simulator.scripts import (
     elected_again_after_a_transfer,
     entries_of_the_next_leader,
     late_replies_to_an_old_leader,
     read_during_a_transfer,
 )
-from raftlab.simulator.faults import ADDRESSES
-from raftlab.simulator.network import Conditions
-from raftlab.simulator.plan import Plan, draw
-from raftlab.simulator.run import run_plan
 
 CAUGHT = "InvariantError: "  # prefix of failures detected by an invariant or the history check
 DOCUMENT = Path(__file__).parents[2] / "docs" / "known-bugs.md"

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from raft_zmq.core.interface import Role
 from raft_zmq.core.messages import AppendReply, EntryKind
 from raftlab import rules
-from raftlab.checker.stall import REPEATS_MIN, Elections, Position, explain_stall
+from raftlab.checker.explaining.stall import REPEATS_MIN, Elections, Position, explain_stall
 from raftlab.checker.verdict import Violation
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.server import Server

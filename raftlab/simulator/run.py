@@ -7,7 +7,7 @@ from functools import partial
 import msgspec
 
 from raft_zmq.errors import InvariantError
-from raftlab.checker.finding_text import not_linearizable
+from raftlab.checker.explaining.finding_text import not_linearizable
 from raftlab.checker.linearizability import SearchOutcome, check_history
 from raftlab.checker.linearizability.check import STEPS_MAX
 from raftlab.checker.verdict import Violation

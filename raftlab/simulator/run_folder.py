@@ -16,8 +16,8 @@ from raft_zmq.core.messages import EntryKind
 from raft_zmq.events import EVENTS
 from raft_zmq.wire.commands import describe
 from raftlab.checker.facts import RaftLog
-from raftlab.checker.gather import MESSAGES_FILE, SIMULATOR_FILE
-from raftlab.checker.lines import write_lines
+from raftlab.checker.formats.lines import write_lines
+from raftlab.checker.reading.gather import MESSAGES_FILE, SIMULATOR_FILE
 from raftlab.checker.verdict import Violation
 from raftlab.simulator.server import Server
 from raftlab.simulator.trace import BEGIN_S, Line, own_fields, show, utc

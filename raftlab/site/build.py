@@ -18,7 +18,7 @@ import msgspec
 
 from raft_zmq.errors import SettingsError
 from raftlab import texts
-from raftlab.experiments import catalog
+from raftlab.experiments.plan import catalog
 from raftlab.installed import sources
 from raftlab.site import guide
 from raftlab.site.choices import choices

@@ -2,8 +2,8 @@
 
 import msgspec
 
-from raftlab.experiments import catalog
-from raftlab.experiments.describe import Experiment
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Experiment
 from raftlab.playground.demonstrations import demonstration
 from raftlab.playground.plan import Plan
 from raftlab.simulator.known_bugs import BUGS

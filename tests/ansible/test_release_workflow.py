@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from raftlab.foreign.workflow import TEMPLATE
+from raftlab.foreign.description.github_workflow import TEMPLATE
 from tests.ansible.conftest import ROOT
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run

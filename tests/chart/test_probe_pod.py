@@ -5,11 +5,11 @@ import json
 import pytest
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.checker.manifest import Period
+from raftlab.checker.formats.evidence_file import Period
 from raftlab.evidence.probe_pod import Report, describe_pod, run_probe, with_missing_members
-from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote.pods import pod_beside
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.pods import pod_beside
+from raftlab.remote.kubernetes.release import Release
 
 
 class FullNamespace(Release):

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign.contract import Chart
+from raftlab.foreign.description.reading import read_running
+from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.file import read_running
-from raftlab.foreign.rendering import objects_of, render
+from raftlab.foreign.manifests.rendering import objects_of, render
 
 NODES = """\
 apiVersion: apps/v1

@@ -12,7 +12,7 @@ import msgspec
 import pytest
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Verdict
 from tests.ansible.conftest import PLAYBOOK_COMMAND, ROOT
 from tests.conftest import LAB_CONTEXT

@@ -15,8 +15,8 @@ from pathlib import Path
 import pytest
 
 from raft_zmq.waiting import wait
-from raftlab.experiments.kubernetes import Kubernetes
-from raftlab.remote.pods import NODES as NODE_PODS
+from raftlab.experiments.our_nodes.kubernetes import Kubernetes
+from raftlab.remote.kubernetes.pods import NODES as NODE_PODS
 from tests.infra.conftest import NODES, QUOTA, Lab
 from tests.sampling import sample
 from tests.verdicts import assert_passes

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.checker.command import check_folder
-from raftlab.foreign.image import find_registry
+from raftlab.foreign.pods.image import find_registry
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import newest_image, run
 from tests.infra.releases import Releases, wait_for

@@ -8,8 +8,8 @@ from types import TracebackType
 
 from raft_zmq.client import config
 from raft_zmq.client.engine import Engine
+from raftlab.checker.formats.lines import read_lines
 from raftlab.checker.linearizability import read_history
-from raftlab.checker.lines import read_lines
 from raftlab.workload.clients import Workload, run
 from raftlab.workload.history import HistoryWriter
 from tests.waiting import TIMEOUT_S, wait_until

@@ -24,7 +24,7 @@ from raft_zmq.local.ports import HOST
 from raft_zmq.local.processes import process_id
 from raft_zmq.local.readiness import get_status
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from tests.integration.background import Background
 from tests.integration.disks import small_disk  # noqa: F401  (a fixture)
 from tests.waiting import TIMEOUT_S, wait_until

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
-from raftlab.experiments import catalog
-from raftlab.experiments.local import Local
+from raftlab.checker.reading.gather import gather
+from raftlab.experiments.our_nodes.local import Local
+from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
 from tests.sampling import sample
 from tests.verdicts import assert_passes

@@ -6,8 +6,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from raftlab.foreign import clients
-from raftlab.foreign.contract import HttpClient, Read, Request, Write
+from raftlab.foreign.clients import workload
+from raftlab.foreign.description.server_format import HttpClient, Read, Request, Write
 from raftlab.remote.connection import start_process
 from tests.waiting import wait_until
 
@@ -54,7 +54,7 @@ def test_clients_use_the_service_and_delete_their_keys(tmp_path, store):
     client = HttpClient(
         put=Write(url=URL, method="PUT", body="{value}"), get=Read(url=URL), delete=Request(url=URL, method="DELETE")
     )
-    calls = start_process(clients, clients.Setup({"a-0": address}, client, {"service/a": address}))
+    calls = start_process(workload, workload.Setup({"a-0": address}, client, {"service/a": address}))
     history = tmp_path / "history.jsonl"
     calls.begin(str(history), "tag-")
     calls.start(1, 2, 1)

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from raftlab.remote import namespaces
+from raftlab.remote.linux import namespaces
 from tests.servers.foreign import HTTP, MISTAKES, SERVERS, quoted, raftlab, run_experiment, write_server
 from tests.verdicts import stall_in_output
 from tests.waiting import wait_until

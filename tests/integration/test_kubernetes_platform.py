@@ -6,8 +6,8 @@ import sys
 import pytest
 
 from raft_zmq.local import cluster as local
-from raftlab.experiments import _release_nodes
-from raftlab.experiments.kubernetes import Kubernetes
+from raftlab.experiments.our_nodes import release_nodes
+from raftlab.experiments.our_nodes.kubernetes import Kubernetes
 from tests.verdicts import assert_passes
 
 NODES = ["raft-0", "raft-1", "raft-2"]
@@ -51,7 +51,7 @@ def pod(tmp_path, monkeypatch):
     values |= {"stateful_set": json.dumps({"items": [STATEFUL_SET]}), "pods": json.dumps({"items": [READY]})}
     (tmp_path / "kubectl").write_text(KUBECTL.format(python=sys.executable, **values))
     (tmp_path / "kubectl").chmod(0o755)
-    monkeypatch.setattr(_release_nodes, "RUNS", tmp_path)
+    monkeypatch.setattr(release_nodes, "RUNS", tmp_path)
     monkeypatch.setenv("PATH", str(tmp_path), prepend=":")
     yield pod
     local.down(cluster)

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote import witness
-from raftlab.remote.machine import Machine
+from raftlab.remote.kubernetes import partition_proof
+from raftlab.remote.kubernetes.privileged_faults import Machine
 from tests.integration.control_groups import remove_group
 from tests.network import own_network
 from tests.waiting import TIMEOUT_S, wait_until
@@ -111,7 +111,8 @@ def test_cut_leaves_only_the_allowed_addresses_and_ends_by_itself(pod: str) -> N
 
 
 def test_cut_ends_with_a_killed_process(pod: str) -> None:
-    code = f"from raftlab.remote.machine import Machine; print(Machine().cut({pod!r}, [{ALLOWED!r}], 60)); input()"
+    code = "from raftlab.remote.kubernetes.privileged_faults import Machine; "
+    code += f"print(Machine().cut({pod!r}, [{ALLOWED!r}], 60)); input()"
     with subprocess.Popen([sys.executable, "-c", code], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         assert process.stdout
         assert process.stdout.readline() == b"\n"
@@ -121,8 +122,8 @@ def test_cut_ends_with_a_killed_process(pod: str) -> None:
 
 
 def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(witness, "ATTEMPTS", 1)
-    machine, watching, address = Machine(), witness.Witness(), f"{POD}:{PORT}"
+    monkeypatch.setattr(partition_proof, "ATTEMPTS", 1)
+    machine, watching, address = Machine(), partition_proof.Witness(), f"{POD}:{PORT}"
 
     def problem_after(change: Callable[[], object]) -> str:
         assert watching.connect(address, timeout_s=600) == ""
@@ -144,7 +145,7 @@ def test_witness_knows_whether_open_connections_are_cut(pod: str, monkeypatch: p
 
 
 def test_witness_needs_only_few_connections() -> None:
-    watching = witness.Witness()
+    watching = partition_proof.Witness()
     with socket.create_server(("127.0.0.1", 0), backlog=1) as busy:
         address = f"127.0.0.1:{busy.getsockname()[1]}"
         assert watching.connect(address, timeout_s=600) == ""

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 from raftlab import rules
-from raftlab.checker.period import judge_period
+from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.evidence.probe_pod import PROGRAM, read_report
 from tests.released import OldVersion
 

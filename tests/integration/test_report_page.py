@@ -10,7 +10,7 @@ from click.testing import CliRunner
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Violation, of
 from raftlab.report.command import report
 from raftlab.rules import FAULT_SCENARIO

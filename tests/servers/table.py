@@ -22,7 +22,7 @@ from typing import NamedTuple
 
 import click
 
-from raftlab.experiments.server_command import TEMPLATES
+from raftlab.experiments.commands.server import TEMPLATES
 
 REAL = Path(__file__).with_name("real")
 

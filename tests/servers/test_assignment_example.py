@@ -6,7 +6,7 @@ import msgspec
 import pytest
 import yaml
 
-from raftlab.foreign.contract import RunningServer
+from raftlab.foreign.description.server_format import RunningServer
 from tests.servers.assignment import EXAMPLE, MISTAKES, copy_example
 
 

@@ -10,7 +10,7 @@ import time
 
 import pytest
 
-from raftlab.foreign.manifest import SELECTOR
+from raftlab.foreign.pods.generated_objects import SELECTOR
 from tests.ansible.conftest import play  # noqa: F401  (a fixture)
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run

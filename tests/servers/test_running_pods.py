@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.foreign.guests import SELECTOR
+from raftlab.foreign.pods.lab_pods import SELECTOR
 from tests.conftest import LAB_CONTEXT, LAB_NAMESPACE
 from tests.infra.conftest import QUOTA, Lab, run
 from tests.servers.foreign import HTTP, SERVERS, raftlab

@@ -4,8 +4,8 @@ import sys
 
 import pytest
 
-from raftlab._safety import progress
 from raftlab.learning.runtime import endless, processes
+from raftlab.safety import progress
 from tests.waiting import TIMEOUT_S
 
 

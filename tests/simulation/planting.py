@@ -1,6 +1,6 @@
 """Plants a mistake in a file, and finds what the safety tests report first."""
 
-from raftlab._safety.run import outcome_of, scenarios_for
+from raftlab.safety.run import outcome_of, scenarios_for
 from tests.simulation import designs
 
 

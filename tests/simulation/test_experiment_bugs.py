@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftlab.experiments import catalog
-from raftlab.experiments.command import experiment
+from raftlab.experiments.commands.experiment import experiment
+from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
+from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
-from raftlab.experiments.simulator import BUG_NAMES, Simulator
 
 pytestmark = pytest.mark.slow
 

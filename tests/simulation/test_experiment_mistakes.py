@@ -10,10 +10,10 @@ from raft_zmq.core import backpressure, configuration, elections, following, lea
 from raft_zmq.core.interface import Role
 from raft_zmq.core.raft import Raft
 from raft_zmq.state_machine.kv import KeyValueStore
-from raftlab.experiments import catalog
-from raftlab.experiments.judge import verdict
+from raftlab.experiments.judging.judge import verdict
+from raftlab.experiments.our_nodes.simulator import BUG_NAMES, Simulator
+from raftlab.experiments.plan import catalog
 from raftlab.experiments.run import run
-from raftlab.experiments.simulator import BUG_NAMES, Simulator
 from raftlab.simulator.disk import Disk
 from raftlab.simulator.server import Server
 

@@ -15,17 +15,17 @@ from raft_zmq.errors import SettingsError
 from raftlab.actions import ACTIONS
 from raftlab.checker.facts import Histories
 from raftlab.checker.verdict import Violation
-from raftlab.experiments import catalog
-from raftlab.experiments.command import experiment
-from raftlab.experiments.describe import Expectations, Step, schedule
-from raftlab.experiments.expectations import CHECKS, Evidence, Observed
-from raftlab.experiments.judge import check, verdict
+from raftlab.experiments.commands.experiment import experiment
+from raftlab.experiments.judging.expectations import CHECKS, Evidence, Observed
+from raftlab.experiments.judging.judge import check, verdict
+from raftlab.experiments.judging.situations import SITUATIONS
 from raftlab.experiments.minimize import smallest
+from raftlab.experiments.our_nodes.simulator import Simulator
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Expectations, Step, schedule
+from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.platforms import PLACES, PLATFORMS, options_of
 from raftlab.experiments.run import run
-from raftlab.experiments.simulator import Simulator
-from raftlab.experiments.situations import SITUATIONS
-from raftlab.experiments.targets import Fault
 from raftlab.history import Operation
 from raftlab.learning.runtime.adapter import LACKS
 from raftlab.playground.plan import Plan
@@ -335,7 +335,7 @@ def test_document_lists_every_action():
 
 def test_each_expectation_has_a_check_and_a_description():
     fields = Expectations.__struct_fields__
-    assert set(fields) == set(CHECKS), "write the check in raftlab/experiments/expectations.py"
+    assert set(fields) == set(CHECKS), "write the check in raftlab/experiments/judging/expectations.py"
     page = (catalog.FOLDER.parent / "docs" / "experiments.md").read_text()
     assert [name for name in fields if f"| `{name}: " not in page] == [], "describe them in docs/experiments.md"
 

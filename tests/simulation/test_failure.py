@@ -5,7 +5,7 @@ from collections import Counter
 
 from click.testing import CliRunner
 
-from raftlab.checker.gather import MESSAGES_FILE
+from raftlab.checker.reading.gather import MESSAGES_FILE
 from raftlab.checker.verdict import Violation
 from raftlab.simulator import command
 from raftlab.simulator.known_bugs import BUGS, find

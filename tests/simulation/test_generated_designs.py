@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from raftlab import rules
-from raftlab._safety.figure_2 import SCRIPTS
-from raftlab._safety.run import outcome_of, run_tests, scenarios_for
-from raftlab._safety.scenario import Outcome
-from raftlab._safety.scenario import name_of as script_name
 from raftlab.learning.lessons.explain import attempt
 from raftlab.learning.lessons.grade import LESSONS, examine, run_all
 from raftlab.learning.runtime.load import load
+from raftlab.safety.figure_2 import SCRIPTS
+from raftlab.safety.run import outcome_of, run_tests, scenarios_for
+from raftlab.safety.scenario import Outcome
+from raftlab.safety.scenario import name_of as script_name
 from tests.sampling import sample
 from tests.simulation.generated_designs import all_designs, name_of, pairwise_designs, write
 from tests.simulation.planting import changed, first_violation

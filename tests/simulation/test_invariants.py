@@ -7,8 +7,8 @@ import pytest
 
 from raft_zmq.core.membership import Member, Membership
 from raft_zmq.core.messages import AppendReply, Entry, EntryKind, HardState, SnapshotReply, VoteReply, VoteRequest
-from raftlab.checker._usual_causes import USUAL_CAUSES
 from raftlab.checker.check import CHECKS
+from raftlab.checker.explaining.usual_causes import USUAL_CAUSES
 from raftlab.rules import (
     APPLYING_YIELDS,
     ENGINE_GUARANTEES,

@@ -21,8 +21,8 @@ from raftlab.learning.runtime.limits import RESPONSE_S_MAX
 from raftlab.learning.runtime.load import load
 from raftlab.learning.runtime.program import PRINTED_LINES_MAX
 from tests.sampling import sample
-from tests.simulation._endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.designs import DESIGNS, source
+from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import MISTAKES, SOLUTION, find, results_of
 from tests.verdicts import without_stall
 

@@ -10,7 +10,7 @@ import pytest
 
 import raft_zmq
 from raftlab import rules
-from raftlab._safety.run import run_tests
+from raftlab.safety.run import run_tests
 from tests.simulation.planting import changed, first_violation
 
 pytestmark = pytest.mark.slow

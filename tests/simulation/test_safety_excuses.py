@@ -9,13 +9,13 @@ from raft_zmq import events
 from raft_zmq.core import elections
 from raft_zmq.requests.reads import Reads
 from raftlab import rules
-from raftlab._safety import engine
-from raftlab._safety.command import safety
-from raftlab._safety.run import run_tests
-from raftlab._safety.scenario import NOT_SAFETY
 from raftlab.node_simulator import run as nodes
 from raftlab.node_simulator.checker import Checker
 from raftlab.node_simulator.injected_bugs import BUGS
+from raftlab.safety import engine
+from raftlab.safety.command import safety
+from raftlab.safety.run import run_tests
+from raftlab.safety.scenario import NOT_SAFETY
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError, UndecidedError
 from tests.sampling import sample

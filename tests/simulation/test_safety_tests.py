@@ -8,10 +8,10 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab import rules
-from raftlab._safety import run
-from raftlab._safety.run import outcome_of, run_tests
-from raftlab._safety.scenario import Scenario
 from raftlab.node_simulator import injected_bugs
+from raftlab.safety import run
+from raftlab.safety.run import outcome_of, run_tests
+from raftlab.safety.scenario import Scenario
 from raftlab.simulator import known_bugs
 from tests.sampling import sample
 from tests.simulation import designs

@@ -13,7 +13,7 @@ from raftlab.learning.lessons.explain import HIDDEN
 from raftlab.learning.lessons.grade import SEEDS, SERVICE_LESSON, examine, run_all
 from raftlab.learning.runtime.kinds import SERVICE
 from raftlab.learning.runtime.load import import_class
-from tests.simulation._endless_loops import OUT_OF_CPU_TIME, without_wait
+from tests.simulation.endless_loops import OUT_OF_CPU_TIME, without_wait
 from tests.simulation.mistakes import ROOT
 
 SOLUTION = ROOT / "examples" / "my_service.py"

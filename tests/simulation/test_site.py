@@ -9,7 +9,7 @@ import msgspec
 import pytest
 
 from raftlab import site
-from raftlab.experiments.catalog import find, read
+from raftlab.experiments.plan.catalog import find, read
 from raftlab.learning import template
 from raftlab.playground import own_raft, story
 from raftlab.playground.experiment_file import experiment_file

@@ -6,10 +6,10 @@ import pytest
 from click.testing import CliRunner
 
 from raftlab import rules
-from raftlab._safety import own_raft, progress
 from raftlab.cli import raftlab
 from raftlab.learning.runtime.bootstrap import factory
 from raftlab.learning.runtime.load import load
+from raftlab.safety import own_raft, progress
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.options import Options
 from tests.sampling import sample

@@ -7,10 +7,10 @@ from subprocess import CompletedProcess
 import msgspec
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.evidence.collect import collect
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.release import Release
 from tests.unit.verify_samples import Sample, Writer, history_lines
 
 INSTALLED = "2026-05-04T12:00:00Z"

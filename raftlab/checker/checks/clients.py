@@ -5,15 +5,17 @@ import re
 from msgspec import UNSET
 from msgspec.structs import replace
 
-from raftlab.checker import coverage, primaries, times
-from raftlab.checker._empty_disks import NO_VOLUME, EmptyMajority, empty_majority
-from raftlab.checker.aggregates import final_read
-from raftlab.checker.anomalies import Anomalies
-from raftlab.checker.client_words import Utc, count_clients
+from raftlab.checker import times
+from raftlab.checker.explaining import primaries
+from raftlab.checker.explaining.client_words import Utc, count_clients
+from raftlab.checker.explaining.finding_text import STALE_BY_DESIGN, headline, render
 from raftlab.checker.facts import Histories, Run
-from raftlab.checker.finding_text import STALE_BY_DESIGN, headline, render
 from raftlab.checker.findings import LostWrite, StaleRead
+from raftlab.checker.histories.aggregates import final_read
+from raftlab.checker.histories.anomalies import Anomalies
 from raftlab.checker.linearizability import SearchOutcome
+from raftlab.checker.node_logs import coverage
+from raftlab.checker.node_logs.empty_disks import NO_VOLUME, EmptyMajority, empty_majority
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation
 

@@ -15,7 +15,7 @@ from raft_zmq.events import (
     VoteGranted,
 )
 from raftlab.checker.facts import Run
-from raftlab.checker.node_events import Line
+from raftlab.checker.formats.node_events import Line
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation
 

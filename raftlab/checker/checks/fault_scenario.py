@@ -7,7 +7,7 @@ from raft_zmq.events import BecameCandidate, Checkpoint, Event, NodeStarted, Vot
 from raftlab import rules
 from raftlab.actions import action_named
 from raftlab.checker.facts import NO_EFFECT, Fault, FaultScenario, Restart, Run
-from raftlab.checker.node_events import Line, has
+from raftlab.checker.formats.node_events import Line, has
 from raftlab.checker.times import to_unix_s, unix_s
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import clock, counted, listed, violation

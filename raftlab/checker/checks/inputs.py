@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 
 from raft_zmq.events import Event, LogLinesDropped, MembershipChanged, NodeStarted
-from raftlab.checker.coverage import cover
+from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.facts import Expectation, NodeLog, Run
-from raftlab.checker.finding_text import render
-from raftlab.checker.gaps import ROTATED, describe_gap
-from raftlab.checker.manifest import MANIFEST_FILE
+from raftlab.checker.formats.evidence_file import MANIFEST_FILE
+from raftlab.checker.node_logs.coverage import cover
+from raftlab.checker.node_logs.gaps import ROTATED, describe_gap
 from raftlab.checker.times import to_utc, utc_offset_s
 from raftlab.checker.verdict import Checked, Violation
 from raftlab.checker.words import counted

@@ -16,9 +16,9 @@ from raft_zmq.events import (
     SteppedDown,
     VoteGranted,
 )
-from raftlab.checker._empty_disks import empty_majority
 from raftlab.checker.facts import Run
-from raftlab.checker.node_events import Line, has
+from raftlab.checker.formats.node_events import Line, has
+from raftlab.checker.node_logs.empty_disks import empty_majority
 from raftlab.checker.verdict import Checked, Violation, of
 from raftlab.checker.words import clock, counted, entry, listed, violation
 from raftlab.rules import COMMIT_INDEX_NEVER_GOES_BACK

@@ -9,7 +9,7 @@ from msgspec.structs import force_setattr
 
 from raft_zmq.errors import RaftLabError
 from raft_zmq.wire.invocations import OperationName
-from raftlab.checker.lines import text_problem
+from raftlab.checker.formats.lines import text_problem
 from raftlab.history import Int64, Operation, decode
 
 

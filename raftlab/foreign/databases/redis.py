@@ -8,7 +8,7 @@ import redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
 
-from raftlab.foreign import certificates
+from raftlab.foreign.clients import certificates
 from raftlab.foreign.databases.program import NOT_DONE, REFUSED, DatabaseOperation, Reply, done, print_error, run
 
 HASH = "raftlab-keys"  # the lab's keys are fields of this hash, so they are easy to delete

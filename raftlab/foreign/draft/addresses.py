@@ -4,10 +4,10 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from raftlab.foreign._manifests import POD_NAME_LABEL, mapping_at, pod_labels
 from raftlab.foreign.draft.nodes import Nodes, containers_of, items_at
 from raftlab.foreign.draft.text import Draft, scalar
-from raftlab.remote.objects import Object, field_of, name_of
+from raftlab.foreign.manifests.inspection import POD_NAME_LABEL, mapping_at, pod_labels
+from raftlab.remote.kubernetes.objects import Object, field_of, name_of
 
 # How likely a port is for clients, by the first pattern that its names match. Any other name has 0.
 NAME_SCORES = {

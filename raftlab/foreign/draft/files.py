@@ -5,7 +5,7 @@ from collections import deque
 from pathlib import Path
 
 from raft_zmq.text_file import encoding_of
-from raftlab.foreign.rendering import CHART_FILE
+from raftlab.foreign.manifests.rendering import CHART_FILE
 
 SKIPPED = ("vendor", "node_modules", "__pycache__", "venv", "testdata")
 ENTRIES_MAX = 20_000

@@ -9,7 +9,7 @@ from pathlib import Path
 from raftlab.foreign.draft.dockerfiles import Dockerfile, is_dockerfile
 from raftlab.foreign.draft.files import distance, join, relative, text_of
 from raftlab.foreign.draft.scripts import Command, is_script
-from raftlab.remote.objects import Object
+from raftlab.remote.kubernetes.objects import Object
 
 LOCAL_REGISTRY = re.compile(r"(?:localhost|127\.0\.0\.1|kind-registry)[:/]")
 STATIC = "CGO_ENABLED=0"  # scratch and alpine lack the C library of this machine

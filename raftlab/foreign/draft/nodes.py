@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign._manifests import (
+from raftlab.foreign.manifests.inspection import (
     NODE_COUNTS,
     POD_NAME_LABEL,
     WORKLOAD_KINDS,
@@ -13,7 +13,7 @@ from raftlab.foreign._manifests import (
     pod_labels,
     replicas_of,
 )
-from raftlab.remote.objects import Object, field_of
+from raftlab.remote.kubernetes.objects import Object, field_of
 
 VERSION_LABELS = ("helm.sh/chart", "app.kubernetes.io/version")  # the selector must survive the next release
 UNPUBLISHED_TAGS = ("", "latest", "dev", "local")

@@ -4,17 +4,17 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
-from raftlab.foreign import go_client
-from raftlab.foreign._manifests import has_name, namespaces_of
-from raftlab.foreign.contract import Chart
+from raftlab.foreign.description import go_client_names
+from raftlab.foreign.description.server_format import Chart
 from raftlab.foreign.draft.addresses import Port, add_addresses
 from raftlab.foreign.draft.files import list_files, relative, text_of
 from raftlab.foreign.draft.images import Builds, Recipe, is_unpublished
-from raftlab.foreign.draft.manifests import Choice, DoesNotFitError, Manifests
 from raftlab.foreign.draft.nodes import Nodes, containers_of, items_at, possible_nodes, selector_of
 from raftlab.foreign.draft.scripts import Command, is_script, read_script
 from raftlab.foreign.draft.text import Draft, scalar
-from raftlab.remote.objects import Object, field_of, name_of
+from raftlab.foreign.draft.ways_to_deploy import Choice, DoesNotFitError, Manifests
+from raftlab.foreign.manifests.inspection import has_name, namespaces_of
+from raftlab.remote.kubernetes.objects import Object, field_of, name_of
 
 PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")
 HTTP_CLIENT = """\
@@ -194,7 +194,7 @@ def _add_client(draft: Draft, files: Sequence[Path], port: Port | None) -> None:
             "client: the code imports Go's net/rpc, so the lab compiles lab-client.go. Its method and type names must "
             "match your server's."
         )
-        if warning := go_client.warning(sources):
+        if warning := go_client_names.warning(sources):
             draft.warn(warning)
         draft.add("client: ./lab-client")
         return

@@ -5,8 +5,8 @@ from pathlib import Path
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import FAULTS_FILE, REPORT_FILE, gather
-from raftlab.checker.lines import write_lines
+from raftlab.checker.formats.lines import write_lines
+from raftlab.checker.reading.gather import FAULTS_FILE, REPORT_FILE, gather
 from raftlab.checker.verdict import Violation
 from raftlab.learning.lessons.cluster import Cluster
 from raftlab.report.page import write_report

@@ -14,7 +14,7 @@ import msgspec
 from raft_zmq.errors import SettingsError
 from raft_zmq.text_file import HEAD_BYTES, encoding_of
 from raftlab.learning.runtime.limits import BUILD_S_MAX, PROCESS_LIMITS, environment, limit_process
-from raftlab.remote.process_group import run
+from raftlab.remote.linux.process_group import run
 from raftlab.texts import Text
 
 PROGRAMS = Path("artifacts") / "programs"

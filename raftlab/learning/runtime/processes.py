@@ -37,7 +37,7 @@ from raftlab.learning.runtime.limits import (
 )
 from raftlab.learning.runtime.program import Print, ProgramError
 from raftlab.learning.runtime.watch import lines_of_learner
-from raftlab.remote.process_group import send_signal
+from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text, changed, from_json, said
 
 PROCESSES_MAX = 50  # at this many, crashed servers' processes are reaped before another starts

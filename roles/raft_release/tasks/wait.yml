@@ -5,7 +5,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.evidence._wait
+      - raftlab.evidence.wait
       - nodes
       - --context={{ raft_release_context }}
       - --namespace={{ raft_release_namespace }}

@@ -24,7 +24,7 @@
     argv:
       - "{{ ansible_playbook_python }}"
       - -m
-      - raftlab.evidence._wait
+      - raftlab.evidence.wait
       - client
       - --context={{ scenario_context }}
       - --namespace={{ scenario_namespace }}

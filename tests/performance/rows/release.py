@@ -18,8 +18,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from raftlab.checker.command import check_folder
+from raftlab.checker.formats.lines import read_lines
 from raftlab.checker.linearizability import read_history
-from raftlab.checker.lines import read_lines
 from raftlab.history import Operation
 from tests.conftest import LAB_CONTEXT
 from tests.infra.conftest import run

@@ -8,7 +8,7 @@ It grows between log compactions, so the benchmark compares peaks.
 import time
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Verdict
 from tests.performance.cluster import Cluster, resident_bytes
 from tests.performance.figures import Figure, Measured

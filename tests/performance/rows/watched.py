@@ -10,8 +10,8 @@ import statistics
 from contextlib import ExitStack
 from pathlib import Path
 
-from raftlab.experiments import catalog
-from raftlab.experiments.local import Local
+from raftlab.experiments.our_nodes.local import Local
+from raftlab.experiments.plan import catalog
 from raftlab.remote.processes import DATA
 from tests.performance.figures import Figure, Measured
 from tests.performance.load import bench_command

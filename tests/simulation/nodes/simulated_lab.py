@@ -13,9 +13,9 @@ from raft_zmq.client.bootstrap import bootstrap
 from raft_zmq.node.process_faults import RESPONSE_S
 from raftlab.checker.command import check_folder
 from raftlab.checker.words import utc
-from raftlab.experiments.pod_deletion import PodDeletion
-from raftlab.experiments.raft_nodes import NodeFaults
-from raftlab.experiments.targets import Effect
+from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
+from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
+from raftlab.experiments.plan.targets import Effect
 from raftlab.fault_scenario.clusters import LabCluster
 from raftlab.fault_scenario.control import ScriptedControl
 from raftlab.fault_scenario.run import run

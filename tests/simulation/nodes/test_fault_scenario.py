@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftlab import rules
-from raftlab.checker import table
+from raftlab.checker import printed_verdict
 from raftlab.fault_scenario import driver, run, situations
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
@@ -83,7 +83,7 @@ def test_verdict_names_the_cause_before_its_consequences(tmp_path, capsys, mista
     _, verdict = SimulatedLab(tmp_path, 3, example_with(MISTAKES[mistake])).verdict()
     assert verdict.violations[0].rule_id == rule.id
 
-    table.show(verdict)
+    printed_verdict.show(verdict)
     printed = capsys.readouterr().out
     assert printed.startswith("FAILED")
     assert printed.count("FAILED") == printed.count("Usual causes") == 1

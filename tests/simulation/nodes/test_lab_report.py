@@ -8,9 +8,9 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab import rules
-from raftlab.checker import table
-from raftlab.checker._safety_tests import SafetyTests
+from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
+from raftlab.checker.safety_tests import SafetyTests
 from raftlab.checker.verdict import Violation, of
 from raftlab.checker.words import utc
 from raftlab.fault_scenario import situations
@@ -165,7 +165,7 @@ def test_consequences_are_in_chronological_order(failed, capsys):
     earlier = of(rules.ACKNOWLEDGED_WRITES, Violation(ts=utc(failed.zero_s + 8), what="earlier"))
     verdict = replace(failed.verdict, violations=(cause, later, earlier))
 
-    table.show(verdict)
+    printed_verdict.show(verdict)
     for text in (capsys.readouterr().out, text_of(render(failed.folder, failed.run, verdict), "other-violations")):
         consequences = text.partition("Probable consequences:")[2].lower()
         assert consequences.index(earlier.failure.lower()) < consequences.index(later.failure.lower())

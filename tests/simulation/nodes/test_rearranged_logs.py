@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import utc
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with

@@ -84,7 +84,12 @@ def test_diverged_replicas_do_not_pass_as_having_kept_their_writes():
 
 
 @pytest.mark.parametrize(
-    "limit", ["anomalies.STEPS_MAX", "linearizability.final_state.STEPS_MAX", "linearizability.search.MEMORY_BYTES_MAX"]
+    "limit",
+    [
+        "histories.anomalies.STEPS_MAX",
+        "linearizability.final_state.STEPS_MAX",
+        "linearizability.search.MEMORY_BYTES_MAX",
+    ],
 )
 def test_exhausted_search_is_inconclusive(monkeypatch, limit):
     steps = [write("incr", 1), write("incr", 1), read("1"), read("2")]

@@ -1,7 +1,7 @@
 """The faults that are listed as the evidence of a violation."""
 
+from raftlab.checker.explaining.fault_words import faults_before
 from raftlab.checker.facts import Fault, Run
-from raftlab.checker.fault_words import faults_before
 from raftlab.checker.words import utc
 
 

@@ -11,9 +11,9 @@ from click.testing import CliRunner
 from raftlab.checker import findings
 from raftlab.checker.check import check_run
 from raftlab.checker.command import verify
+from raftlab.checker.explaining.finding_text import KINDS, headline
 from raftlab.checker.facts import Expectation, Histories, Primary, Run
-from raftlab.checker.finding_text import KINDS, headline
-from raftlab.checker.lines import write_lines
+from raftlab.checker.formats.lines import write_lines
 from raftlab.checker.verdict import Verdict
 from raftlab.checker.words import utc
 from raftlab.report.command import report

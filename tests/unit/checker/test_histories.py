@@ -9,8 +9,8 @@ from click.testing import CliRunner
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.command import verify
-from raftlab.checker.edn import read_edn
-from raftlab.checker.gather import gather
+from raftlab.checker.formats.edn import read_edn
+from raftlab.checker.reading.gather import gather
 from raftlab.report.command import report
 
 

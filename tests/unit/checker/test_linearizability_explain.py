@@ -3,8 +3,8 @@
 import pytest
 from msgspec import UNSET
 
-from raftlab.checker.client_words import describe
-from raftlab.checker.finding_text import not_linearizable
+from raftlab.checker.explaining.client_words import describe
+from raftlab.checker.explaining.finding_text import not_linearizable
 from raftlab.checker.linearizability import Explanation, check_history
 from raftlab.checker.words import utc
 from raftlab.history import Operation

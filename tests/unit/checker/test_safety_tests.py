@@ -3,10 +3,10 @@
 import msgspec
 
 from raftlab import rules
-from raftlab.checker._safety_tests import SAFETY_TESTS_FILE, SKIPPED, SafetyTests
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
+from raftlab.checker.safety_tests import SAFETY_TESTS_FILE, SKIPPED, SafetyTests
 from raftlab.checker.verdict import Violation, of
 
 

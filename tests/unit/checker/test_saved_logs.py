@@ -7,12 +7,12 @@ from msgspec.structs import replace
 
 from raft_zmq.state_machine.replica import _checkpoint_from
 from raftlab import rules
-from raftlab.checker._short_logs import _last_logged_index
 from raftlab.checker.check import check_run
+from raftlab.checker.checks.check_playbook import judge_period
 from raftlab.checker.facts import Run
-from raftlab.checker.gather import gather
-from raftlab.checker.manifest import Observation, Period
-from raftlab.checker.period import judge_period
+from raftlab.checker.formats.evidence_file import Observation, Period
+from raftlab.checker.node_logs.short_logs import _last_logged_index
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import to_check
 from raftlab.events.sources import names_of, read_folder

@@ -7,7 +7,7 @@ import pytest
 
 from raft_zmq.events import BecameLeader
 from raftlab.checker.facts import Run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import unix_s, utc_offset_s
 from tests.unit.verify_samples import Sample
 

@@ -6,9 +6,9 @@ import re
 
 import pytest
 
-from raftlab.checker.coverage import cover, unread_leaders
-from raftlab.checker.gather import FAULTS_FILE, gather, read_faults
-from raftlab.checker.timestamps import in_utc
+from raftlab.checker.formats.timestamps import in_utc
+from raftlab.checker.node_logs.coverage import cover, unread_leaders
+from raftlab.checker.reading.gather import FAULTS_FILE, gather, read_faults
 from raftlab.events.sources import read_folder
 from tests.unit.verify_samples import Sample
 

@@ -7,8 +7,8 @@ import pytest
 
 from raftlab import rules
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
-from raftlab.checker.manifest import Manifest, write_manifest
+from raftlab.checker.formats.evidence_file import Manifest, write_manifest
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.verdict import Check, Verdict
 from raftlab.history import Operation

@@ -9,7 +9,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner, Result
 
-from raftlab.checker import table
+from raftlab.checker import printed_verdict
 from raftlab.checker.command import check_folder, verify
 from raftlab.checker.verdict import Violation, of
 from raftlab.rules import LEADER_COMMITS_ITS_OWN_TERM, RULES
@@ -63,7 +63,7 @@ def test_narrow_terminal_cuts_no_text(
     _, verdict = check_folder(Sample().write(tmp_path))
     monkeypatch.setenv("COLUMNS", "50")
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)
-    table.show(verdict)
+    printed_verdict.show(verdict)
     shown = capsys.readouterr().out
     assert "evidence" in shown
     assert "…" not in shown
@@ -71,7 +71,9 @@ def test_narrow_terminal_cuts_no_text(
 
 def test_failure_says_what_happened_and_its_command_survives_wrapping(capsys: pytest.CaptureFixture[str]) -> None:
     command = "raftlab experiment run leader-killed --server ../examples/my-server/server.yaml --seed 12345"
-    table.show_violation(of(LEADER_COMMITS_ITS_OWN_TERM, Violation(what="", repeat=command)), "", table.new_console())
+    printed_verdict.show_violation(
+        of(LEADER_COMMITS_ITS_OWN_TERM, Violation(what="", repeat=command)), "", printed_verdict.new_console()
+    )
     shown = capsys.readouterr().out
     assert shown.startswith("FAILED  A leader committed an entry from an earlier term (§5.4.2, Figure 8)\n")
     assert max(map(len, shown.splitlines())) <= 80

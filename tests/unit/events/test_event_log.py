@@ -14,7 +14,7 @@ from raft_zmq.sentences import sentence
 from raftlab.events import sources
 from raftlab.events.columns import Columns
 from raftlab.events.command import log
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.release import Release
 from tests.unit.verify_samples import Sample
 
 

@@ -4,10 +4,10 @@ import msgspec
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.checker import table
+from raftlab.checker import printed_verdict
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
-from raftlab.checker.manifest import Observation, Period, read_manifest
+from raftlab.checker.formats.evidence_file import Observation, Period, read_manifest
+from raftlab.checker.reading.gather import gather
 from raftlab.evidence.probe import Probe
 from raftlab.remote import programs
 from tests.unit.fake_release import FakeRelease, restarted
@@ -68,7 +68,7 @@ def test_logs_that_begin_after_the_client_are_inconclusive(release, capsys):
     verdict = release.verdict()
     gap = "raft-2 has no log before 12:00:30.000 (the log of an earlier pod or container is gone)."
     assert missing(verdict) == [gap]
-    table.show(verdict)
+    printed_verdict.show(verdict)
     assert CHECK in capsys.readouterr().out.replace("\\\n  ", "")
 
     (release.folder / "evidence.json").unlink()

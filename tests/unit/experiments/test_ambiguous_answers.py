@@ -7,9 +7,10 @@ import pytest
 
 from raftlab.checker.checks import clients
 from raftlab.checker.facts import Histories, Run
-from raftlab.experiments import catalog, expectations, judge
-from raftlab.experiments.describe import Step
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.judging import expectations, judge
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Step
+from raftlab.experiments.plan.targets import Fault
 from tests.unit.finding_samples import BEGIN_S, NODES, get, put
 
 DONE = 'status 200: {"Ok": {"index": %d}}'

@@ -11,11 +11,11 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.findings import LostWrite, StaleRead
 from raftlab.checker.verdict import Violation
-from raftlab.experiments import catalog
-from raftlab.experiments.bug_report import how_often, most_telling
-from raftlab.experiments.catalog import random_experiment
-from raftlab.experiments.describe import length_s, seconds
+from raftlab.experiments.commands.bug_report import how_often, most_telling
 from raftlab.experiments.minimize import PAUSE_S, Repetition, fewest_steps, without_pauses
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.catalog import random_experiment
+from raftlab.experiments.plan.experiment_format import length_s, seconds
 from raftlab.foreign import server_copy
 
 SERVER = """

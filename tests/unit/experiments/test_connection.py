@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments.raft_nodes import connect
+from raftlab.experiments.our_nodes.raft_nodes import connect
 from raftlab.remote.connection import merge, open_calls
 
 RETURNS_ALL_RESULTS_AT_ONCE = """

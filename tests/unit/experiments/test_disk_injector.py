@@ -2,9 +2,9 @@
 
 from collections import Counter
 
-from raftlab.experiments.describe import Step
-from raftlab.experiments.injectors import DiskFaults
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.fault_injectors import DiskFaults
+from raftlab.experiments.plan.experiment_format import Step
+from raftlab.experiments.plan.targets import Fault
 
 
 class Nodes:

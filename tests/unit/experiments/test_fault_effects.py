@@ -10,21 +10,21 @@ import pytest
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Histories
 from raftlab.checker.linearizability import Operation
-from raftlab.experiments import catalog
-from raftlab.experiments.describe import Expectations, Experiment, Step
-from raftlab.experiments.expectations import Evidence, Observed
-from raftlab.experiments.injectors import NetworkFaults
-from raftlab.experiments.judge import check, verdict
-from raftlab.experiments.local import Local
-from raftlab.experiments.majority import check_majority
+from raftlab.experiments.fault_injectors import NetworkFaults
+from raftlab.experiments.judging.expectations import Evidence, Observed
+from raftlab.experiments.judging.judge import check, verdict
+from raftlab.experiments.judging.majority import check_majority
+from raftlab.experiments.our_nodes.local import Local
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
+from raftlab.experiments.plan.targets import Effect, Fault, find_leader, links
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
-from raftlab.experiments.targets import Effect, Fault, find_leader, links
-from raftlab.foreign.addresses import NodeProgram
-from raftlab.foreign.shortcuts import Shortcut, find_shortcuts
-from raftlab.remote.lateness import Lateness
-from raftlab.remote.pod_states import PodsError
-from raftlab.remote.sockets import Connection
+from raftlab.foreign.description.addresses import NodeProgram
+from raftlab.foreign.network.bypasses import Shortcut, find_shortcuts
+from raftlab.remote.kubernetes.pod_states import PodsError
+from raftlab.remote.linux.own_stalls import Lateness
+from raftlab.remote.linux.sockets import Connection
 from raftlab.texts import Text
 
 NODES = ("n1", "n2", "n3")

@@ -7,8 +7,8 @@ import pytest
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Expectation, Run
 from raftlab.checker.findings import NodeCrashed
-from raftlab.experiments.expectations import Result
-from raftlab.experiments.judge import verdict
+from raftlab.experiments.judging.expectations import Result
+from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.minimize import kind
 
 

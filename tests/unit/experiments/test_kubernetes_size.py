@@ -6,8 +6,9 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments import _release_nodes, catalog, kubernetes
-from raftlab.experiments.kubernetes import Kubernetes
+from raftlab.experiments.our_nodes import kubernetes, release_nodes
+from raftlab.experiments.our_nodes.kubernetes import Kubernetes
+from raftlab.experiments.plan import catalog
 
 POD = {"containers": [{"name": "raft", "image": "raft-zmq-server:1@sha256:4bc4"}]}
 SPEC = {"replicas": 3, "template": {"spec": POD}}
@@ -54,10 +55,10 @@ class Cluster:
 def cluster(monkeypatch, tmp_path):
     cluster = Cluster()
     for name in ("Release", "start_beside"):
-        monkeypatch.setattr(_release_nodes, name, lambda *_, **__: cluster)
-    monkeypatch.setattr("raftlab.experiments.raft_nodes.connect", lambda *_, **__: cluster)
+        monkeypatch.setattr(release_nodes, name, lambda *_, **__: cluster)
+    monkeypatch.setattr("raftlab.experiments.our_nodes.raft_nodes.connect", lambda *_, **__: cluster)
     monkeypatch.setattr(Kubernetes, "_admin", lambda _: "lab")
-    monkeypatch.setattr(_release_nodes, "RUNS", tmp_path)
+    monkeypatch.setattr(release_nodes, "RUNS", tmp_path)
     for name, value in {"PLACE_S": 0.0, "START_S": 0.01}.items():
         monkeypatch.setattr(kubernetes, name, value)
     return cluster
@@ -82,7 +83,7 @@ def test_only_the_first_experiment_waits_for_a_machine(cluster, tmp_path, capsys
 def test_client_pod_inherits_a_pinned_image(cluster, monkeypatch, tmp_path):
     """No other repository has an image with the nodes' digest."""
     started = []
-    monkeypatch.setattr(_release_nodes, "start_beside", lambda _, _nodes, container, **__: started.append(container))
+    monkeypatch.setattr(release_nodes, "start_beside", lambda _, _nodes, container, **__: started.append(container))
 
     with Kubernetes() as platform:
         platform.prepare(catalog.read(catalog.find("leader-killed")), 1, tmp_path)

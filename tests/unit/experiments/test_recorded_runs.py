@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.checker.anomalies import Anomalies
-from raftlab.checker.gather import gather
-from raftlab.experiments.judge import verdict
+from raftlab.checker.histories.anomalies import Anomalies
+from raftlab.checker.reading.gather import gather
+from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.run_folder import judge
 
 ARCHIVE = Path(__file__).parents[2] / "servers" / "recorded-runs.tar.xz"

@@ -9,10 +9,10 @@ import pytest
 
 from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments import runner
-from raftlab.experiments.describe import Expectations, Experiment
+from raftlab.experiments.plan.experiment_format import Expectations, Experiment
 from raftlab.experiments.runner import Runner, possible_jobs, run_apart
 from raftlab.experiments.show import NOT_RUN, Row, coverage, overall, show_coverage
-from raftlab.foreign.trial import ServerFailedError
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError
 
 
 def run_all(names, jobs):

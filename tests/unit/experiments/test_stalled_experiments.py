@@ -5,7 +5,7 @@ from contextlib import nullcontext
 
 import pytest
 
-from raftlab.experiments.expectations import LAB, Result
+from raftlab.experiments.judging.expectations import LAB, Result
 from tests import verdicts
 from tests.servers.foreign import run_experiment
 

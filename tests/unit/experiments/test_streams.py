@@ -7,16 +7,16 @@ import pytest
 from msgspec.structs import replace
 
 from raft_zmq.errors import SettingsError
-from raftlab.experiments import catalog
-from raftlab.experiments.describe import Step, seconds
-from raftlab.experiments.foreign import ForeignServer
-from raftlab.experiments.judge import without_effect
-from raftlab.experiments.raft_nodes import NodeFaults
+from raftlab.experiments.commands.selection import select
+from raftlab.experiments.judging.judge import without_effect
+from raftlab.experiments.other_servers.server_platform import ForeignServer
+from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
+from raftlab.experiments.our_nodes.simulator import Simulator
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Step, seconds
+from raftlab.experiments.plan.random_steps import drawn
+from raftlab.experiments.plan.targets import Effect, Fault
 from raftlab.experiments.run import run
-from raftlab.experiments.selection import select
-from raftlab.experiments.simulator import Simulator
-from raftlab.experiments.streams import drawn
-from raftlab.experiments.targets import Effect, Fault
 
 ALL = {name: catalog.read(catalog.find(name)) for name in catalog.names()}
 OVERLAPPING = ALL["overlapping-faults"]

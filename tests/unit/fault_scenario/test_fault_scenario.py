@@ -8,11 +8,11 @@ import pytest
 from raftlab import rules
 from raftlab.checker.check import CHECKS, check_run
 from raftlab.checker.facts import Fault, FaultScenario, Reached, Restart, Run
-from raftlab.checker.gather import read_node_log
+from raftlab.checker.reading.gather import read_node_log
 from raftlab.checker.words import utc
-from raftlab.experiments import targets
-from raftlab.experiments.describe import Step
-from raftlab.experiments.raft_nodes import NodeFaults
+from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
+from raftlab.experiments.plan import targets
+from raftlab.experiments.plan.experiment_format import Step
 from raftlab.fault_scenario import phases, proofs, situations
 from raftlab.fault_scenario.driver import Driver, MissedError
 from raftlab.fault_scenario.run import SLOWDOWNS, plan, run_phases

@@ -3,7 +3,7 @@
 import json
 from unittest.mock import MagicMock
 
-from raftlab.foreign.contract import RunningServer
+from raftlab.foreign.description.server_format import RunningServer
 
 SERVER = RunningServer(pods="app=kv", client="client", port=80, manifests=("kv.yaml",))
 

@@ -9,9 +9,10 @@ import click
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.experiments.server_command import TEMPLATES
-from raftlab.foreign import image, sources
-from raftlab.foreign.file import read_server
+from raftlab.experiments.commands.server import TEMPLATES
+from raftlab.foreign.description import wrapped_code
+from raftlab.foreign.description.reading import read_server
+from raftlab.foreign.pods import image
 from tests.simulation import mit
 from tests.unit.foreign.commands import NODE, run
 
@@ -28,7 +29,7 @@ def test_image_gets_a_node_for_its_own_platform(monkeypatch):
         built.append((solution.folder, program, environment["GOOS"], environment["GOARCH"]))
         output.write_bytes(b"for the image")
 
-    monkeypatch.setattr(sources, "build", build)
+    monkeypatch.setattr(wrapped_code, "build", build)
     run("server", "new", "--like", "mit", mit.SOLUTION)
     Path("mit-node").write_bytes(b"for this machine")
     context = io.BytesIO()

@@ -12,20 +12,20 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Promises
 from raftlab.checker.findings import LostWrite, NotLinearizable, StaleRead
-from raftlab.experiments._deployed import run, starting, their_client
-from raftlab.experiments._deployed.pods import DeployedPods, about_volumes
-from raftlab.experiments._deployed.stages import THROUGH_SERVICE, stages
-from raftlab.experiments._deployed.summary import write_summary
-from raftlab.experiments.command import run_named
-from raftlab.experiments.describe import schedule
-from raftlab.experiments.foreign import ServerPlatform
-from raftlab.experiments.recovery import Recovery
+from raftlab.experiments.commands.experiment import run_named
+from raftlab.experiments.judging.recovery import Recovery
+from raftlab.experiments.judging.situations import Limits, Seen
+from raftlab.experiments.other_servers.server_platform import ServerPlatform
+from raftlab.experiments.own_deployment import run, starting, their_client
+from raftlab.experiments.own_deployment.pods import DeployedPods, about_volumes
+from raftlab.experiments.own_deployment.stages import THROUGH_SERVICE, stages
+from raftlab.experiments.own_deployment.summary import write_summary
+from raftlab.experiments.plan.experiment_format import schedule
 from raftlab.experiments.show import NOT_RUN, Row
-from raftlab.experiments.situations import Limits, Seen
-from raftlab.foreign.trial import ServerFailedError
-from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.watching import DeploymentError, PodsError
-from raftlab.remote.release import Release
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, PodsError
+from raftlab.remote.kubernetes.release import Release
 from tests.unit.foreign.pods import SERVER as DESCRIPTION
 from tests.unit.foreign.pods import pod, release_with
 from tests.unit.histories import operation
@@ -216,9 +216,9 @@ def test_image_is_called_built_only_if_it_was(staged, monkeypatch, image, said):
 
 
 def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
-    monkeypatch.setattr("raftlab.experiments.foreign.gather", MagicMock())
-    monkeypatch.setattr("raftlab.experiments._deployed.pods.pods_by_node", lambda *_: {})
-    monkeypatch.setattr("raftlab.experiments._deployed.pods.diagnose", lambda _: [])
+    monkeypatch.setattr("raftlab.experiments.other_servers.server_platform.gather", MagicMock())
+    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.diagnose", lambda _: [])
     platform = MagicMock(
         folder=tmp_path, faults=[], _recovery=Recovery("passed", ""), _primaries=["a", "b"], _asked_s=1
     )
@@ -238,8 +238,8 @@ def test_stale_read_does_not_hide_a_split_brain(tmp_path, monkeypatch):
     ("why", "causes"), [("lab: too slow", ["Besides: no write for 83 s."]), ("works_again: no write for 83 s", [])]
 )
 def test_doubt_about_the_lab_does_not_hide_that_the_cluster_stopped_working(monkeypatch, why, causes):
-    monkeypatch.setattr("raftlab.experiments._deployed.pods.pods_by_node", lambda *_: {})
-    monkeypatch.setattr("raftlab.experiments._deployed.pods.diagnose", lambda _: [])
+    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.pods_by_node", lambda *_: {})
+    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.diagnose", lambda _: [])
     platform = platform_with([])
     platform._recovery = Recovery("failed", "no write for 83 s")
 
@@ -302,7 +302,7 @@ def test_service_is_blamed_only_if_the_pods_work_without_it(monkeypatch, through
     platform = platform_with([pod("kv-0")])
     platform.experiment, platform.limits = THROUGH_SERVICE, Limits(warm_up_writes=30)
     platform.seen, platform._recovery = lambda: Seen(operations, None), Recovery("passed", "")
-    monkeypatch.setattr("raftlab.experiments._deployed.pods.SERVICE_S", 0)
+    monkeypatch.setattr("raftlab.experiments.own_deployment.pods.SERVICE_S", 0)
     monkeypatch.setattr(ServerPlatform, "stop_clients", lambda _: None)
 
     platform.stop_clients()

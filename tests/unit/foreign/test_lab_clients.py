@@ -14,12 +14,13 @@ from raftlab import foreign
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
 from raftlab.checker.findings import NodeCrashed
-from raftlab.checker.gather import gather
-from raftlab.foreign import answers, client, final_reads, go_client
-from raftlab.foreign.client import Client, History, Setup
-from raftlab.foreign.contract import HttpClient, Read, Write
-from raftlab.foreign.meaning import Answer
-from raftlab.foreign.trial import ServerFailedError, some_lines
+from raftlab.checker.reading.gather import gather
+from raftlab.foreign.clients import client, drivers, final_reads
+from raftlab.foreign.clients.client import Client, History, Setup
+from raftlab.foreign.clients.responses import Answer
+from raftlab.foreign.description import go_client_names
+from raftlab.foreign.description.server_format import HttpClient, Read, Write
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError, some_lines
 from tests.unit.histories import operation
 
 URL = "http://{node}/{key}"
@@ -81,7 +82,7 @@ def test_client_reaches_every_pod_of_a_headless_service(history, monkeypatch):
 
 def test_client_program_that_keeps_its_connection_is_restarted(history, monkeypatch):
     clock = MagicMock(monotonic=itertools.count(step=1.0).__next__)
-    monkeypatch.setattr(answers, "time", clock)
+    monkeypatch.setattr(drivers, "time", clock)
 
     results = results_through_service(history, ["sh", "-c", STICKY_CLIENT], "127.0.0.1:1", 12)
 
@@ -185,5 +186,5 @@ def test_panic_leads_the_finding_of_a_talkative_node(tmp_path):
 
 def test_name_of_the_go_client_that_the_server_lacks_is_reported():
     template = (Path(foreign.__file__).parent / "templates/go-rpc/lab-client.go").read_text()
-    assert go_client.warning([template]) == ""
-    assert "it uses EsLider, which" in go_client.warning([template.replace("EsLider", "IsLeader")])
+    assert go_client_names.warning([template]) == ""
+    assert "it uses EsLider, which" in go_client_names.warning([template.replace("EsLider", "IsLeader")])

@@ -5,9 +5,9 @@ from unittest.mock import MagicMock
 import pytest
 from msgspec.structs import replace
 
-from raftlab.experiments.running_pods import find_impossible
-from raftlab.foreign import running
-from raftlab.foreign.node_pods import current_pods
+from raftlab.experiments.other_servers.running_pods import find_impossible
+from raftlab.foreign.pods import running_server
+from raftlab.foreign.pods.node_pods import current_pods
 from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment, release_with
 
 EVICTED = {**pod_of_deployment("kv-1-abc-old"), "status": {"phase": "Failed"}}
@@ -49,9 +49,9 @@ def test_deleted_pod_of_a_deployment_is_back_once_the_old_one_is_gone(monkeypatc
     old, new = pod_of_deployment("kv-h-old"), pod_of_deployment("kv-h-new")
     both = [pod_of_deployment("kv-h-old", terminating=True), new]
     release = release_with([old], [pod("clients")], [old], both, both, [new])
-    monkeypatch.setattr(running, "start_process", MagicMock())
-    monkeypatch.setattr(running, "POLL_S", 0)
-    cluster = running.RunningCluster(SERVER, MagicMock(), release, tmp_path, "none")
+    monkeypatch.setattr(running_server, "start_process", MagicMock())
+    monkeypatch.setattr(running_server, "POLL_S", 0)
+    cluster = running_server.RunningCluster(SERVER, MagicMock(), release, tmp_path, "none")
 
     cluster.delete(["kv"], with_volumes=False)
     release.kubectl.assert_called_with("delete", "--wait=false", "pod/kv-h-old")

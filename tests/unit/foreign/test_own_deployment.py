@@ -9,17 +9,17 @@ import yaml
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.experiments._deployed import their_client
-from raftlab.experiments._deployed.applying import Applied, RejectedManifestError
-from raftlab.experiments._deployed.files import read_deployment
-from raftlab.experiments.command import run_named
+from raftlab.experiments.commands.experiment import run_named
+from raftlab.experiments.own_deployment import their_client
+from raftlab.experiments.own_deployment.applying import Applied, RejectedManifestError
+from raftlab.experiments.own_deployment.files import read_deployment
 from raftlab.experiments.show import Row
-from raftlab.foreign import _own_cluster
-from raftlab.foreign._manifests import matches
-from raftlab.foreign._own_cluster import parse_reference, provide_image
-from raftlab.foreign.contract import Image
-from raftlab.foreign.rendering import Manifest
-from raftlab.remote.release import Release
+from raftlab.foreign.description.server_format import Image
+from raftlab.foreign.manifests.inspection import matches
+from raftlab.foreign.manifests.rendering import Manifest
+from raftlab.foreign.pods import kind_cluster
+from raftlab.foreign.pods.kind_cluster import parse_reference, provide_image
+from raftlab.remote.kubernetes.release import Release
 
 LAB = "kind-lab"
 SERVER = "manifests: [raft.yaml]\npods: app=raft\nport: 6000\nclient: ./client\nimages: {server: {directory: .}}\n"
@@ -206,10 +206,10 @@ def docker(tmp_path, monkeypatch):
         Path(name).write_text(text, encoding="utf-8")
 
     programs = MagicMock(return_value="")
-    monkeypatch.setattr(_own_cluster, "run_tool", programs)
-    monkeypatch.setattr(_own_cluster, "lab_context", lambda: LAB)
-    monkeypatch.setattr(_own_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
-    monkeypatch.setattr("raftlab.experiments._deployed.files.require_linux", lambda: None)
+    monkeypatch.setattr(kind_cluster, "run_tool", programs)
+    monkeypatch.setattr(kind_cluster, "lab_context", lambda: LAB)
+    monkeypatch.setattr(kind_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
+    monkeypatch.setattr("raftlab.experiments.own_deployment.files.require_linux", lambda: None)
     return programs
 
 

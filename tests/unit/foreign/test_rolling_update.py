@@ -7,10 +7,10 @@ import pytest
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Histories, Run
-from raftlab.experiments._deployed import rolling_update
-from raftlab.experiments._deployed.rolling_update import RollingUpdate, Span, obstacle, without_quorum
-from raftlab.experiments._deployed.stages import ROLLING_UPDATE
-from raftlab.experiments.targets import Fault
+from raftlab.experiments.own_deployment import rolling_update
+from raftlab.experiments.own_deployment.rolling_update import RollingUpdate, Span, obstacle, without_quorum
+from raftlab.experiments.own_deployment.stages import ROLLING_UPDATE
+from raftlab.experiments.plan.targets import Fault
 from tests.unit.foreign.pods import SERVER, pod, pod_of_deployment
 from tests.unit.histories import operation
 

@@ -13,18 +13,19 @@ from raft_zmq.errors import SettingsError
 from raftlab.checker.check import check_run
 from raftlab.checker.checks.clients import acknowledged_writes
 from raftlab.checker.facts import Fault, Histories, Primary, Run
-from raftlab.checker.gather import gather
-from raftlab.experiments import running_pods, targets
-from raftlab.experiments.describe import Step
-from raftlab.experiments.foreign import RunningPods, ServerPlatform
+from raftlab.checker.reading.gather import gather
+from raftlab.experiments.commands.selection import select
+from raftlab.experiments.judging.recovery import Responses, of_pods
+from raftlab.experiments.other_servers import running_pods
+from raftlab.experiments.other_servers.running_pods import RunningDatabase, find_impossible, renaming
+from raftlab.experiments.other_servers.server_platform import RunningPods, ServerPlatform
+from raftlab.experiments.plan import targets
+from raftlab.experiments.plan.experiment_format import Step
 from raftlab.experiments.platforms import choose
-from raftlab.experiments.recovery import Responses, of_pods
-from raftlab.experiments.running_pods import RunningDatabase, find_impossible, renaming
-from raftlab.experiments.selection import select
-from raftlab.foreign.file import describes_pods, read_running
-from raftlab.foreign.running import containers_of, database_of, owners_of
-from raftlab.remote import pod_log
-from raftlab.remote.release import Release
+from raftlab.foreign.description.reading import describes_pods, read_running
+from raftlab.foreign.pods.running_server import containers_of, database_of, owners_of
+from raftlab.remote.kubernetes import log_stream
+from raftlab.remote.kubernetes.release import Release
 from raftlab.report.foreign import moments_of, output_of, states_of
 from tests.unit.finding_samples import BEGIN_S, fault, put
 from tests.unit.histories import operation
@@ -180,9 +181,9 @@ def test_report_has_the_output_of_a_whole_failover(tmp_path):
 
 
 def test_log_of_an_ended_container_is_kept_once(tmp_path, monkeypatch):
-    monkeypatch.setattr(pod_log, "RETRY_S", 0)
+    monkeypatch.setattr(log_stream, "RETRY_S", 0)
     kubectl = f"echo t1 same; echo t2 same; echo x >> {tmp_path}/calls; echo t3 $(grep -c x {tmp_path}/calls)"
-    assert [*islice(pod_log.follow(["sh", "-c", kubectl]), 4)] == [b"same\n", b"same\n", b"1\n", b"2\n"]
+    assert [*islice(log_stream.follow(["sh", "-c", kubectl]), 4)] == [b"same\n", b"same\n", b"1\n", b"2\n"]
 
 
 @pytest.fixture
@@ -261,7 +262,7 @@ def test_logs_of_all_containers_are_followed():
     containers = ",".join(containers_of({"spec": spec}))
     kubectl = ["sh", "-c", 'echo "2030-01-01T00:00:00Z $0"']
     with subprocess.Popen(
-        [sys.executable, "-m", pod_log.__name__, containers, *kubectl], stdout=subprocess.PIPE
+        [sys.executable, "-m", log_stream.__name__, containers, *kubectl], stdout=subprocess.PIPE
     ) as log:
         lines = set(islice(log.stdout, 3))
         log.kill()

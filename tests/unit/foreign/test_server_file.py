@@ -9,10 +9,10 @@ import pytest
 from raft_zmq import old_names
 from raft_zmq.errors import SettingsError
 from raftlab.cli import raftlab
-from raftlab.experiments.server_command import KINDS
-from raftlab.foreign.file import STRUCTS, read_server
-from raftlab.foreign.layout import plan
-from raftlab.foreign.sources import SOURCES
+from raftlab.experiments.commands.server import KINDS
+from raftlab.foreign.description.node_commands import plan
+from raftlab.foreign.description.reading import STRUCTS, read_server
+from raftlab.foreign.description.wrapped_code import SOURCES
 
 ROOT = Path(__file__).parents[3]
 CLIENT = "client: {put: {url: 'http://{node}/{key}/{value}'}, get: {url: 'http://{node}/{key}'}}"

@@ -10,15 +10,15 @@ import yaml
 
 from raft_zmq.errors import SettingsError
 from raftlab import foreign
-from raftlab.experiments.described_server import not_tested
-from raftlab.foreign import rendering
-from raftlab.foreign._manifests import find_nodes
-from raftlab.foreign.contract import Chart
-from raftlab.foreign.draft.manifests import DoesNotFitError
+from raftlab.experiments.other_servers.described_server import not_tested
+from raftlab.foreign.description.reading import read_running
+from raftlab.foreign.description.server_format import Chart
+from raftlab.foreign.draft.ways_to_deploy import DoesNotFitError
 from raftlab.foreign.draft.writing import describe_folder
-from raftlab.foreign.file import read_running
-from raftlab.foreign.rendering import objects_of, render_all
-from raftlab.foreign.trial import some_lines
+from raftlab.foreign.manifests import rendering
+from raftlab.foreign.manifests.inspection import find_nodes
+from raftlab.foreign.manifests.rendering import objects_of, render_all
+from raftlab.foreign.smoke_test.first_operations import some_lines
 from tests.unit.foreign.commands import run
 
 IMAGE = "localhost:5001/kv:latest"

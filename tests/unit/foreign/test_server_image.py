@@ -7,8 +7,8 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign import image
-from raftlab.foreign.contract import ServerDescription
+from raftlab.foreign.description.server_format import ServerDescription
+from raftlab.foreign.pods import image
 
 
 @pytest.fixture

@@ -3,12 +3,12 @@
 import pytest
 
 from raft_zmq.errors import SettingsError
-from raftlab.foreign import manifest
-from raftlab.foreign._manifests import read_settings
-from raftlab.foreign.contract import ServerDescription
-from raftlab.foreign.kubernetes import in_utc, pod_links
-from raftlab.foreign.layout import plan_pods
-from raftlab.foreign.pod import PodNode
+from raftlab.foreign.description.node_commands import plan_pods
+from raftlab.foreign.description.server_format import ServerDescription
+from raftlab.foreign.manifests.inspection import read_settings
+from raftlab.foreign.pods import generated_objects
+from raftlab.foreign.pods.node_process import PodNode
+from raftlab.foreign.pods.started_server import in_utc, pod_links
 from tests.chart.pod_security import violations
 
 OWN = """
@@ -38,24 +38,24 @@ spec:
 
 def test_pods_have_the_settings_of_the_users_manifest(tmp_path):
     (tmp_path / "raft.yaml").write_text(OWN)
-    common = manifest.Pod("kv:1", "lab:1", *read_settings(tmp_path / "raft.yaml"))
+    common = generated_objects.Pod("kv:1", "lab:1", *read_settings(tmp_path / "raft.yaml"))
     owner = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "clients", "uid": "1"}}
-    pod = manifest.stateful_set(common, 3, owner)["spec"]["template"]["spec"]
+    pod = generated_objects.stateful_set(common, 3, owner)["spec"]["template"]["spec"]
     (container,) = pod["containers"]
     assert container["env"] == [{"name": "LEVEL", "value": "debug"}]
-    assert container["command"][0].startswith(manifest.LAB), "the lab starts the server"
+    assert container["command"][0].startswith(generated_objects.LAB), "the lab starts the server"
     assert "livenessProbe" not in container, "Kubernetes would restart a suspended node"
     assert pod["imagePullSecrets"] == [{"name": "registry"}]
     volumes = {volume["name"]: volume for volume in pod["volumes"]}
     assert volumes["settings"]["configMap"] == {"name": "settings"}
-    assert {mount["name"] for mount in container["volumeMounts"]} == {*volumes, manifest.DATA}
+    assert {mount["name"] for mount in container["volumeMounts"]} == {*volumes, generated_objects.DATA}
 
 
 def test_a_restricted_namespace_accepts_all_pods():
     own = {"securityContext": {"runAsUser": 1000}}
-    common = manifest.Pod("kv:1", "lab:1", {}, own).restricted()
+    common = generated_objects.Pod("kv:1", "lab:1", {}, own).restricted()
     owner = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "clients", "uid": "1"}}
-    for described in (manifest.clients_job(common), manifest.stateful_set(common, 3, owner)):
+    for described in (generated_objects.clients_job(common), generated_objects.stateful_set(common, 3, owner)):
         pod = described["spec"]["template"]["spec"]
         assert {*violations(pod)} == {"may write to its root file system"}, "the level allows this"
         assert {
@@ -102,7 +102,7 @@ def test_logs_have_one_time_zone():
 def test_any_output_of_a_node_reaches_the_lab(tmp_path, monkeypatch):
     """Kubernetes writes a time before each line that ends with a line feed."""
     log = tmp_path / "log"
-    monkeypatch.setattr("raftlab.foreign.pod.LOG", log)
+    monkeypatch.setattr("raftlab.foreign.pods.node_process.LOG", log)
     for line in (b"loading 50%\rpanic: no log", "líder".encode("latin-1")):
         PodNode("server-0").store("server-0", line)
     assert log.read_bytes().decode() == "loading 50%\npanic: no log\nl\ufffdder\n"

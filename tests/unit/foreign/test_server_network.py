@@ -6,13 +6,14 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.findings import NodeCrashed
-from raftlab.experiments.describe import Step
-from raftlab.experiments.described_server import ServerProcesses
-from raftlab.foreign import layout, trial
+from raftlab.experiments.other_servers.described_server import ServerProcesses
+from raftlab.experiments.plan.experiment_format import Step
 from raftlab.foreign.cluster import LocalCluster
-from raftlab.foreign.file import read_server
-from raftlab.foreign.network_choice import NetworkChoice
-from raftlab.remote import namespaces
+from raftlab.foreign.description import node_commands
+from raftlab.foreign.description.reading import read_server
+from raftlab.foreign.network.choice import NetworkChoice
+from raftlab.foreign.smoke_test import first_operations
+from raftlab.remote.linux import namespaces
 
 FIXED = 'cat {host} {client} {others}\npeer: "{host}:2380"\nport: 2379'
 
@@ -68,14 +69,14 @@ def test_restricted_system_names_its_setting(describe, tmp_path, monkeypatch):
 def test_crash_is_shown_before_falling_back_to_the_proxy(describe, tmp_path, monkeypatch, capsys):
     file = describe("cat {peers}")
     cluster = Mock(LocalCluster, behavior=read_server(file), network=choose(file))
-    crash = trial.ServerFailedError(NodeCrashed("n2", 2, ("panic: concurrent map writes",)))
-    monkeypatch.setattr(trial, "_begin", Mock(side_effect=[crash, "second attempt"]))
-    assert trial.begin(cluster, tmp_path) == "second attempt"
+    crash = first_operations.ServerFailedError(NodeCrashed("n2", 2, ("panic: concurrent map writes",)))
+    monkeypatch.setattr(first_operations, "_begin", Mock(side_effect=[crash, "second attempt"]))
+    assert first_operations.begin(cluster, tmp_path) == "second attempt"
     assert "panic: concurrent map writes" in capsys.readouterr().out
 
 
 def test_nodes_can_share_their_ports(describe, tmp_path):
-    nodes, links = layout.plan(read_server(describe(FIXED)), tmp_path, tmp_path, 3, layout.own_hosts(3))
+    nodes, links = node_commands.plan(read_server(describe(FIXED)), tmp_path, tmp_path, 3, node_commands.own_hosts(3))
     assert nodes[1].command[1:] == ("10.77.0.2", "10.77.0.2:2379", "10.77.0.1:2380", "10.77.0.3:2380")
     assert (nodes[1].serves, links) == ("10.77.0.2:2379", [])
 
@@ -99,6 +100,6 @@ def test_contradictions_are_rejected(describe, node, runs_here, error):
 )
 def test_network_faults_are_refused_only_if_the_proxy_has_no_links(describe, tmp_path, address):
     file = describe(f"cat {{listen}} {address}\nnetwork: proxy")
-    _, links = layout.plan(read_server(file), tmp_path, tmp_path, 3)
+    _, links = node_commands.plan(read_server(file), tmp_path, tmp_path, 3)
     is_refused = bool(ServerProcesses(file).forbids(Step(action="partition")))
     assert is_refused == (not links) == (address == "{clients}")

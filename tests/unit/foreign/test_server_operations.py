@@ -9,13 +9,13 @@ from msgspec import UNSET
 
 from raft_zmq.errors import SettingsError
 from raftlab.checker.linearizability import SearchOutcome, check_history
-from raftlab.foreign.answers import Http, run_check
-from raftlab.foreign.client import Client, History, Setup
-from raftlab.foreign.contract import Compare, HttpClient, Increment, Read, Request, Write
-from raftlab.foreign.file import read_server
-from raftlab.foreign.final_reads import read_everything
-from raftlab.foreign.meaning import Answer, Response, understand
-from raftlab.foreign.operation_trial import try_operations
+from raftlab.foreign.clients.client import Client, History, Setup
+from raftlab.foreign.clients.drivers import Http, run_check
+from raftlab.foreign.clients.final_reads import read_everything
+from raftlab.foreign.clients.responses import Answer, Response, understand
+from raftlab.foreign.description.reading import read_server
+from raftlab.foreign.description.server_format import Compare, HttpClient, Increment, Read, Request, Write
+from raftlab.foreign.smoke_test.other_operations import try_operations
 from raftlab.history import decode
 
 URL = "http://{node}/{key}"

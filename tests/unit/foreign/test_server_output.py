@@ -2,8 +2,8 @@
 
 from rich.console import Console
 
+from raftlab.checker.explaining.finding_text import render as render_finding
 from raftlab.checker.facts import Run
-from raftlab.checker.finding_text import render as render_finding
 from raftlab.checker.findings import NodeCrashed, SplitBrain
 from raftlab.checker.verdict import Checked, Coverage, Verdict, of, to_check
 from raftlab.experiments.show import explain

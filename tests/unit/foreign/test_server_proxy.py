@@ -9,8 +9,8 @@ from socketserver import StreamRequestHandler, ThreadingTCPServer
 
 import pytest
 
-from raftlab.foreign import proxy as proxy_module
-from raftlab.foreign.addresses import Link
+from raftlab.foreign.description.addresses import Link
+from raftlab.foreign.network import proxy as proxy_module
 from raftlab.remote.connection import start_process
 from tests.ports import free_port
 from tests.waiting import TIMEOUT_S, wait_until

@@ -10,13 +10,14 @@ import pytest
 
 from raft_zmq import waiting
 from raft_zmq.errors import RaftLabError
-from raftlab.experiments import catalog, foreign
-from raftlab.experiments.describe import Step
-from raftlab.experiments.foreign import ForeignServer
-from raftlab.experiments.recovery import Recovery, with_primaries
-from raftlab.experiments.targets import Effect, Fault, choose
-from raftlab.foreign.clients import Clients, Setup
-from raftlab.foreign.shortcuts import Shortcut
+from raftlab.experiments.judging.recovery import Recovery, with_primaries
+from raftlab.experiments.other_servers import server_platform
+from raftlab.experiments.other_servers.server_platform import ForeignServer
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Step
+from raftlab.experiments.plan.targets import Effect, Fault, choose
+from raftlab.foreign.clients.workload import Clients, Setup
+from raftlab.foreign.network.bypasses import Shortcut
 
 NODES = ["n1", "n2", "n3"]
 HANGS = "n1 kept running, but gave no valid response for 10 s"
@@ -38,7 +39,7 @@ def test_data_that_a_node_lost_is_named(tmp_path, more, action, detail):
 @pytest.mark.parametrize(("stops_s", "status"), [(6.5, "failed"), (7.5, "failed"), (99, "passed")])
 def test_node_that_stops_soon_after_the_fault_fails(tmp_path, monkeypatch, stops_s, status):
     """The leader of openraft does so when it notices that a follower has forgotten its log. The last reads take 2 s."""
-    monkeypatch.setattr(foreign, "wait", lambda is_done, *_: is_done())
+    monkeypatch.setattr(server_platform, "wait", lambda is_done, *_: is_done())
     platform, times_s = describe(tmp_path), [7.0]
     platform._forwards = True
     recovery(platform, "kill", answering=NODES)
@@ -153,7 +154,7 @@ def test_cluster_is_replaced_after_an_error(tmp_path, monkeypatch):
     platform, started = describe(tmp_path), []
     cluster = SimpleNamespace(names=NODES)
     platform._deployment.start = lambda _: started.append(cluster) or nullcontext(cluster)
-    monkeypatch.setattr(foreign, "begin", Mock(side_effect=RaftLabError("n1 ended")))
+    monkeypatch.setattr(server_platform, "begin", Mock(side_effect=RaftLabError("n1 ended")))
     with platform:
         for _ in range(2):
             with pytest.raises(RaftLabError):

@@ -6,10 +6,10 @@ from contextlib import suppress
 
 import pytest
 
-from raftlab.foreign import senders
-from raftlab.foreign.senders import Senders
-from raftlab.remote import sockets
-from raftlab.remote.sockets import Connection, connections_of, is_possible
+from raftlab.foreign.network import senders
+from raftlab.foreign.network.senders import Senders
+from raftlab.remote.linux import sockets
+from raftlab.remote.linux.sockets import Connection, connections_of, is_possible
 
 pytestmark = pytest.mark.skipif(not is_possible(), reason="only Linux tells who owns a connection")
 

@@ -5,12 +5,12 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from raftlab.foreign import trial
-from raftlab.foreign.addresses import NodeProgram
-from raftlab.foreign.answers import REFUSED
-from raftlab.foreign.contract import Behavior, HttpClient, Read, Request
-from raftlab.foreign.meaning import Answer, Response, understand
-from raftlab.foreign.trial import ServerFailedError, Trial
+from raftlab.foreign.clients.drivers import REFUSED
+from raftlab.foreign.clients.responses import Answer, Response, understand
+from raftlab.foreign.description.addresses import NodeProgram
+from raftlab.foreign.description.server_format import Behavior, HttpClient, Read, Request
+from raftlab.foreign.smoke_test import first_operations
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError, Trial
 
 URL = "http://{node}/{key}"
 
@@ -31,7 +31,7 @@ class Clock:
 @pytest.fixture
 def clock(monkeypatch):
     clock = Clock()
-    monkeypatch.setattr(trial, "time", clock)
+    monkeypatch.setattr(first_operations, "time", clock)
     return clock
 
 
@@ -293,7 +293,7 @@ def test_node_that_exits_has_crashed_only_if_it_had_worked(tmp_path, clock):
 
 def test_server_that_bypasses_the_proxy_can_be_tested(tmp_path, clock):
     problem, tried = run_trial(tmp_path, memory()[0], proxy=SimpleNamespace(traffic=dict))
-    assert (problem, tried.uses_proxy, tried.notes) == ("", False, [trial.NO_PROXY])
+    assert (problem, tried.uses_proxy, tried.notes) == ("", False, [first_operations.NO_PROXY])
 
 
 @pytest.mark.parametrize(("ready_s", "problem"), [(15, ""), (99, "n3 fails the `ready` check: learner. If the server")])

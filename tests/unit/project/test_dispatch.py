@@ -12,15 +12,15 @@ from msgspec.structs import replace
 from raft_zmq.core import inputs
 from raft_zmq.core.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply, TimeoutNow
 from raftlab import actions
-from raftlab.experiments import catalog
-from raftlab.experiments.describe import Step
-from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
-from raftlab.experiments.raft_nodes import NodeFaults
+from raftlab.experiments.fault_injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.other_servers.running_pods import PodFaults
+from raftlab.experiments.our_nodes.raft_nodes import NodeFaults
+from raftlab.experiments.our_nodes.simulated_faults import SimulatedFaults
+from raftlab.experiments.our_nodes.simulator import Simulator
+from raftlab.experiments.plan import catalog
+from raftlab.experiments.plan.experiment_format import Step
+from raftlab.experiments.plan.targets import Fault
 from raftlab.experiments.run import run
-from raftlab.experiments.running_pods import PodFaults
-from raftlab.experiments.simulated_faults import SimulatedFaults
-from raftlab.experiments.simulator import Simulator
-from raftlab.experiments.targets import Fault
 from tests.unit.raft_server import Server
 
 ROOT = Path(__file__).parents[3]

@@ -12,8 +12,8 @@ import pytest
 from raft_zmq import settings
 from raft_zmq.client import config
 from raft_zmq.errors import SettingsError
-from raftlab.checker.gather import gather
-from raftlab.experiments import catalog
+from raftlab.checker.reading.gather import gather
+from raftlab.experiments.plan import catalog
 from raftlab.learning.runtime.load import load
 from tests.unit.histories import operation
 from tests.unit.verify_samples import history_lines, node_logs

@@ -67,7 +67,7 @@ def test_old_name_is_the_new_one(old, new):
     ("old", "new"),
     [
         *MOVED_MODULES.items(),
-        ("raftlab.server.layout", "raftlab.foreign.layout"),
+        ("raftlab.server.layout", "raftlab.foreign.description.node_commands"),
         ("raftlab.questions.sheet", "raftlab.playground.sheet"),
     ],
 )
@@ -259,5 +259,5 @@ from raft_zmq.core.sending import active
 
 
 def test_star_import_includes_old_names():
-    program = "from raftlab.foreign.contract import *; assert Server is ServerDescription"
+    program = "from raftlab.foreign.description.server_format import *; assert Server is ServerDescription"
     subprocess.run([sys.executable, "-c", program], check=True, timeout=60)

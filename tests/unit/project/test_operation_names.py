@@ -6,7 +6,7 @@ import pytest
 
 from raft_zmq.wire import commands
 from raft_zmq.wire.invocations import OperationName
-from raftlab.checker import client_words
+from raftlab.checker.explaining import client_words
 from raftlab.checker.linearizability import history
 from raftlab.simulator import clients as simulated
 from raftlab.workload import clients
@@ -25,7 +25,7 @@ NAMES = get_args(OperationName)
         ),
         ("workload/clients.py", {*clients.TEXT_WEIGHTS, *clients.NUMBER_WEIGHTS}, NAMES),
         ("simulator/clients.py", simulated.OPERATIONS, NAMES),
-        ("checker/client_words.py", client_words.DONE, NAMES),
+        ("checker/explaining/client_words.py", client_words.DONE, NAMES),
         ("checker/linearizability/history.py", {*history.OUTPUTS, "put"}, NAMES),
     ],
 )

@@ -11,9 +11,9 @@ import yaml
 
 from raft_zmq.measures import Counters
 from raftlab.drills.table import DRILLS, MEMORY_SHARE_MAX
-from raftlab.experiments.injectors import DiskFaults, NetworkFaults, ProcessFaults
+from raftlab.experiments.commands.server import KINDS
+from raftlab.experiments.fault_injectors import DiskFaults, NetworkFaults, ProcessFaults
 from raftlab.experiments.platforms import PLACES
-from raftlab.experiments.server_command import KINDS
 
 ROOT = Path(__file__).parents[3]
 INJECTORS = (ProcessFaults, DiskFaults, NetworkFaults)

@@ -3,7 +3,7 @@
 import json
 
 from raft_zmq.errors import RaftLabError
-from raftlab.remote.release import Release
+from raftlab.remote.kubernetes.release import Release
 
 LABELS = {"app": "rep"}
 REFUSED = "error trying to reach service: dial tcp 10.244.0.5:{}: connect: connection refused"

@@ -6,10 +6,10 @@ from types import SimpleNamespace
 import pytest
 
 from raft_zmq.waiting import wait
-from raftlab.remote import pod_states
-from raftlab.remote._diagnosis.reading import read_objects
-from raftlab.remote._diagnosis.watching import DeploymentError, watch
-from raftlab.remote.objects import is_rolled_out
+from raftlab.remote.kubernetes import pod_states
+from raftlab.remote.kubernetes.diagnosis.reading import read_objects
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
+from raftlab.remote.kubernetes.objects import is_rolled_out
 from tests.unit.remote.fake_cluster import FakeCluster, made
 
 TIMEOUT_S = 180
@@ -33,7 +33,10 @@ PANIC = "panic: index out of range\n\ngoroutine 1 [running]:\nerrors.New()\n\t/s
 def cluster(monkeypatch):
     cluster = FakeCluster()
     clock = SimpleNamespace(monotonic=lambda: cluster.now_s, sleep=cluster.sleep)
-    for module in ("raft_zmq.waiting", "raftlab.remote._diagnosis.watching"):  # threads of other tests may still sleep
+    for module in (
+        "raft_zmq.waiting",
+        "raftlab.remote.kubernetes.diagnosis.watching",
+    ):  # threads of other tests may still sleep
         monkeypatch.setattr(f"{module}.time", clock)
     return cluster
 

@@ -4,8 +4,8 @@ import pytest
 from click.testing import CliRunner
 
 from raft_zmq.errors import RaftLabError
-from raftlab.remote import release
-from raftlab.remote.release import kill
+from raftlab.remote.kubernetes import release
+from raftlab.remote.kubernetes.release import kill
 
 
 def test_kill_runs_raftctl_in_the_pod(install_kubectl, tmp_path):

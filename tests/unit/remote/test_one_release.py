@@ -7,18 +7,18 @@ import pytest
 
 from raft_zmq.errors import SettingsError
 from raftlab.evidence.collect import collect
-from raftlab.experiments.describe import Step
-from raftlab.experiments.pod_deletion import PodDeletion
-from raftlab.experiments.targets import Fault
-from raftlab.remote import _pod_logs
-from raftlab.remote._diagnosis import diagnose
-from raftlab.remote._diagnosis.finding import Finding
-from raftlab.remote._diagnosis.objects import Event
-from raftlab.remote._diagnosis.reading import read_objects
-from raftlab.remote._diagnosis.watching import DeploymentError
-from raftlab.remote._pod_logs import NodeLogs
-from raftlab.remote.pods import find_nodes
-from raftlab.remote.release import Release
+from raftlab.experiments.our_nodes.pod_deletion import PodDeletion
+from raftlab.experiments.plan.experiment_format import Step
+from raftlab.experiments.plan.targets import Fault
+from raftlab.remote.kubernetes import pod_logs
+from raftlab.remote.kubernetes.diagnosis import diagnose
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.objects import Event
+from raftlab.remote.kubernetes.diagnosis.reading import read_objects
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.pod_logs import NodeLogs
+from raftlab.remote.kubernetes.pods import find_nodes
+from raftlab.remote.kubernetes.release import Release
 from tests.unit.remote.fake_cluster import FakeCluster
 
 # Like the real one, it honors selectors. Files in its folder hold the objects, and switch on known quirks.
@@ -185,7 +185,7 @@ def test_log_is_read_directly_if_following_it_stalls(namespace, monkeypatch):
         assert logs.recent("raft-0") == "log of raft-0\n"
 
         (namespace / "stalls").touch()
-        monkeypatch.setattr(_pod_logs, "SILENCE_S", -1.0)
+        monkeypatch.setattr(pod_logs, "SILENCE_S", -1.0)
         assert logs.recent("raft-0") == "log of raft-0\nlater line\n"
     finally:
         logs.close()

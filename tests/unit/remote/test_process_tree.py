@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from raftlab.remote import process_tree, processes
+from raftlab.remote import processes
 from raftlab.remote.connection import start_process
+from raftlab.remote.linux import process_tree
 from tests.waiting import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reads the states of processes from /proc")

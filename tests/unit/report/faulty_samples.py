@@ -2,7 +2,7 @@
 
 import msgspec
 
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 
 
 def ts(seconds: float) -> str:

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.verdict import Remedy, Violation, of
 from raftlab.report.page import render
 from raftlab.rules import ELECTION_SAFETY

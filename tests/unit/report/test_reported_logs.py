@@ -5,7 +5,7 @@ import re
 import pytest
 
 from raftlab.checker.check import check_run
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.report.logs import UNKNOWN
 from raftlab.report.page import render
 from raftlab.report.reported_logs import at_first_violation

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import FaultScenario, Reached
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.checker.times import to_unix_s
 from raftlab.history import Operation
 from raftlab.report.page import render

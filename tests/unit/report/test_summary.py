@@ -4,8 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from raftlab.checker.check import check_run
+from raftlab.checker.explaining.fault_words import describe, faults_of
 from raftlab.checker.facts import Fault
-from raftlab.checker.fault_words import describe, faults_of
 from raftlab.report.deployment import describe_deployment
 from raftlab.report.failovers import failovers_of
 from raftlab.report.page import render

@@ -4,7 +4,7 @@ import pytest
 
 from raftlab.checker.check import check_run
 from raftlab.checker.facts import Fault
-from raftlab.checker.gather import gather
+from raftlab.checker.reading.gather import gather
 from raftlab.report.failovers import rows_of
 from raftlab.report.page import render
 from tests.released import extract

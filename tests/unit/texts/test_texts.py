@@ -15,7 +15,7 @@ from raft_zmq.events import EVENTS
 from raft_zmq.sentences import REASONS
 from raftlab import rules, texts
 from raftlab.actions import ACTIONS
-from raftlab.checker.client_words import DONE, FOUND_NOTHING, GAVE
+from raftlab.checker.explaining.client_words import DONE, FOUND_NOTHING, GAVE
 from raftlab.learning.lessons.grade import LESSONS, SERVICE_LESSON
 from raftlab.playground.code_line import QUESTIONS as CODE_QUESTIONS
 from raftlab.playground.recording import EVENTS as SHOWN

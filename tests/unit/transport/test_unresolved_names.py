@@ -15,7 +15,7 @@ from raft_zmq.node.network import Network
 from raft_zmq.observability.log import EventLog
 from raft_zmq.settings import Settings
 from raft_zmq.transport import families
-from raft_zmq.transport._unresolved import UnresolvedNames
+from raft_zmq.transport.unresolved import UnresolvedNames
 from tests.lone_node import lone_node
 from tests.unit.transport_world import Node, until
 from tests.waiting import TIMEOUT_S

@@ -22,7 +22,7 @@ from raftlab.learning.runtime.limits import (
     environment,
     limited_command,
 )
-from raftlab.remote.process_group import send_signal
+from raftlab.remote.linux.process_group import send_signal
 from raftlab.texts import Text
 
 # One thread and a seed make runs as deterministic as Go allows. synctest needs the timers of Go 1.23.

@@ -1,0 +1,86 @@
+"""A run's faults, and descriptions of those that preceded a violation."""
+
+from bisect import bisect_left
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from raftlab.actions import action_named
+from raftlab.checker.facts import Fault, Run
+from raftlab.checker.node_logs.logged_faults import faults_of as faults_of
+from raftlab.checker.times import to_unix_s
+from raftlab.checker.words import clock, listed, utc
+from raftlab.history import Operation
+
+FAULTS_MAX = 3  # the most recent faults shown for a violation
+RECENT_S = 30.0  # an older crash may belong to an earlier run on the same cluster
+
+SHAPES = {  # partition topologies
+    "ring": "Each node could reach only its two neighbors",
+    "bridge": "Only one node could reach both halves",
+    "all": "No node could reach any other",
+}
+
+
+def between_responses(faults: Sequence[Fault], operations: Sequence[Operation]) -> list[Fault]:
+    """Shorten each fault that stops nodes, because they can still respond while the lab installs or clears it."""
+    responses = sorted((done.end / 1e9, done.node) for done in operations if done.node and done.result == "ok")
+
+    def responded(fault: Fault, *span: str) -> list[str]:
+        first, last = (bisect_left(responses, (to_unix_s(ts), "")) for ts in span)
+        return [utc(at_s) for at_s, node in responses[first:last] if node in fault.nodes]
+
+    def shortened(fault: Fault) -> Fault:
+        begin, end = fault.acted or ("", "")
+        if begin >= end or not action_named(fault.action).stops:
+            return fault
+
+        ts = max(responded(fault, fault.ts, begin), default=fault.ts)
+        end_ts = min(responded(fault, end, fault.end_ts), default=fault.end_ts)
+        return replace(fault, ts=ts, end_ts=end_ts)
+
+    return [*map(shortened, faults)]
+
+
+def faults_before(run: Run, ts: str) -> list[str]:
+    """Describe the faults active at this time, or else the most recent earlier ones, in chronological order.
+
+    The last crash is included if it was recent, because the data that it lost may be missed only during a later fault.
+    """
+    # A run can stop before the planned end of a fault.
+    begun = [replace(fault, end_ts="") if fault.end_ts > ts else fault for fault in faults_of(run) if fault.ts <= ts]
+    acting = [fault for fault in begun if not fault.end_ts]
+    recent = [fault for fault in begun if to_unix_s(ts) - to_unix_s(fault.ts) < RECENT_S]
+    crashes = [fault for fault in recent if action_named(fault.action).ends_process]
+
+    shown = [*(acting or begun)[-FAULTS_MAX:], *crashes[-1:]]
+    return [describe(fault) for fault in begun if fault in shown]
+
+
+def describe(fault: Fault) -> str:
+    """One sentence about the fault, with its time."""
+    time = f"from {clock(fault.ts)} to {clock(fault.end_ts)}" if fault.end_ts else f"from {clock(fault.ts)} on"
+    if fault.action == "transfer_leadership":
+        return f"A leadership transfer was requested at {clock(fault.ts)}."
+    if action_named(fault.action).cuts_links:
+        return f"{_partition(fault)} {time}."
+
+    if fault.action in ("kill", "lose_disk"):
+        time = f"at {clock(fault.ts)}"
+        if fault.end_ts:
+            time += f" and restarted at {clock(fault.end_ts)}"
+    were = "was" if len(fault.nodes) == 1 else "were"
+    return f"{listed(fault.nodes)} {were} {action_named(fault.action).done} {time}."
+
+
+def _partition(fault: Fault) -> str:
+    if fault.target in SHAPES:
+        return SHAPES[fault.target]
+    nodes = listed(fault.nodes)
+    if fault.peers and fault.direction == "from":
+        return f"Messages from {nodes} to {listed(fault.peers)} were lost"
+    if fault.peers and fault.direction == "to":
+        return f"Messages from {listed(fault.peers)} to {nodes} were lost"
+    if fault.direction in ("from", "to"):
+        return f"Messages {fault.direction} {nodes} were lost"
+    return f"{nodes} could not reach {listed(fault.peers) if fault.peers else 'the other nodes'}"

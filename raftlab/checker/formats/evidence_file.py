@@ -1,0 +1,97 @@
+"""The format of evidence.json, in which the log collector describes the files of a run.
+
+Times are UTC, formatted as in the node logs. An unknown time is "".
+"""
+
+from pathlib import Path
+from typing import Literal
+
+import msgspec
+
+from raft_zmq.errors import SettingsError
+from raft_zmq.text_file import read_text
+from raftlab.checker.formats.timestamps import with_times_in_utc
+
+MANIFEST_FILE = "evidence.json"
+
+Role = Literal["node", "client", "history", "other"]
+
+
+class ContainerRun(msgspec.Struct, frozen=True, kw_only=True):
+    """The part of a file that one run of a container wrote."""
+
+    restart: int | None  # the container's restart count; None for earlier pods, whose logs the lab saved
+    first_line: int
+    lines: int
+    begin: str = ""
+    end: str = ""  # the time of collection if the container was still running
+    error: str = ""  # why kubectl could not read the log
+
+
+class LogFile(msgspec.Struct, frozen=True, kw_only=True):
+    """The log of a container, oldest run first. `path` is relative to the run's directory."""
+
+    path: str
+    pod: str
+    container: str
+    role: Role
+    state: str  # "running", "deleted", or the reason that Kubernetes gives, such as CrashLoopBackOff
+    runs: tuple[ContainerRun, ...]
+
+
+class Observation(msgspec.Struct, frozen=True, kw_only=True):
+    """The status that a ready node reported to the client."""
+
+    ts: str
+    node: str
+    term: int
+    leader: str
+    applied: int
+    digest: str
+
+
+class Period(msgspec.Struct, frozen=True, kw_only=True):
+    """The time during which the client of playbooks/check.yml ran. The verdict covers nothing before it."""
+
+    begin: str
+    members: tuple[str, ...] = ()
+    written_index: int = 0  # the leader's commit index after the client's last write
+    observations: tuple[Observation, ...] = ()
+    problems: tuple[str, ...] = ()  # what kept the client from producing complete evidence
+
+
+class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
+    """Why the deployment cannot work."""
+
+    summary: str
+    command: str  # shows more
+
+
+class Manifest(msgspec.Struct, frozen=True, kw_only=True):
+    """Where and when the files were collected."""
+
+    context: str
+    namespace: str
+    release: str
+    collected: str
+    files: tuple[LogFile, ...]
+    period: Period | None = None
+    diagnosis: Diagnosis | None = None
+
+    def file_of(self, node: str) -> LogFile | None:
+        return next((file for file in self.files if file.role == "node" and file.pod == node), None)
+
+
+def read_manifest(folder: Path) -> Manifest | None:
+    """Return None for logs that were saved in another way. Raises SettingsError."""
+    path = folder / MANIFEST_FILE
+    if not path.exists():
+        return None
+    try:
+        return msgspec.json.decode(with_times_in_utc(read_text(path)), type=Manifest)
+    except (msgspec.DecodeError, RecursionError) as error:
+        raise SettingsError(f"Cannot read {path}: {error}. Collect the logs again, or delete this file.") from None
+
+
+def write_manifest(folder: Path, manifest: Manifest) -> None:
+    (folder / MANIFEST_FILE).write_bytes(msgspec.json.format(msgspec.json.encode(manifest)) + b"\n")

@@ -1,0 +1,55 @@
+"""Parse node log lines into events (raft_zmq/events.py)."""
+
+from typing import Any, Generic, TypeGuard, TypeVar
+
+import msgspec
+
+from raft_zmq.events import EVENTS, Event
+from raftlab.checker.formats.lines import json_object
+from raftlab.checker.formats.timestamps import in_utc
+
+E = TypeVar("E", bound=Event)
+E_co = TypeVar("E_co", bound=Event, covariant=True)
+
+
+class _Head(msgspec.Struct):
+    """The fields common to all lines that the checker uses."""
+
+    ts: str
+    node: str
+    term: int
+    event: str
+
+
+class Line(msgspec.Struct, Generic[E_co]):
+    """A log line. `place` is its file name and line number, `ts` is in UTC, and `raw` has all fields as logged.
+
+    `process` numbers the node's processes from 1; it is 0 if the log starts after the process did. `incarnation` is the
+    ID of the node's data directory, if the log contains it.
+    """
+
+    ts: str
+    node: str
+    term: int
+    event: E_co
+    raw: dict[str, Any]
+    place: str = ""
+    process: int = 0
+    incarnation: str = ""
+
+
+def has(line: Line[Event], kind: type[E]) -> TypeGuard[Line[E]]:
+    return isinstance(line.event, kind)
+
+
+def decode_line(text: str) -> Line[Event] | None:
+    """Decode the line; None if it is not an event. Raises msgspec.ValidationError if a field is invalid.
+
+    An unknown event, perhaps from a newer version, is decoded as a plain `Event`.
+    """
+    fields = json_object(text)
+    if fields is None or "event" not in fields:
+        return None
+    head = msgspec.convert(fields, _Head)
+    event = msgspec.convert(fields, EVENTS.get(head.event, Event))
+    return Line(in_utc(head.ts), head.node, head.term, event, fields)

@@ -1,0 +1,129 @@
+"""The time that each node's log covers, and the parts of it that are missing.
+
+A node that is down logs nothing, so silence alone is not a gap. Each gap needs a sign that lines were lost.
+"""
+
+from collections.abc import Iterator
+from itertools import groupby, pairwise
+
+from raft_zmq.events import Event, NodeStarted, PeerConnected
+from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.formats.evidence_file import ContainerRun, LogFile
+from raftlab.checker.formats.node_events import Line
+from raftlab.checker.node_logs.short_logs import why_short
+from raftlab.checker.times import SLACK_S, unix_s
+from raftlab.checker.verdict import Gap, NodeCoverage
+from raftlab.checker.words import clock
+
+ROTATED = "the log was rotated"
+REPLACED = "the log of an earlier pod or container is gone"
+_LOG_LEVEL = "the checks need log_level=info or debug"
+
+
+def cover_node(run: Run, log: NodeLog, clients_end: str) -> NodeCoverage:
+    events = [*log.earlier_events, *log.events]
+    begin = events[0].ts if events else ""
+    end = events[-1].ts if events else ""
+    gaps = [_with_log_level(gap, events) for gap in _before_first_event(run, events)]
+
+    file = run.manifest.file_of(log.node) if run.manifest else None
+    if file is None:
+        gaps += _between_runs(run, events)
+        if events and events[0].process and (reason := why_short(run, log)):  # otherwise it already has a gap
+            gaps.append(Gap(end, "", reason))
+        return NodeCoverage(node=log.node, begin=begin, end=end, gaps=tuple(gaps))
+
+    readable = [part for part in file.runs if part.lines]
+    if readable and readable[0].restart and not gaps:
+        gaps.append(Gap("", readable[0].begin, REPLACED))
+    for before, after in pairwise(readable):
+        if reason := _lost_between(before, after, events, clients_end):
+            gaps.append(_with_log_level(Gap(before.end, after.begin, reason), events))
+
+    end = readable[-1].end if readable else ""
+    gaps += _after_last_line(file, end)
+    return NodeCoverage(node=log.node, begin=begin, end=end, state=file.state, gaps=tuple(gaps))
+
+
+def describe_gap(gap: Gap) -> str:
+    if gap.reason == _LOG_LEVEL:
+        since = f" after {clock(gap.begin)}" if gap.begin else ""
+        return f"only warnings and errors in its log{since} ({gap.reason})"
+    if gap.begin and gap.end:
+        return f"no log from {clock(gap.begin)} to {clock(gap.end)} ({gap.reason})"
+    if gap.end:
+        return f"no log before {clock(gap.end)} ({gap.reason})"
+    if gap.begin:
+        return f"no log after {clock(gap.begin)} ({gap.reason})"
+    return f"no log ({gap.reason})"
+
+
+def _with_log_level(gap: Gap, events: list[Line[Event]]) -> Gap:
+    """A higher log level also omits node_started. Unlike a rotation, it keeps omitting lines."""
+    later = (line for line in events if line.ts >= gap.end)
+    if gap.reason == ROTATED and all(line.raw.get("level") in ("warning", "error") for line in later):
+        return Gap(gap.begin, "", _LOG_LEVEL)
+    return gap
+
+
+def _before_first_event(run: Run, events: list[Line[Event]]) -> Iterator[Gap]:
+    if not events:
+        return
+    first = events[0]
+    if not first.process:
+        yield Gap("", first.ts, ROTATED)
+    elif _starts_with_data(events) or (run.manifest and _was_seen_before(run, first)):
+        yield Gap("", first.ts, REPLACED)
+
+
+def _between_runs(run: Run, events: list[Line[Event]]) -> Iterator[Gap]:
+    """Find the runs that lack their start, and those that begin in a term which the one before never reached."""
+    is_saved_by_hand = not run.repeat and not run.simulated  # otherwise only a kill can have cost a line
+    runs = [list(lines) for _, lines in groupby(events, lambda line: line.process or line.incarnation)]
+    for before, after in pairwise(runs):
+        if not after[0].process:
+            yield Gap(before[-1].ts, after[0].ts, ROTATED)
+        elif is_saved_by_hand and after[0].term > max(line.term for line in before):
+            yield Gap(before[-1].ts, after[0].ts, REPLACED)
+
+
+def _starts_with_data(events: list[Line[Event]]) -> bool:
+    starts = (line.event for line in events if isinstance(line.event, NodeStarted))
+    first = next(starts, None)
+    return first is not None and first.last_log_index > 0
+
+
+def _was_seen_before(run: Run, first: Line[Event]) -> bool:
+    """Whether a peer had reached the node before its log begins. This reveals a pod that also lost its volume."""
+    connections = (line for line in run.of(PeerConnected) if line.event.peer == first.node)
+    return any(unix_s(line) < unix_s(first) - SLACK_S for line in connections)
+
+
+def _lost_between(before: ContainerRun, after: ContainerRun, events: list[Line[Event]], clients_end: str) -> str:
+    """Why lines are missing between two consecutive parts of a file; "" if nothing suggests that."""
+    first = next(_events_in(after, events), None)
+    if first and not first.process:
+        return ROTATED
+    if before.restart is not None:
+        return ""
+
+    # Kubernetes does not count pods, so another one may have served the clients in between.
+    misses_clients = before.end < clients_end < after.begin
+    last_term = max((line.term for line in _events_in(before, events)), default=0)
+    misses_terms = first is not None and first.term > last_term
+    return REPLACED if after.restart or misses_clients or misses_terms else ""
+
+
+def _events_in(part: ContainerRun, events: list[Line[Event]]) -> Iterator[Line[Event]]:
+    numbers = range(part.first_line, part.first_line + part.lines)
+    return (line for line in events if int(line.place.rpartition(":")[2]) in numbers)
+
+
+def _after_last_line(file: LogFile, end: str) -> Iterator[Gap]:
+    if not file.runs:
+        return
+    last = file.runs[-1]
+    if last.error:
+        yield Gap(end, "", f"kubectl: {last.error}")
+    elif file.state != "deleted" and not last.lines:
+        yield Gap(end, "", "the container's log is empty")

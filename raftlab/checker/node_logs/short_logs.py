@@ -1,0 +1,73 @@
+"""Find the logs that end before the writes that the clients saw acknowledged.
+
+Each write is an entry, so after n writes every running member has applied at least n entries, whatever the clocks say.
+"""
+
+import re
+
+from raft_zmq.events import Checkpoint, MembershipChanged, NodeStarted, PeerConnected, PeerLost
+from raftlab.checker.facts import NodeLog, Run
+from raftlab.checker.formats.node_events import has
+from raftlab.checker.times import SLACK_S, unix_s
+from raftlab.checker.words import counted
+
+_STEPS_PER_DOUBLING = 8  # nodes log each power of two, and these steps in between
+_STEP_MIN = 256  # entries
+_LOGS_ONLY_POWERS = re.compile(r"0\.[0-3]\.")  # these versions
+
+
+def why_short(run: Run, log: NodeLog) -> str:
+    """Why the log does not cover the acknowledged writes; "" if it does, or if the node took no part in them."""
+    writes = run.histories.acknowledged_writes
+    if not writes or not log.events or _is_known_complete(run, log) or _was_removed(run, log.node):
+        return ""
+
+    applied = _highest_applied(log)
+    needed = _last_logged_index(run, len(writes))
+    if applied < needed and not any(_went_on_without(other, log.node, needed) for other in run.logs):
+        return f"it ends at entry {applied}, but the clients saw {counted(len(writes), 'write')} acknowledged"
+
+    # If most entries are not from these clients, their number says nothing, and only the clocks are left.
+    if applied > 2 * len(writes) and not any(_went_on_without(other, log.node, applied + 1) for other in run.logs):
+        is_earlier = max(map(unix_s, log.events)) + SLACK_S < writes[0].call / 1e9
+        return "it ends before the clients' first write" if is_earlier else ""
+    return ""
+
+
+def _is_known_complete(run: Run, log: NodeLog) -> bool:
+    """The collector describes what it could not read. An experiment saves whole logs, and may leave a node behind."""
+    is_collected = run.manifest is not None and run.manifest.file_of(log.node) is not None
+    is_experiment = bool(run.faults) and run.fault_scenario is None
+    return is_collected or is_experiment or run.simulated is not None
+
+
+def _was_removed(run: Run, node: str) -> bool:
+    changes = (line.event for line in run.of(MembershipChanged))
+    latest = max(changes, key=lambda change: change.index, default=None)
+    return latest is not None and node not in (*latest.voters, *latest.outgoing, *latest.learners)
+
+
+def _highest_applied(log: NodeLog) -> int:
+    return max((line.event.index for line in log.events if has(line, Checkpoint)), default=0)
+
+
+def _last_logged_index(run: Run, entries: int) -> int:
+    """The highest index that a node has certainly logged once it has applied this many entries."""
+    is_old = any(_LOGS_ONLY_POWERS.match(line.event.version) for line in run.of(NodeStarted))
+    power = 1 << (entries.bit_length() - 1)
+    step = max(_STEP_MIN, power // _STEPS_PER_DOUBLING)
+    return power if is_old else max(power, entries - entries % step)
+
+
+def _went_on_without(log: NodeLog, peer: str, index: int) -> bool:
+    """Whether this node lost the peer for good before it applied the index. A node that is down logs nothing."""
+    is_lost = False
+    is_applied = False
+    for line in log.events:
+        if has(line, PeerConnected) and line.event.peer == peer:
+            is_lost = False
+        elif has(line, PeerLost) and line.event.peer == peer:
+            is_lost = not is_applied
+        elif has(line, Checkpoint):
+            is_applied |= line.event.index >= index
+    return is_lost and is_applied

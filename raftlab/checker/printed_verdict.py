@@ -1,0 +1,245 @@
+"""Print the verdict: a table of all checks, an explanation of each violated rule, and what the evidence covers."""
+
+import datetime
+import os
+import re
+import sys
+import textwrap
+from collections.abc import Iterator
+
+from rich.console import Console
+from rich.text import Text
+
+from raftlab import rules
+from raftlab.checker.node_logs.gaps import describe_gap
+from raftlab.checker.reading.gather import REPORT_FILE
+from raftlab.checker.times import with_run_times
+from raftlab.checker.verdict import Check, Coverage, NodeCoverage, Verdict, Violation, by_time
+from raftlab.checker.words import capitalized, clock, counted
+
+STYLES = {"pass": "green", "fail": "bold red", "inconclusive": "bold yellow"}
+RESULT_STYLES = {"passed": "green", "failed": "bold red", "inconclusive": "bold yellow"}
+PLAIN_WIDTH = 80  # columns, if the output is not a terminal
+TEXT_WIDTH_MIN = 20  # next to a label, in a very narrow terminal
+UNIT = re.compile(r"(?<=\d) s\b")  # keeps a unit on the same line as its number
+GLUE = "\N{NO-BREAK SPACE}"
+CONTINUED = " \\"
+
+
+def new_console(*, soft_wrap: bool = False) -> Console:
+    """A console for command output. Its width comes from the terminal or from COLUMNS."""
+    has_width = sys.stdout.isatty() or "COLUMNS" in os.environ
+    return Console(highlight=False, width=None if has_width else PLAIN_WIDTH, soft_wrap=soft_wrap)
+
+
+def print_wrapped(console: Console, text: str, label: Text | str = "", style: str = "") -> None:
+    """Print the text next to the label. Lines break only between words, so paths and URLs stay intact."""
+    _print_lines(console, _wrap(text, console.width - len(label)), label, style)
+
+
+def _wrap(text: str, width: int) -> list[str]:
+    glued = UNIT.sub(f"{GLUE}s", text)
+    lines = textwrap.wrap(glued, max(width, TEXT_WIDTH_MIN), break_long_words=False, break_on_hyphens=False)
+    return [line.replace(GLUE, " ") for line in lines]
+
+
+def _print_lines(console: Console, lines: list[str], label: Text | str, style: str = "") -> None:
+    for number, line in enumerate(lines or [""]):
+        console.print(Text.assemble(" " * len(label) if number else label, (line, style)), soft_wrap=True)
+
+
+def show(verdict: Verdict) -> None:
+    """Print everything, the result last."""
+    console = new_console()
+    if verdict.violations and _is_of_the_lab(verdict):
+        _show_cause_and_consequences(verdict, console)
+        return
+
+    _show_checks(verdict.checks, console)
+    explain(verdict, console)
+
+    for check in verdict.checks:
+        for missing in check.missing:
+            print_wrapped(console, f"Inconclusive ({check.name}): {missing}", style=STYLES["inconclusive"])
+    for not_tested in verdict.not_tested:
+        print_wrapped(console, not_tested, "Not tested: ")
+    if verdict.not_checked:
+        print_wrapped(console, f"Not checked, because the nodes logged no events: {', '.join(verdict.not_checked)}")
+
+    for line in covered(verdict.coverage):
+        print_wrapped(console, line)
+    for remedy in verdict.remedies:
+        print_wrapped(console, f"{remedy.purpose}:")
+        _print_lines(console, _wrap_command(remedy.command, console.width - 2), "  ")
+    print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+
+
+def _is_of_the_lab(verdict: Verdict) -> bool:
+    has_scenario = any(check.rule_id == rules.FAULT_SCENARIO.id for check in verdict.checks)
+    return has_scenario or any(violation.simulated for violation in verdict.violations)
+
+
+def _show_cause_and_consequences(verdict: Verdict, console: Console) -> None:
+    """The lab stops at the first violation, so one bug usually explains them all."""
+    cause, *others = verdict.violations
+    show_violation(cause, verdict.coverage.begin, console, verdict.coverage.zero)
+
+    simulated = [found for found in others if found.simulated and found.rule != cause.rule]
+    deployed = [found for found in others if not found.simulated and (cause.simulated or found.rule != cause.rule)]
+    _list_violations("Also in the simulator:", simulated, console)
+    _list_violations("On the deployed nodes:" if cause.simulated else "Probable consequences:", deployed, console)
+
+    print_wrapped(console, f"{REPORT_FILE} and verdict.json have all checks and their evidence.")
+    print_wrapped(console, conclusion(verdict), style=RESULT_STYLES[verdict.result])
+
+
+def _list_violations(heading: str, violations: list[Violation], console: Console) -> None:
+    """Print a line for each rule, by the time of its first violation. The verdict has lost writes last."""
+    if not violations:
+        return
+
+    first: dict[str, Violation] = {}
+    for violation in sorted(violations, key=by_time):
+        first.setdefault(violation.rule, violation)
+
+    print_wrapped(console, heading, style="bold")
+    for violation in first.values():
+        when = f"{clock(violation.ts)}  " if violation.ts else ""
+        print_wrapped(console, capitalized(violation.failure or violation.rule), f"  {when}")
+    console.print()
+
+
+def _show_checks(checks: tuple[Check, ...], console: Console) -> None:
+    rows = [("status", "check", "evidence"), *((check.status, check.name, _evidence(check)) for check in checks)]
+    status_width = max(len(status) for status, _, _ in rows) + 2
+    name_width = max(len(name) for _, name, _ in rows) + 2
+
+    for status, name, evidence in rows:
+        style = "" if status in STYLES else "bold"
+        label = Text.assemble((status.ljust(status_width), STYLES.get(status, style)), (name.ljust(name_width), style))
+        print_wrapped(console, evidence, label, style)
+    console.print()
+
+
+def _evidence(check: Check) -> str:
+    evidence = f"{check.detail}{_source(check.section)}"
+    if check.tested_by:
+        evidence += f"; tested by: {', '.join(check.tested_by)}"
+    return evidence
+
+
+def _source(section: str) -> str:
+    """Where the paper or the thesis states a rule. Other sections, such as "inputs", only group the checks."""
+    return f" ({section})" if any(character.isdigit() for character in section) else ""
+
+
+def explain(verdict: Verdict, console: Console) -> None:
+    """Print the first violation of each rule, chronologically, because the first often causes the rest."""
+    shown = {violation.rule: violation for violation in reversed(verdict.violations)}
+    for violation in sorted(shown.values(), key=verdict.violations.index):
+        show_violation(violation, verdict.coverage.begin, console, verdict.coverage.zero)
+    if rest := len(verdict.violations) - len(shown):
+        print_wrapped(console, f"verdict.json lists {counted(rest, 'more violation')} of these rules.")
+        console.print()
+    if verdict.smallest_faults is not None:
+        faults = ", ".join(verdict.smallest_faults) or "none (it fails without faults)"
+        print_wrapped(console, f"Smallest failing set of faults: {faults}")
+
+
+def show_violation(violation: Violation, begin: str, console: Console, zero: str = "") -> None:
+    """Print one violation; `begin` is the start of the report's time axis, "" without a report.
+
+    With `zero`, times are shown as seconds since then, matching the experiment's steps and the report.
+    """
+    source = f" [{violation.finding.id}]" if violation.finding else _source(violation.section)
+    head = f"{capitalized(violation.failure or violation.rule)}{source}"
+    print_wrapped(console, head, Text.assemble(("FAILED", "bold red"), "  "), "bold")
+    print_wrapped(console, violation.what, "  ")
+
+    rows = list(_rows(violation, begin, zero))
+    width = max((len(label) for label, _ in rows), default=0)
+    for label, text in rows:
+        padded = Text.assemble((f"  {label:<{width}}  ", "dim"))
+        wrap = _wrap_command if label == "Repeat" else _wrap
+        _print_lines(console, wrap(text, console.width - len(padded)), padded)
+    console.print()
+
+
+def _wrap_command(command: str, width: int) -> list[str]:
+    """Wrap a command with shell line continuations. Commands with quotes stay on one line, to keep their meaning."""
+    if len(command) <= width or any(quote in command for quote in "'\"\\"):
+        return [command]
+    *first, last = _wrap(command, width - len(CONTINUED))
+    return [*(line + CONTINUED for line in first), last]
+
+
+def _rows(violation: Violation, begin: str, zero: str) -> Iterator[tuple[str, str]]:
+    def in_run_time(text: str) -> str:
+        return with_run_times(text, zero, 0.0 if zero else None)
+
+    at = clock(violation.ts)
+    when = f"{in_run_time(at)} ({at} UTC)" if zero and at else at  # the logs have UTC
+    term = f"term {violation.term}" if violation.term else ""
+    moment = ", ".join(filter(None, (when, term)))
+    if moment:
+        yield "When", moment
+    if violation.simulated:
+        yield "Found", "in the simulator, with the deployed code on nodes n1, n2, …"
+    if violation.function:
+        yield "Look at", violation.function
+
+    if violation.claim and not violation.finding:
+        yield "Rule", f"{violation.rule}: {violation.claim[:1].lower()}{violation.claim[1:]}"
+    for number, reason in enumerate(violation.why):
+        yield "" if number else "Evidence", in_run_time(reason)
+    for number, cause in enumerate(violation.usual_causes):
+        yield "" if number else "Usual causes", cause
+
+    if begin and violation.ts:
+        yield "See", f"{REPORT_FILE}#t={_seconds(begin, violation.ts):.3f}"
+    if violation.evidence:
+        yield "Logs", ", ".join(violation.evidence)
+    if violation.repeat:
+        yield "Repeat", violation.repeat
+
+
+def _seconds(begin: str, end: str) -> float:
+    """The position on the report's time axis, which starts at a whole millisecond."""
+    first, last = map(datetime.datetime.fromisoformat, (begin, end))
+    return (last - first).total_seconds() + first.microsecond % 1000 / 1e6
+
+
+def covered(coverage: Coverage) -> Iterator[str]:
+    """Describe the time span that the evidence covers."""
+    if coverage.judged_from:
+        yield f"The verdict covers only the time since {clock(coverage.judged_from)} UTC."
+    elif coverage.begin:
+        yield f"The logs cover {clock(coverage.begin)} to {clock(coverage.end)} UTC."
+    else:
+        return
+
+    if any(node.state or node.gaps for node in coverage.nodes):
+        yield from map(_covered_by, coverage.nodes)
+    if coverage.clients_begin:
+        yield f"The clients' operations cover {clock(coverage.clients_begin)} to {clock(coverage.clients_end)}."
+
+
+def _covered_by(node: NodeCoverage) -> str:
+    parts = [describe_gap(gap) for gap in node.gaps]
+    if node.begin:
+        day = "" if node.begin[:10] == node.end[:10] else f"{node.begin[:10]} "
+        parts = [f"{day}{clock(node.begin)} to {clock(node.end)}", *(parts or ["no gaps"])]
+    if node.state not in ("", "running"):
+        parts.append(f"not running ({node.state})")
+    return f"{node.node}: {'; '.join(parts) or 'no events'}."
+
+
+def conclusion(verdict: Verdict) -> str:
+    """Summarize the verdict in one line."""
+    passed = sum(check.status == "pass" for check in verdict.checks)
+    details = ""
+    for status, word in (("fail", "failed"), ("inconclusive", "inconclusive")):
+        names = [check.name for check in verdict.checks if check.status == status]
+        if names:
+            details += f"; {word}: {', '.join(names)}"
+    return f"VERDICT: {verdict.result}, {passed} of {len(verdict.checks)} checks passed{details}"

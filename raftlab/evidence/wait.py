@@ -1,0 +1,63 @@
+"""`python -m raftlab.evidence.wait`, with which the playbooks wait for the nodes and the client."""
+
+from functools import partial
+from pathlib import Path
+
+import click
+
+from raft_zmq.client import command_line
+from raftlab.evidence.collect import collect
+from raftlab.evidence.progress import progress_option, show_progress
+from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
+from raftlab.remote.kubernetes.pod_states import PodsError, wait_until_exited
+from raftlab.remote.kubernetes.pods import find_nodes
+from raftlab.remote.kubernetes.release import Release, release_options
+from raftlab.remote.kubernetes.release_diagnosis import wait_for_nodes
+
+TIMEOUT = click.option("--timeout-s", type=float, required=True, help="Maximum time to wait.")
+
+
+@click.group()
+def wait() -> None:
+    """Wait for pods. If they cannot work, print why on standard error and exit with 1."""
+
+
+@wait.command()
+@release_options
+@click.option("--release", "name", required=True, help="Name of the Helm release.")
+@click.option("--dump", type=click.Path(path_type=Path), required=True, help="Directory for the logs after a failure.")
+@progress_option
+@TIMEOUT
+def nodes(context: str, namespace: str, name: str, dump: Path, progress: Path | None, timeout_s: float) -> None:
+    """Wait until all nodes are ready."""
+    release = Release(context, namespace, name)
+    try:
+        for suspicion in wait_for_nodes(release, find_nodes(release), timeout_s, partial(show_progress, progress)):
+            click.echo(f"Warning: {suspicion.sentence()}")
+    except PodsError as error:
+        collect(release, name, dump, dump, cause=error if isinstance(error, DeploymentError) else None)
+        shown = dump.relative_to(Path.cwd()) if dump.is_relative_to(Path.cwd()) else dump
+        click.echo(f"{error}\nThe logs and objects are in {shown}.", err=True)
+        raise SystemExit(1) from None
+
+
+@wait.command()
+@release_options
+@TIMEOUT
+def client(context: str, namespace: str, timeout_s: float) -> None:
+    """Wait until the pod `client` has exited, and print its log."""
+    release = Release(context, namespace)
+    try:
+        code = wait_until_exited(release, "client", ("client", "history"), timeout_s)
+        problem = f"The client exited with code {code}. Its output is in client.log." if code else ""
+    except PodsError as error:
+        problem = f"The client did not run to its end.\n{error}"
+
+    click.echo(release.kubectl("logs", "client", "--container=client", accept=1), nl=False)
+    if problem:
+        click.echo(problem, err=True)
+        raise SystemExit(1)
+
+
+if __name__ == "__main__":
+    command_line.run(wait, "wait")

@@ -1,1 +1,0 @@
-"""Build, deploy and test a server that brings its own images and manifests."""

@@ -1,0 +1,127 @@
+"""The `kubernetes` platform: a Helm release on kind or any other cluster, accessed through kubectl."""
+
+import contextlib
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from typing import Self
+
+import click
+
+from raft_zmq.errors import RaftLabError
+from raft_zmq.waiting import wait
+from raftlab.checker.reading.gather import HISTORY
+from raftlab.experiments.our_nodes.raft_nodes import CHANGE_S, voters_of
+from raftlab.experiments.our_nodes.release_nodes import POD_FOLDER, ReleaseNodes
+from raftlab.experiments.plan.experiment_format import Experiment
+from raftlab.remote.kubernetes.pod_states import PLACE_S, START_S, PodsError, why_not_ready
+from raftlab.remote.kubernetes.pods import of_release
+
+LEADER_S = 120.0
+
+
+class Kubernetes(ReleaseNodes):
+    """The nodes of a release. It is scaled to the size that an experiment needs, and scaled back afterwards."""
+
+    why_no_overlap = "The nodes of a release inject their own faults, so random faults cannot overlap. Use --on local."
+    _may_get_machines = True  # some clusters add machines on demand
+
+    def cannot_reach(self, situation: str) -> str:
+        if situation == "snapshot_catch_up":
+            return "The lab cannot lower the snapshot threshold of a Helm release."
+        return ""
+
+    def __enter__(self) -> Self:
+        super().__enter__()
+        self._replicas_before = self._replicas
+        return self
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        """Also scale the cluster to the size that the experiment needs."""
+        super().prepare(experiment, seed, folder)
+        self.running.push(self._restore)
+        self._resize(experiment.nodes)
+
+    def _restore(self, error: object, *_: object) -> None:
+        """Restore the cluster's original size, unless it may be broken."""
+        if error is None:
+            self._resize(self._replicas_before)
+
+    def add_node(self, node_id: str) -> str:
+        """Start another pod, which joins the cluster automatically."""
+        self._scale(self._replicas + 1)
+        problem = self._wait_for_voters(lambda voters: node_id in voters)
+        return f"{node_id} did not become a voter {problem}" if problem else ""
+
+    def save_logs(self) -> None:
+        """Copy the pod logs. They are complete, because a container keeps running when its node restarts.
+
+        The checks need every member's log, including members that earlier experiments removed.
+        """
+        for path in self._removed.glob("*.log"):
+            shutil.copy(path, self.folder)
+        for node_id in self.node_ids():
+            (self.folder / f"{node_id}.log").write_text(self._logs.whole(node_id), encoding="utf-8")
+        history = self._release.kubectl("exec", self.control_pod, "--", "cat", f"{POD_FOLDER}/{HISTORY}")
+        (self.folder / HISTORY).write_text(history, encoding="utf-8")
+
+    def _resize(self, nodes: int) -> None:
+        """Make the first `nodes` pods the members of the cluster."""
+        members = self._members()
+        for node_id in set(self.node_ids()[:nodes]) - members:  # removed by an experiment; it rejoins with a new disk
+            self._logs.keep(node_id)
+            self._release.kubectl("delete", "--wait=false", f"pod/{node_id}", f"pvc/data-{node_id}")
+
+        if surplus := self.node_ids()[nodes:]:
+            if removed := [node_id for node_id in surplus if node_id in members]:
+                self.control.remove_members(removed, CHANGE_S)
+            for node_id in surplus:
+                self._logs.keep(node_id)
+            self._scale(nodes)
+            claims = (f"data-{node_id}" for node_id in surplus)
+            self._release.kubectl("delete", "pvc", "--wait=false", "--ignore-not-found", *claims)
+        elif nodes > self._replicas:
+            self._scale(nodes)
+
+        wanted = set(self.node_ids())
+        if problem := self._wait_for_voters(lambda voters: voters == wanted):
+            if nodes > self._replicas_before:
+                with contextlib.suppress(RaftLabError):  # report the original problem instead
+                    self._resize(self._replicas_before)
+            raise PodsError(f"The cluster did not reach {nodes} voters {problem}")
+
+    def _wait_for_voters(self, is_done: Callable[[set[str]], bool]) -> str:
+        """Wait for the set of voters to change. Returns the reason if it does not, otherwise ""."""
+
+        def has_happened() -> bool:
+            return is_done(voters_of(self.control.statuses()))
+
+        if wait(has_happened, PLACE_S):
+            return ""
+
+        if reason := self._why_not_ready():
+            if not self._may_get_machines:
+                return f"within {PLACE_S:g} s: {reason}"
+            click.echo(f"{reason} Waiting up to {START_S:g} s …")
+        if wait(has_happened, START_S - PLACE_S):
+            return ""
+
+        reason = self._why_not_ready()
+        if reason:
+            self._may_get_machines = False
+        return f"within {START_S:g} s: {reason or 'check `raftctl status`.'}"
+
+    def _members(self) -> set[str]:
+        """The voters. Raises PodsError without a leader, because deleting disks is unsafe if the voters are unknown."""
+        members = wait(lambda: voters_of(self.control.statuses()), LEADER_S)
+        if not members:
+            reason = self._why_not_ready() or "Check `raftctl status`."
+            raise PodsError(f"No leader was elected within {LEADER_S:g} s. {reason}")
+        return members
+
+    def _scale(self, nodes: int) -> None:
+        self._release.kubectl("scale", f"statefulset/{self._name}", f"--replicas={nodes}")
+        self._replicas = nodes
+
+    def _why_not_ready(self) -> str:
+        return why_not_ready(self._release, of_release(self._release), self._replicas)

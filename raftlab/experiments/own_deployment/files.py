@@ -1,0 +1,39 @@
+"""Everything about a user's folder that can be checked without a cluster."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+from raftlab.foreign.description.reading import read_running
+from raftlab.foreign.description.server_format import RunningServer
+from raftlab.foreign.manifests.inspection import count_nodes, find_nodes, namespace_of
+from raftlab.foreign.manifests.rendering import Manifest, objects_of, render_all
+from raftlab.foreign.pods.client_files import client_files
+from raftlab.foreign.pods.kind_cluster import parse_reference
+from raftlab.foreign.pods.lab_pods import require_linux
+from raftlab.remote.kubernetes.objects import name_of
+
+
+class Deployment(NamedTuple):
+    """What a folder would deploy."""
+
+    server: RunningServer
+    manifests: list[Manifest]
+    nodes: int
+    workloads: list[str]  # of the nodes, such as statefulset/raft
+
+
+def read_deployment(file: Path) -> Deployment:
+    """Read a server file with `manifests`, and the files that it names. Raises SettingsError."""
+    server = read_running(file)
+    manifests = render_all(server, file.parent)
+
+    objects = objects_of(manifests)
+    workloads = find_nodes(objects, server.pods)
+    nodes = count_nodes(workloads)
+    namespace_of(objects, server.namespace)
+
+    for name in server.images:
+        parse_reference(name)
+    client_files(server, file.parent)
+    require_linux()
+    return Deployment(server, manifests, nodes, [f"{found['kind'].lower()}/{name_of(found)}" for found in workloads])

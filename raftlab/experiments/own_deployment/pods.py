@@ -1,0 +1,231 @@
+"""What the platform for running pods does in addition when the lab has deployed them itself."""
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from raft_zmq.errors import RaftLabError
+from raft_zmq.waiting import wait
+from raftlab.checker.explaining.finding_text import STALE_BY_DESIGN
+from raftlab.checker.facts import Promises
+from raftlab.checker.findings import LostWrite, NodeCrashed, NotLinearizable, StaleRead
+from raftlab.checker.histories.anomalies import Anomalies
+from raftlab.checker.reading.gather import OUTPUT
+from raftlab.checker.words import counted
+from raftlab.experiments.judging.recovery import Recovery
+from raftlab.experiments.other_servers.server_platform import RunningPods
+from raftlab.experiments.own_deployment.applying import Applied
+from raftlab.experiments.own_deployment.rolling_update import RollingUpdate, obstacle, read_workloads
+from raftlab.experiments.own_deployment.stages import ALL_DELETED, ROLLING_UPDATE, THROUGH_SERVICE
+from raftlab.experiments.plan.experiment_format import Experiment, Step
+from raftlab.experiments.plan.targets import Fault
+from raftlab.experiments.show import Row
+from raftlab.foreign.description.server_format import RunningServer
+from raftlab.foreign.pods.node_pods import current_pods, deployment_of, pods_by_node
+from raftlab.foreign.pods.running_server import RunningCluster, volumes_of
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError, some_lines
+from raftlab.history import SERVICE
+from raftlab.remote.kubernetes.diagnosis import diagnose
+from raftlab.remote.kubernetes.diagnosis.watching import PodsError, watch
+from raftlab.remote.kubernetes.objects import Object, containers_of, name_of
+
+SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
+POLL_S = 0.5
+
+
+class DeployedPods(RunningPods):
+    """Also proves that the Service works, notices a container that crashes, and performs the rolling update."""
+
+    _update: RollingUpdate | None = None  # set during its stage
+
+    def __init__(self, file: Path, server: RunningServer, applied: Applied) -> None:
+        super().__init__(server=file, context=applied.release.context)
+        self._server, self._applied = server, applied
+        self.pod_names = [name_of(pod) for pod in self._pods().values()]
+        self._restarts: dict[tuple[str, str], int] = {}  # by pod UID and container
+
+    def wait_until_listening(self) -> None:
+        """Without a readiness probe, a pod is ready even if its program is about to exit. Raises RaftLabError."""
+        cluster = self._running_cluster(THROUGH_SERVICE)
+
+        def closed() -> list[str]:
+            return [name for name in cluster.names if not cluster.clients.listens(name)]
+
+        is_done = partial(wait, lambda: not closed(), pause_s=POLL_S)
+        try:
+            watch(self._applied.release, self._applied.read, is_done, self._server.start_timeout_s)
+        except PodsError:
+            if diagnose(self._applied.read()):
+                raise
+            raise RaftLabError(
+                f"After {self._server.start_timeout_s:g} s, port {self._server.port} is still closed on "
+                f"{', '.join(closed())}. Check `port` and `start_timeout_s` in the server file, and that the program "
+                "listens on the pod's address instead of localhost."
+            ) from None
+
+    def _running_cluster(self, stage: Experiment) -> RunningCluster:
+        """The lab cannot replace these nodes, so all stages share one cluster."""
+        try:
+            self._cluster = self._cluster or self._provide_cluster(replace(stage, nodes=self.nodes))
+        except PodsError as error:  # which says nothing about the user's pods
+            raise RaftLabError(f"The lab's own pods cannot start. `make lab` builds their image.\n{error}") from None
+        assert isinstance(self._cluster, RunningCluster)
+        return self._cluster
+
+    def why_no_rolling_update(self) -> str:
+        return obstacle(read_workloads(self._applied.release, self._pods().values()))
+
+    def forbids(self, step: Step) -> str:
+        """Nodes without a disk can survive a rolling update, although it restarts all of them."""
+        return "" if step in ROLLING_UPDATE.steps else super().forbids(step)
+
+    def prepare(self, experiment: Experiment, seed: int, folder: Path) -> None:
+        self._update = None
+        self._note_running_containers()
+        if experiment.name == ALL_DELETED.name and self._server.in_memory:
+            cluster = self._running_cluster(experiment)
+            cluster.delete(cluster.names, with_volumes=False)
+            if problem := cluster.wait_for(cluster.names):
+                raise RaftLabError(problem)
+
+        try:
+            super().prepare(experiment, seed, folder)
+        except RaftLabError as error:
+            self._raise_crash(folder, error)
+            raise
+        self._note_running_containers()
+
+        if experiment.name == ROLLING_UPDATE.name:
+            cluster = self._running_cluster(experiment)
+            self._update = RollingUpdate(cluster, self._applied.release, self._server, self.now_s)
+            self.injectors = (self._update,)
+
+    def end(self, fault: Fault) -> None:
+        """Record a rolling update as one restart for each node, so that the timeline shows when each was away."""
+        super().end(fault)
+        if self._update and self._update.away:
+            self.faults = [
+                replace(fault, nodes=(node,), at_s=begin_s, end_s=min(end_s, fault.end_s), acted_s=(begin_s, begin_s))
+                for node, (begin_s, end_s) in self._update.away.items()
+            ]
+
+    def promises(self) -> Promises:
+        return Promises(lost_writes=True) if self._update and self._server.in_memory else super().promises()
+
+    def _note_running_containers(self) -> None:
+        running = [(key, status) for _, key, status in self._containers() if "running" in status["state"]]
+        self._restarts = {key: status["restartCount"] for key, status in running}
+
+    def _raise_crash(self, folder: Path, error: RaftLabError) -> None:
+        """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
+        for name, code in self._exit_codes().items():
+            if code and not isinstance(error, ServerFailedError):
+                output = some_lines(folder / f"{name}{OUTPUT}")
+                raise ServerFailedError(NodeCrashed(name, code, tuple(output)), f"Besides: {error}") from None
+
+    def _pods(self) -> dict[str, Object]:
+        return current_pods(self._applied.release, self._server)
+
+    def _containers(self) -> Iterator[tuple[str, tuple[str, str], Object]]:
+        for name, pod in self._pods().items():
+            for status in pod["status"].get("containerStatuses", ()):
+                yield name, (pod["metadata"]["uid"], status["name"]), status
+
+    def _exit_codes(self) -> dict[str, int]:
+        """The nodes that worked when the stage began, and have exited since. A new pod may exit until DNS knows it."""
+        codes = {}
+        for name, key, status in self._containers():
+            has_restarted = status["restartCount"] > self._restarts.get(key, status["restartCount"])
+            end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
+            if end and key in self._restarts:
+                codes[name] = end["exitCode"]
+        return codes
+
+    def stop_clients(self) -> None:
+        needs_service = self.experiment.name == THROUGH_SERVICE.name and self._server.service
+        if needs_service:
+            wait(lambda: not self._missing_at_service(), SERVICE_S, POLL_S)
+
+        super().stop_clients()
+        if crashes := self._exit_codes():
+            self._crashes = crashes
+            self._recovery = self._deployment.check_recovery(self._responses())
+        elif needs_service and self._recovery.status == "passed" and self._only_service_fails():
+            missing = " or ".join(self._missing_at_service())
+            self._recovery = Recovery(
+                "inconclusive",
+                f"the pods work, but no {missing} succeeded through the Service {self._server.service}. Check "
+                "`service` in the server file, and the Service's selector, ports and sessionAffinity",
+            )
+
+    def _only_service_fails(self) -> bool:
+        """If the pods acknowledge hardly any writes, the incomplete warm-up is the reason to report."""
+        writes = sum(1 for _ in self.seen().acknowledged())
+        return writes >= self.limits.warm_up_writes and bool(self._missing_at_service())
+
+    def _missing_at_service(self) -> list[str]:
+        """The kinds of request that have not yet succeeded through the Service."""
+        done = {op.op for op in self.seen().operations if op.result == "ok" and op.node.startswith(SERVICE)}
+        return [kind for op, kind in (("put", "write"), ("get", "read")) if op not in done]
+
+    def may_continue_after(self, row: Row) -> bool:
+        """While the cluster works, neither a doubt nor a stale read may hide a lost write in a later stage."""
+        has_only_doubts = row.status == "inconclusive" and bool(row.folder) and self._recovery.status == "passed"
+        return has_only_doubts or self.has_only_stale_reads(row)
+
+    def has_only_stale_reads(self, row: Row) -> bool:
+        """Whether the stage failed, but left the cluster intact."""
+        return _are_stale_reads(row.findings) and self._recovery.status == "passed"
+
+    def measurements(self, row: Row) -> list[str]:
+        """What a stage has shown besides its result."""
+        if not (self._update and row.folder and self.histories):
+            return []
+
+        lost = Anomalies(self.histories, allows_stale_reads=True).lost_writes() if self._server.in_memory else ()
+        losses = [f"{counted(len(lost), 'key')} lost acknowledged writes, which `in_memory` allows."] if lost else []
+        return [*self._update.describe(self.histories.operations), *losses]
+
+    def causes(self, row: Row) -> list[str]:
+        """What Kubernetes knows about a stage that did not pass."""
+        nodes = pods_by_node(self._applied.release, self._server)
+        names = {f"pod/{name_of(pod)}" for pods in nodes.values() for pod in pods}
+        findings = diagnose(self._applied.read())
+        causes = [found.sentence() for found in findings if found.target in names or "pod/" not in found.target][:1]
+
+        has_lost_writes = any(isinstance(finding, LostWrite) for finding in row.findings)
+        if has_lost_writes and row.name == ALL_DELETED.name and not self._server.in_memory:
+            causes += [about_volumes(pod) for pod in self._pods().values()][:1]
+        if self.has_only_stale_reads(row):
+            causes.append(STALE_BY_DESIGN)
+
+        # The row names only one result, which may be the lesser problem.
+        is_lesser = _are_stale_reads(row.findings) or (row.status == "inconclusive" and row.folder)
+        if is_lesser and self._recovery.status != "passed" and self._recovery.detail not in row.why:
+            causes.append(f"Besides: {self._recovery.detail}.")
+        return causes
+
+
+def _are_stale_reads(findings: Sequence[object]) -> bool:
+    """Stale reads can also make a key fit no order."""
+    return {type(finding) for finding in findings} - {NotLinearizable} == {StaleRead}
+
+
+def about_volumes(pod: Object) -> str:
+    """Why the data may have gone with this pod."""
+    persistent = {volume["name"] for volume in pod["spec"].get("volumes", ()) if "persistentVolumeClaim" in volume}
+    mounts = [mount for container in containers_of(pod) for mount in container.get("volumeMounts", ())]
+    if paths := [mount["mountPath"] for mount in mounts if mount["name"] in persistent]:
+        return (
+            f"Only files in {' and '.join(paths)} outlive a pod. Check that the program saves its term, vote and log "
+            "there before it replies, and loads them when it starts."
+        )
+
+    claims = "a PersistentVolumeClaim for each Deployment" if deployment_of(pod) else "volumeClaimTemplates"
+    fix = "Mount its claim" if volumes_of(pod) else f"Add {claims}, and mount the claim"
+    return (
+        f"The nodes mount no persistent volume, so a deleted pod loses its data. {fix} where the program keeps its "
+        "files. If it keeps nothing on disk by design, add `in_memory: true` to the server file."
+    )

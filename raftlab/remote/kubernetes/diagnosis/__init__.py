@@ -1,0 +1,21 @@
+"""Show why a deployment does not work, from its Kubernetes objects and logs. Nothing here assumes the lab's chart."""
+
+from raftlab.remote.kubernetes.diagnosis import dns, placement, pods, services, volumes
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.objects import Objects
+
+# The first two report what Kubernetes says. The others find mistakes about which it says nothing.
+RULES = (
+    placement.missing_pods,
+    pods.unready_pods,
+    services.selectors_without_pods,
+    dns.names_that_do_not_resolve,
+    services.wrong_ports,
+    volumes.data_without_a_volume,
+)
+
+
+def diagnose(objects: Objects) -> list[Finding]:
+    """All findings, beginning with those that cannot heal."""
+    findings = [finding for rule in RULES for finding in rule(objects)]
+    return sorted(findings, key=lambda finding: finding.may_heal)

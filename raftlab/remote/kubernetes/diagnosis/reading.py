@@ -1,0 +1,81 @@
+"""Read the objects of a deployment with kubectl."""
+
+import contextlib
+import json
+import re
+from functools import cache, partial
+
+from raft_zmq.errors import RaftLabError
+from raftlab.remote.kubernetes.diagnosis.objects import Objects
+from raftlab.remote.kubernetes.objects import Object, name_of
+from raftlab.remote.kubernetes.pod_logs import read_log
+from raftlab.remote.kubernetes.release import Release
+
+KINDS = "statefulsets,jobs,services,endpointslices,persistentvolumeclaims"
+LOG_LINES = 60  # enough for a stack trace
+CONNECT_S = 3
+EQUALITY = re.compile(r"(?:^|,)([\w./-]+)==?([\w.-]+)")  # in a label selector
+
+
+def read_objects(
+    release: Release, selection: str, data_dir: str = "", *, nodes: str = "", service: str = ""
+) -> Objects:
+    """`selection` is an option of kubectl. What the user may not read leads to no finding.
+
+    `nodes` is the label selector of the nodes, and `service` is the name of the clients' Service.
+    """
+    others = [*_list(release, KINDS, selection), *_list(release, "replicasets", selection)]
+    return Objects(
+        namespace=release.namespace,
+        pods=json.loads(release.kubectl("get", "pods", selection, "--output=json"))["items"],
+        others=others,
+        warnings=cache(partial(_list, release, "events", "--field-selector=type=Warning")),
+        log=cache(partial(_log, release)),
+        service=cache(partial(_service, release, others)),
+        refuses=partial(_refuses, release),
+        lacks=cache(partial(_lacks, release)),
+        data_dir=data_dir,
+        node_labels=dict(EQUALITY.findall(nodes.replace(" ", ""))),
+        client_service=service,
+        may_get_machines=not release.context.startswith("kind-"),
+    )
+
+
+def _list(release: Release, kinds: str, selection: str) -> list[Object]:
+    listed = release.kubectl("get", kinds, selection, "--output=json", accept=1)
+    return list(json.loads(listed)["items"]) if listed.strip() else []
+
+
+def _log(release: Release, pod: str, container: str) -> str:
+    """A container that has just restarted has printed nothing yet, but its previous run says why it exited."""
+    read = partial(read_log, release, pod, container, f"--tail={LOG_LINES}")
+    return read()[0] or read("--previous")[0]
+
+
+def _service(release: Release, selected: list[Object], name: str) -> Object | None:
+    """A StatefulSet may name a Service that has other labels."""
+    for found in selected:
+        if found.get("kind") == "Service" and name_of(found) == name:
+            return found
+
+    with contextlib.suppress(RaftLabError):
+        return dict(json.loads(release.kubectl("get", "service", name, "--ignore-not-found", "--output=json") or "{}"))
+    return None
+
+
+def _lacks(release: Release, kind: str, name: str) -> bool:
+    with contextlib.suppress(RaftLabError):
+        return not release.kubectl("get", kind, name, "--ignore-not-found", "--output=name")
+    return False
+
+
+def _refuses(release: Release, pod: str, port: int) -> bool | None:
+    """The API server connects to the pod's address, as a Service does. Port forwarding would use its loopback."""
+    path = f"/api/v1/namespaces/{release.namespace}/pods/{pod}:{port}/proxy/"
+    try:
+        release.kubectl("get", f"--raw={path}", f"--request-timeout={CONNECT_S}s")
+    except RaftLabError as error:
+        if f":{port}: connect: connection refused" in str(error):
+            return True
+        return False if any(sign in str(error) for sign in ("EOF", "malformed", "reset by peer")) else None
+    return False

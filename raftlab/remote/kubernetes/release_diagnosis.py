@@ -1,0 +1,60 @@
+"""The diagnosis of a release of the chart."""
+
+from collections.abc import Callable
+from functools import partial
+
+import click
+
+from raftlab.remote.kubernetes.diagnosis import diagnose
+from raftlab.remote.kubernetes.diagnosis.finding import Finding
+from raftlab.remote.kubernetes.diagnosis.objects import Objects
+from raftlab.remote.kubernetes.diagnosis.reading import read_objects
+from raftlab.remote.kubernetes.diagnosis.watching import watch
+from raftlab.remote.kubernetes.objects import Object, is_rolled_out, name_of
+from raftlab.remote.kubernetes.pods import find_nodes, own_objects, settings_of
+from raftlab.remote.kubernetes.release import TIMEOUT_S, Release
+
+# The client, `helm test` and the backups report their own results.
+NEEDED = "app.kubernetes.io/component in (server,init,keygen)"
+
+
+def wait_for_nodes(
+    release: Release,
+    nodes: Object,
+    timeout_s: float,
+    show: Callable[[str], None] = click.echo,
+    *,
+    verifies: bool = True,
+) -> list[Finding]:
+    """Wait until the rollout is complete. Raises PodsError.
+
+    With `verifies`, the objects must then be free of mistakes. Returns what looks wrong but may be intended.
+    """
+
+    def are_ready(limit_s: float) -> bool:
+        rollout = ("rollout", "status", f"statefulset/{name_of(nodes)}", f"--timeout={limit_s:g}s")
+        release.kubectl(*rollout, timeout_s=limit_s + TIMEOUT_S, accept=1)
+        return is_rolled_out(find_nodes(release))
+
+    read = _reader(release, nodes, _data_dir(release, nodes) if verifies else "")
+    return watch(release, read, are_ready, timeout_s, verifies=verifies, show=show)
+
+
+def diagnose_nodes(release: Release, nodes: Object) -> list[Finding]:
+    """All that is known against the release right now."""
+    return diagnose(_reader(release, nodes, _data_dir(release, nodes))())
+
+
+def service_of(nodes: Object) -> str:
+    """The name of the clients' Service."""
+    return f"service-{name_of(nodes)}"
+
+
+def _data_dir(release: Release, nodes: Object) -> str:
+    data_dir = str(settings_of(release, nodes).get("data_dir", ""))
+    return data_dir if data_dir.startswith("/") else ""
+
+
+def _reader(release: Release, nodes: Object, data_dir: str) -> Callable[[], Objects]:
+    selection = f"{own_objects(release, nodes['spec']['template'])},{NEEDED}"
+    return partial(read_objects, release, selection, data_dir, service=service_of(nodes))

@@ -1,0 +1,41 @@
+"""The `raftlab safety` command."""
+
+from pathlib import Path
+
+import click
+import msgspec
+
+from raftlab.checker.printed_verdict import new_console, print_wrapped, show_violation
+from raftlab.checker.safety_tests import SafetyTests
+from raftlab.checker.words import counted
+from raftlab.safety.run import run_tests
+
+
+@click.command()
+@click.argument("file", required=False, type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option("--only", metavar="SCENARIO", default="", show_default=False, help="Run only this scenario.")
+@click.option("--json", "as_json", is_flag=True, help="Print the results as a JSON object.")
+def safety(file: Path | None, only: str, as_json: bool) -> None:
+    """Run the lab's safety tests in the simulators.
+
+    They test the Raft in FILE, or else the built-in engine, and take a few seconds. A broken safety rule fails, and so
+    does a healthy majority that commits nothing. The exit code is 1 unless the tests pass.
+    """
+    tests = run_tests(file, only)
+    if as_json:
+        click.echo(msgspec.json.encode(tests))
+    else:
+        _show(tests)
+    raise SystemExit(0 if tests.passed and not tests.violations and not tests.missing else 1)
+
+
+def _show(tests: SafetyTests) -> None:
+    console = new_console()
+    for violation in tests.violations:
+        show_violation(violation, "", console)
+    for missing in tests.missing:
+        print_wrapped(console, missing, "Inconclusive: ")
+    for not_tested in tests.not_tested:
+        print_wrapped(console, not_tested, "Not tested: ")
+    if tests.passed:
+        print_wrapped(console, f"{', '.join(tests.passed)}.", f"Passed {counted(len(tests.passed), 'scenario')}: ")

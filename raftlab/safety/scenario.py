@@ -1,0 +1,78 @@
+"""A scenario of the safety tests, and its outcome."""
+
+import ast
+import contextlib
+import traceback
+from collections.abc import Callable
+from pathlib import Path
+
+import msgspec
+
+from raft_zmq.errors import RaftLabError
+from raftlab import rules
+from raftlab.checker.verdict import Violation
+from raftlab.simulator.checker import ViolationError
+from raftlab.simulator.violated import violated
+
+# These rules measure efficiency: a Raft that breaks only them is slow or wasteful, but safe. All other checks count.
+NOT_SAFETY = frozenset(
+    (
+        rules.MAJORITY_MAKES_A_LEADER.id,
+        rules.COMPACTION_IS_BOUNDED.id,
+        rules.APPLYING_YIELDS.id,
+        rules.NEEDED_ENTRIES_ARE_KEPT.id,
+    )
+)
+
+
+class NotReachedError(RaftLabError):
+    """The scenario could not bring the code into the situation that it tests. That proves nothing about safety."""
+
+
+class StuckError(RaftLabError):
+    """The code did not return in time. Later scenarios would only wait for it again."""
+
+
+class Scenario(msgspec.Struct, frozen=True):
+    """`run` returns if the code passes, and otherwise raises ViolationError, NotReachedError or StuckError."""
+
+    name: str
+    run: Callable[[], object]
+
+
+class Outcome(msgspec.Struct, frozen=True):
+    """The result of a scenario. It has passed if all other fields are empty."""
+
+    scenario: str
+    violation: Violation | None = None
+    not_reached: str = ""
+    missing: str = ""  # why it could not run
+
+
+def name_of(function: Callable[..., object]) -> str:
+    """A name in the style of the lessons, such as CountVotes."""
+    return "".join(part.capitalize() for part in function.__name__.split("_"))
+
+
+def with_details(error: ViolationError, **details: object) -> ViolationError:
+    """The same error, with more fields of its violation filled in."""
+    return ViolationError(error.rule, msgspec.structs.replace(error.violation, **details))
+
+
+def crashed(error: Exception) -> ViolationError:
+    """Report an exception in the engine, at the innermost of its functions."""
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if "raft_zmq" in Path(frame.filename).parts]
+    found = violated(rules.SAFETY_TESTS, f"The engine raised {traceback.format_exception_only(error)[-1].strip()}")
+    return with_details(
+        found, function=function_at(Path(frames[-1].filename), frames[-1].lineno or 0) if frames else ""
+    )
+
+
+def function_at(file: Path, line: int) -> str:
+    """Name a line of a Python file, such as "on_request_vote() in my_raft.py:88"; "" if it is in no function."""
+    if line:
+        with contextlib.suppress(OSError, SyntaxError, ValueError):
+            for node in ast.walk(ast.parse(file.read_bytes())):
+                if isinstance(node, ast.FunctionDef) and node.lineno <= line <= (node.end_lineno or 0):
+                    return f"{node.name}() in {file.name}:{line}"
+    return ""
