@@ -19,7 +19,7 @@ SNAPSHOT_S = 3600.0  # timeout for writing a full snapshot
 # A hung disk looks like a large snapshot, so the next node is also asked after this time:
 NEXT_FOLLOWER_S = 10.0
 LEADER_S = 60.0
-_ASK_AGAIN_S = 30.0  # a request is lost without notice if its node dies or its connection breaks
+_ASK_AGAIN_S = 5.0  # a request is lost without notice if its node dies or its connection breaks
 CATCH_UP_S = 1.0  # for the followers to learn the commit index
 STATUS_S = 5.0
 POLL_S = 0.05
