@@ -302,6 +302,19 @@ def test_crash_after_a_slow_start_is_shown_without_further_silence(cluster, caps
     assert "invalid log_level" in capsys.readouterr().out
 
 
+def test_slow_progress_is_shown_before_the_timeout(cluster, capsys):
+    def advance(stage):
+        for pod in ("ss-0", "ss-1", "ss-2"):
+            cluster.warn(pod, stage, "takes its time")
+
+    cluster.changes = {at_s: partial(advance, f"Stage{at_s}") for at_s in range(0, TIMEOUT_S + 20, 20)}
+    runs(cluster)
+
+    with pytest.raises(DeploymentError):
+        deploy(cluster)
+    assert "So far" in capsys.readouterr().out
+
+
 def test_job_is_no_evidence_between_its_exit_and_its_completion(cluster):
     cluster.add_workload("Job", "init", {"state": {"terminated": {"exitCode": 0, "reason": "Completed"}}})
     cluster.pods[-1]["spec"]["restartPolicy"] = "Never"

@@ -64,7 +64,8 @@ def watch(
             raise DeploymentError(release, findings) if findings else _timed_out(release, timeout_s)
 
         for found in findings:
-            show_at_s.setdefault(_gist(found), (began_s if found.has_crashed else now_s) + SILENCE_S)
+            stalled_s = (began_s if found.has_crashed else now_s) + SILENCE_S
+            show_at_s.setdefault(_gist(found), min(stalled_s, began_s + timeout_s / 2))  # even slow progress is shown
         if news := [found for found in findings if now_s >= show_at_s[_gist(found)]]:
             show(f"Waiting up to {timeout_s:g} s. So far:\n{explain(news)}")
             show_at_s |= dict.fromkeys(map(_gist, news), math.inf)
