@@ -22,7 +22,7 @@ jobs:
           python-version: "3.13"
       - name: Check that the tag is the chart's version
         run: |
-          version=$(sed -n 's/^version: &version //p' chart/Chart.yaml)
+          version=$(awk '$1 == "version:" {print $3}' chart/Chart.yaml)
           if [ "$GITHUB_REF_NAME" != "v$version" ]; then
             echo "Expected the tag v$version, found $GITHUB_REF_NAME. Set the version in chart/Chart.yaml first."
             exit 1
