@@ -29,6 +29,8 @@ FIRST_SEED ?=
 BENCH ?=
 FUZZ_SECONDS ?= 60
 REGISTRY ?=
+# A command that `make test-kind` runs before it needs Docker, for CI that starts Docker in the background
+WAIT_FOR_DOCKER ?= true
 
 # Each variable lab_NAME sets that setting. Ansible reads the value from the environment, so it needs no quoting.
 SETTINGS := $(foreach name,$(filter lab_%,$(.VARIABLES)),-e "$(name)={{ lookup('ansible.builtin.env', '$(name)') }}")
@@ -48,7 +50,7 @@ UNUSABLE := $(shell [ "$$(cat .venv/installed 2>/dev/null)" = "$(CURDIR)" ] || e
 
 .PHONY: unusable help lab destroy publish tools helm simulate golden fuzz bench site coverage clean .venv dev
 .PHONY: quick test test-rest test-all test-processes test-simulations test-site test-kind
-.PHONY: test-kind-more test-servers test-root check check-python check-yaml check-javascript
+.PHONY: test-on-kind test-kind-more test-servers test-root check check-python check-yaml check-javascript
 .PHONY: check-source check-types test-code test-deployment test-drills test-lab test-slow
 # Timeouts count real time, so two groups of tests must not share the machine.
 .NOTPARALLEL:
@@ -82,15 +84,14 @@ test-simulations: $(DEV) helm
 test-site: $(DEV) ## build the web page and test it in a browser
 	pytest -q tests/site
 
-# Only the test targets ask Docker, because it can be slow to respond.
 test-kind: $(DEV) ## run the lab on kind and test it, if Docker is running
-ifeq ($(if $(filter test-%,$(MAKECMDGOALS)),$(shell docker version >/dev/null 2>&1 || echo missing)),)
+	@$(WAIT_FOR_DOCKER)
+	@if docker version >/dev/null; then $(MAKE) test-on-kind; else echo 'test-kind: skipped, because Docker fails.'; fi
+
+test-on-kind:
 	LAB_PLATFORM=kind ansible-playbook site.yml
 	pytest -q -n 3 -m "kind and not slow" $(addprefix tests/infra/,test_failed_install.py test_pods.py test_images.py)
 	pytest -q -m "kind and not slow" tests/infra/test_experiments.py
-else
-	@echo 'test-kind: skipped, because `docker version` fails.'
-endif
 
 test-kind-more: $(DEV) ## run every test for kind in the running lab (hours)
 	pytest -m kind tests
@@ -137,10 +138,10 @@ endif
 
 # The targets of earlier versions
 check-source check-types: check-python
-test-code: coverage test test-processes
+test-code: coverage test test-slow
 test-deployment: test-lab test-kind
 test-drills: test-processes
-test-lab: test test-processes
+test-lab: test test-slow
 test-slow: test-processes test-simulations
 
 tools: $(VENV) ## find kind, helm and kubectl, or install them into .venv/bin
