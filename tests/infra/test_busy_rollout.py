@@ -1,7 +1,5 @@
 """On kind, a rolling update during an import with a slow `apply` keeps serving a bystander."""
 
-import json
-
 import pytest
 
 from raftlab.node_simulator.promises.bystander import APPLIES, APPLIES_PER_CONNECTION, WAIT_S
@@ -73,7 +71,9 @@ def test_rolling_update_during_an_import_stops_no_bystander(home, tmp_path):
     wait_for(lambda: not set(home.pods().values()) & set(before.values()), 600, "new pods")
     home.wait_until_ready()
 
-    slowest_s = max(map(json.loads, home.kubectl("logs", "bystander").split()))
+    printed = home.kubectl("logs", "bystander")
+    assert "Traceback" not in printed, printed[-3000:]
+    slowest_s = max(map(float, printed.split()))
     print(f"The bystander's slowest write took {slowest_s:.2f} s.")
     assert [home.get("pod", name)["status"]["phase"] for name in ("bystander", "importer")] == ["Running"] * 2
     assert slowest_s < WAIT_S + (APPLIES + APPLIES_PER_CONNECTION) * APPLY_S + FAILOVER_S
