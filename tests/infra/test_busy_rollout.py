@@ -4,7 +4,7 @@ import pytest
 
 from raftlab.node_simulator.promises.bystander import APPLIES, APPLIES_PER_CONNECTION, WAIT_S
 from raftlab.node_simulator.promises.ready import FAILOVER_S
-from tests.infra.releases import CHART, SMALL, empty_namespace, wait_for
+from tests.infra.releases import CHART, empty_namespace, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
 
@@ -57,9 +57,8 @@ def home():
 def test_rolling_update_during_an_import_stops_no_bystander(home, tmp_path):
     (tmp_path / "values.yaml").write_text(VALUES)
     home.kubectl("create", "configmap", "machine", f"--from-literal=slow.py={MACHINE}")
-    home.helm(
-        "install", "raft", CHART, f"--values={tmp_path}/values.yaml", f"--set={SMALL},client.enabled=false", "--wait"
-    )
+    # The nodes keep their default CPU requests, because a starved node would stall by itself.
+    home.helm("install", "raft", CHART, f"--values={tmp_path}/values.yaml", "--set=client.enabled=false", "--wait")
     before = home.pods()
 
     for name, program in (("bystander", BYSTANDER), ("importer", IMPORTER)):
