@@ -4,6 +4,7 @@ import pytest
 
 from raftlab.node_simulator.promises.bystander import APPLIES, APPLIES_PER_CONNECTION, WAIT_S
 from raftlab.node_simulator.promises.ready import FAILOVER_S
+from raftlab.remote.kubernetes.objects import is_rolled_out
 from tests.infra.releases import CHART, empty_namespace, wait_for
 
 pytestmark = [pytest.mark.kind, pytest.mark.slow, pytest.mark.timeout(900)]
@@ -67,8 +68,8 @@ def test_rolling_update_during_an_import_stops_no_bystander(home, tmp_path):
     wait_for(lambda: home.kubectl("logs", "bystander"), 60, "the bystander's first write")
 
     home.upgrade("raft", "--set=podAnnotations.upgraded=yes")
-    wait_for(lambda: not set(home.pods().values()) & set(before.values()), 600, "new pods")
-    home.wait_until_ready()
+    wait_for(lambda: is_rolled_out(home.get("statefulset", "raft")), 600, "the end of the rollout")
+    assert not set(home.pods().values()) & set(before.values())
 
     printed = home.kubectl("logs", "bystander")
     assert "Traceback" not in printed, printed[-3000:]
