@@ -67,7 +67,8 @@ CORE_SEEDS = (
 NODE_PLANS: dict[str, dict[str, Any]] = {  # by scenario: the fields that differ from the seed's plan
     "NodesWithFailedSyncs": {"faults": ("failed_sync",)},
     "NodesWithIsolatedLeaders": {"faults": ("isolate_leaders",)},
-    "NodesWithSlowApply": {"faults": ("transfer",), "slow_followers": True},  # for reads at a new leader
+    # For reads at a new leader. Many transfers are needed, because a follower with a long backlog gets none.
+    "NodesWithSlowApply": {"faults": ("transfer",), "fault_interval_s": 0.05, "slow_followers": True},
 }
 NODE_SEED = 1
 BARE_MAJORITY_SEEDS = range(4, 10)  # each variant with three servers, twice, and with five
