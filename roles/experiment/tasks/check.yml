@@ -1,7 +1,11 @@
 ---
 - name: Read the file that describes your server
   ansible.builtin.command:
-    argv: ["{{ ansible_playbook_python }}", -m, raftlab.experiments.commands.check_server, "{{ experiment_server | realpath }}"]
+    argv:
+      - "{{ ansible_playbook_python }}"
+      - -m
+      - raftlab.experiments.commands.check_server
+      - "{{ experiment_server | realpath }}"
   register: experiment_server_check
   changed_when: false
   failed_when: false
