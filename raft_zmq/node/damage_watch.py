@@ -137,7 +137,8 @@ class DamageWatch:
                         if self._worker.is_closed:
                             return
             except StorageError as error:
-                self._mailbox.post(partial(self.read_failed, path, error))
+                if path in self._storage.damage.scrubs():  # otherwise, compaction has deleted it since
+                    self._mailbox.post(partial(self.read_failed, path, error))
         self._mailbox.post(partial(self._scrubbed, self._host.now_s() - begun_s))
 
     def _scrubbed(self, pass_s: float) -> None:

@@ -91,7 +91,7 @@ class Damage:
         }
         if self._snapshots.newest.index:
             scrubs[self.snapshot_path] = partial(file_checks.scrub_snapshot, self._snapshots, self.snapshot_path)
-        for segment in self._wal.segments:
+        for segment in tuple(self._wal.segments):
             scrubs[segment.path] = partial(file_checks.scrub_segment, self._disk, segment)
         return scrubs
 
