@@ -1,13 +1,16 @@
 """When a node reports that it is ready."""
 
+from types import SimpleNamespace
+
 import pytest
 from msgspec.structs import replace
 
 from raft_zmq.core.interface import Role, Status
 from raft_zmq.core.membership import Membership
+from raft_zmq.core.messages import MemoryLevel
 from raft_zmq.core.readiness import KEEP_UP_S
 from raft_zmq.node.loop import Node
-from raft_zmq.node.readiness import Lag
+from raft_zmq.node.readiness import Lag, Readiness
 from raft_zmq.settings import load
 from raft_zmq.state_machine.kv import KeyValueStore
 from tests.lone_node import lone_node
@@ -69,6 +72,19 @@ def test_node_that_lost_its_leader_must_catch_up_again():
     alone = replace(follower(2, 2), leader_id="")
     found = is_behind_at_each_check([follower(2, 2), follower(2, 2), alone, follower(2, 60)])
     assert found == [False, False, False, True]
+
+
+@pytest.mark.parametrize(
+    ("applied", "leader_id", "appends_no_op", "ready"),
+    [(1, "n2", True, True), (0, "n2", True, False), (0, "n2", False, True), (1, "", True, False)],
+)
+def test_node_needs_a_leader_and_its_first_entry(applied, leader_id, appends_no_op, ready):
+    disk = SimpleNamespace(awaits_space=False, state="usable", full=False)
+    memory = SimpleNamespace(level=MemoryLevel.GOOD)
+    idle = SimpleNamespace(is_full=False, running=False)
+    readiness = Readiness(disk, memory, idle, idle, appends_no_op=appends_no_op)
+
+    assert readiness.is_ready(0.0, replace(follower(applied, applied), leader_id=leader_id)) is ready
 
 
 def test_node_uses_an_empty_state_machine(tmp_path):
