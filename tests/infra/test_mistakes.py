@@ -25,14 +25,22 @@ EDITS = {  # the template, its text, the replacement, and what the last screen m
     "targetPort": ("service.yaml", "targetPort: client", "targetPort: 6060", "refuses connections"),
     "selector": ("service.yaml", SELECTOR, "selector: {app: raft}", "no endpoints"),
     "mount path": ("_node.tpl", MOUNT, "{name: data, mountPath: /data}", "no persistent volume"),
+    "protocol": ("service.yaml", "targetPort: client", "targetPort: client\n      protocol: UDP", "forwards UDP"),
+    "hostPort": ("_node.tpl", "containerPort: 6000", "containerPort: 6000, hostPort: 6000", "have free ports"),
 }
 VALUES = {
     "image": ({"image": {"tag": "missing"}}, "raft-zmq-server:missing: not found"),
     "memory": ({"resources": {"requests": {"memory": "16Mi"}, "limits": {"memory": "16Mi"}}}, "OOMKilled"),
     "setting": ({"raft": {"log_level": "loud"}}, "log_level"),
     "Secret": ({"auth": {"existingSecret": "late"}}, 'secret "late" not found'),
+    "key": ({"auth": {"existingSecret": "other-keys"}}, "cluster.secret"),
+    "half a byte": ({"resources": {"requests": {"memory": "512m"}, "limits": {"memory": "512m"}}}, "no space left"),
+    "ConfigMap": ({"extraEnvFrom": [{"configMapRef": {"name": "late"}}]}, 'configmap "late" not found'),
+    "nodeSelector": ({"nodeSelector": {"disk": "nvme"}}, "didn't match Pod's node affinity/selector"),
+    "probe": ({"readinessProbe": {"httpGet": {"path": "/healthz"}}}, "statuscode: 404"),
 }
-MAY_HEAL = ("setting", "Secret")  # the lab shows the evidence, and waits until its timeout
+# The lab shows the evidence, names no field, and waits until its timeout.
+MAY_HEAL = ("setting", "Secret", "hostPort", "key", "half a byte", "ConfigMap", "nodeSelector", "probe")
 
 
 @pytest.fixture
@@ -62,13 +70,17 @@ def test_deployment_ends_with_the_cause(lab, name, tmp_path):
         assert old in file.read_text()
         file.write_text(file.read_text().replace(old, new))
 
+    if name == "key":
+        lab.kubectl("create", "namespace", lab.namespace)
+        lab.kubectl("create", "secret", "generic", "other-keys", "--from-literal=password=other")
+
     settings = {"raft_release_ready_timeout_s": 60} if name in MAY_HEAL else {}
     done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values, **settings)
 
     lines, text = last_screen(done)
     assert expected in text
     assert len(lines) <= 25
-    assert name not in MAY_HEAL or "Waiting up to 60 s" in done.stdout
+    assert name not in MAY_HEAL or ("Waiting up to 60 s" in done.stdout and "Field" not in text)
     assert list(tmp_path.glob("runs/*/cluster/describe.txt"))
 
 
