@@ -123,10 +123,11 @@ class NodeUnresponsive(_Finding, frozen=True, tag="node-unresponsive"):
 
 
 class WritesUnavailable(_Finding, frozen=True, tag="writes-unavailable"):
-    """No node acknowledged a write for `waited_s` after the last fault."""
+    """No node acknowledged a write for `waited_s` after the last fault. With `all_responded`, none of them was down."""
 
     waited_s: float
     at_ns: int = 0
+    all_responded: bool = False
 
 
 WrongValue = MisroutedResponse | UnwrittenValue | AbortedRead | DuplicateWrite | CounterOutOfRange

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from raftlab.checker.ambiguous_responses import STATUS
-from raftlab.checker.findings import NodeCrashed
+from raftlab.checker.findings import NodeCrashed, WritesUnavailable
 from raftlab.checker.linearizability.final_state import CONVERGED_NS
 from raftlab.checker.words import counted, listed
 from raftlab.experiments.judging.expectations import (
@@ -42,8 +42,14 @@ def verdict(results: Sequence[Result]) -> Status:
 
 
 def _status(result: Result, results: Sequence[Result]) -> Status:
-    has_doubt = any(other.kind in DOUBTS and other.status == "inconclusive" for other in results)
+    has_doubt = any(other.kind in _doubts_about(result) and other.status == "inconclusive" for other in results)
     return "inconclusive" if has_doubt and _is_excusable(result) else result.status
+
+
+def _doubts_about(result: Result) -> set[str]:
+    """Once all nodes respond again, the cluster must accept writes, whether or not the faults hit their targets."""
+    is_outage = any(isinstance(found, WritesUnavailable) and found.all_responded for found in result.findings)
+    return {*DOUBTS} - {FAULTS} if is_outage else {*DOUBTS}
 
 
 def _is_excusable(result: Result) -> bool:

@@ -97,7 +97,7 @@ def damage(seen: Responses) -> str:
 
 
 def _unavailable(seen: Responses) -> WritesUnavailable:
-    return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9))
+    return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9), all_responded=not seen.silent)
 
 
 def _no_write(seen: Responses) -> str:
