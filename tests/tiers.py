@@ -17,8 +17,8 @@ OTHER_PROGRAMS = {"actionlint", "browser", "databases", "firefox", "kind", "prom
 NOT_FAST = {"slow", *OTHER_PROGRAMS}
 
 ADDED_BY_TEST_ALL = (
-    "more seeds and experiments, more tests on real nodes, the grader in every language, the drills, the playbooks, "
-    "installations, the web page, the lab on kind, and the linters for YAML, Ansible and JavaScript"
+    "more seeds, scenarios and injected bugs, more tests on real nodes, the grader in every language, the drills, the "
+    "playbooks, installations, the web page, the lab on kind, and the linters for YAML, Ansible and JavaScript"
 )
 COLUMNS = 80
 ALLOCATIONS_PER_COLLECTION = 20_000  # the simulators allocate many short-lived objects

@@ -66,7 +66,6 @@ def test_upgrade_keeps_the_pods_that_kubectl_added(play, tmp_path, version, opti
     assert json.loads((tmp_path / "values").read_text()) == values
 
 
-@pytest.mark.smoke
 def test_failed_backup_keeps_the_previous_one(play, tmp_path):
     (tmp_path / "kubectl").write_text(KUBECTL)
     (tmp_path / "kubectl").chmod(0o755)

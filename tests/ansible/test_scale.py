@@ -46,7 +46,6 @@ def test_removal_continues_after_an_interruption(scale, stop_at):
     assert release["changes"][0] == "exec statefulset/raft raftctl members remove raft-3 raft-4"
 
 
-@pytest.mark.smoke
 def test_added_nodes_get_new_volumes(scale):
     """raft-3 was removed by hand, and its volume is still there."""
     claims = [f"persistentvolumeclaim/data-raft-{number}" for number in range(4)]

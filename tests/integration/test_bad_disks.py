@@ -37,6 +37,7 @@ def damage_log(directory: Path) -> None:
     path.write_bytes(data)
 
 
+@pytest.mark.slow
 def test_damaged_node_is_rejected_and_rejoins_without_data(start_cluster):
     """Its error message says that deleting the files is enough."""
     cluster = start_cluster(3)

@@ -9,7 +9,7 @@ from raft_zmq.local import cluster as local
 from raft_zmq.wire.commands import Put
 from tests.waiting import wait_until
 
-pytestmark = [pytest.mark.mount, pytest.mark.smoke]
+pytestmark = pytest.mark.mount
 
 SEGMENT_BYTES = 1 << 20
 DISK_BYTES = 16 << 20

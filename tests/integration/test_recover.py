@@ -4,8 +4,6 @@ import pytest
 
 from tests.integration.conftest import run_node
 
-pytestmark = pytest.mark.smoke
-
 
 @pytest.mark.parametrize("program", ["raftctl", "raft-node"])
 def test_one_node_continues_the_cluster(start_cluster, program):

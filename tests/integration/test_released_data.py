@@ -17,8 +17,11 @@ from raft_zmq.client.client import RaftClient
 from raft_zmq.local import cluster as local
 from raftlab.events.sources import read_folder
 from tests.released import CLUSTERS, becomes_leader, different_keys, extract, unpack
+from tests.sampling import slow
 from tests.servers.foreign import raftlab
 from tests.waiting import wait_until
+
+FORMATS = ("ec09934-cluster", "23e9ff46-cluster", "a38d18e7-cluster")  # one data directory of each
 
 
 @pytest.fixture
@@ -30,7 +33,7 @@ def folder(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Path]:
     local.down(found)
 
 
-@pytest.mark.parametrize("folder", CLUSTERS, indirect=True)
+@pytest.mark.parametrize("folder", [name if name in FORMATS else slow(name) for name in CLUSTERS], indirect=True)
 @pytest.mark.smoke
 def test_released_data_opens_whole(folder):
     with RaftClient(config.load(folder / "client.yaml"), timeout_s=30) as client:

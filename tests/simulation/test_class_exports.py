@@ -321,6 +321,7 @@ def test_unusable_archive_is_one_problem(content, reason, tmp_path, monkeypatch)
         unpack(tmp_path / "a.zip", tmp_path / "unpacked", Space(4, 1000))
 
 
+@pytest.mark.slow
 def test_libarchive_converts_other_archives(tmp_path, monkeypatch):
     """Python reads no RAR and 7-Zip files. The program writes them to its output as a tar file."""
     files = {"a.rar": b"Rar!\x1a\x07\x01\x00", "b.7z": b"7z\xbc\xaf\x27\x1c"}

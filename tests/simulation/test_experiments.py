@@ -40,25 +40,7 @@ steps:
   - {action: kill, target: leader}
 expect: {linearizable: true}
 """
-IN_MAKE_TEST = {  # test_faults.py and the random seeds give the core the faults of the others
-    "failing-disk",
-    "figure-8",
-    "first-leader",
-    "follower-isolated",
-    "full-disk",
-    "grow-to-five",
-    "leader-cannot-hear",
-    "leader-killed",
-    "leader-lost-disk",
-    "leader-paused",
-    "leader-removed",
-    "leadership-transfer",
-    "power-failure",
-    "snapshot-catch-up",
-    "split-votes",
-    "stale-leader-read",
-    "three-writes",
-}
+IN_MAKE_TEST = {"figure-8", "full-disk", "grow-to-five", "leader-killed", "power-failure", "stale-leader-read"}
 
 
 def simulate(name):
@@ -77,10 +59,12 @@ def test_experiments_are_named_like_their_files():
     assert [catalog.read(catalog.find(name)).name for name in catalog.names()] == catalog.names()
 
 
+@pytest.mark.slow
 def test_same_seed_gives_same_results():
     assert simulate("leader-isolated") == simulate("leader-isolated")
 
 
+@pytest.mark.slow
 def test_figure_8_finds_commits_by_counting():
     bug = next(bug for bug in BUGS if bug.name == "commits_an_earlier_term_by_counting")
     with bug.planted():
@@ -90,6 +74,7 @@ def test_figure_8_finds_commits_by_counting():
     assert {result.status for result in others} == {"inconclusive"}
 
 
+@pytest.mark.slow
 def test_stale_leader_read_finds_unconfirmed_reads():
     with mock.patch.object(reads, "lease_holds", return_value=True):
         rules = simulate("stale-leader-read")[0]
@@ -97,6 +82,7 @@ def test_stale_leader_read_finds_unconfirmed_reads():
     assert "served a read at index" in rules.detail
 
 
+@pytest.mark.slow
 def test_unhealthy_cluster_is_inconclusive(tmp_path):
     """Two of three nodes lose their disks, so nobody may lead any more."""
     path = tmp_path / "mine.yaml"
@@ -182,6 +168,7 @@ def test_command_has_each_option_of_a_platform(platform):
     assert {*options_of(platform)} <= {parameter.name for parameter in experiment.commands["run"].params}
 
 
+@pytest.mark.slow
 def test_random_steps_run_in_the_simulator(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     ran = CliRunner().invoke(experiment, ["run", "all", "--duration", "10s", "--seed", "1"])
@@ -298,6 +285,7 @@ def test_json_says_why_nothing_ran(tmp_path, monkeypatch):
     assert "There is no experiment or file named 'unknown'" in found["markdown"]
 
 
+@pytest.mark.slow
 def test_report_shows_a_missed_expectation(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "mine.yaml").write_text(VALID.replace("linearizable: true", "write_gap_below: 1ms"))
@@ -315,6 +303,7 @@ def digest(*steps):
     return playground.digest()
 
 
+@pytest.mark.slow
 def test_simulator_can_do_every_action():
     without = digest()
     unchanged = [name for name in ACTIONS if digest(Step(action=name)) == without]

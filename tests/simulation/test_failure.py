@@ -3,6 +3,7 @@
 import json
 from collections import Counter
 
+import pytest
 from click.testing import CliRunner
 
 from raftlab.checker.reading.gather import MESSAGES_FILE
@@ -13,6 +14,8 @@ from raftlab.simulator.network import NORMAL
 from raftlab.simulator.run import Result, run_plan
 from raftlab.simulator.run_folder import write_run
 from raftlab.simulator.world import World
+
+pytestmark = pytest.mark.slow
 
 
 def test_violation_names_missing_votes():

@@ -17,14 +17,15 @@ from raftlab.simulator.plan import Plan
 from raftlab.simulator.run import AGREEMENT_S_MAX, run_plan
 from raftlab.simulator.trace import as_text
 from raftlab.simulator.world import World, noop_command
-from tests.sampling import slow
+
+pytestmark = pytest.mark.slow
 
 CHAOS_S = 4.0
 THREE_SEEDS = pytest.mark.parametrize("survives", [(1, 2, 3)], indirect=True, ids=str)  # for rare events
 UNDER_LOAD = Options(servers=5, clients=3, think_s=0.02, snapshot_entries=20, trailing_entries=5)
 
 
-@pytest.fixture(params=[(1,), slow((2, 3, 4))], ids=str)
+@pytest.fixture(params=[(1,), (2, 3, 4)], ids=str)
 def survives(request):
     """Runs in which only faults of these kinds happen, in turn; returns what happened in all of them."""
 

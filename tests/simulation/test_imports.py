@@ -3,6 +3,8 @@
 import subprocess
 import sys
 
+import pytest
+
 PROGRAM = """
 import sys
 for missing in ("client", "zmq", "yaml", "zlib_ng", "prometheus_client"):
@@ -28,6 +30,7 @@ assert result.counts["entry_committed"]
 """
 
 
+@pytest.mark.slow
 def test_simulator_runs_without_the_nodes_libraries():
     done = subprocess.run([sys.executable, "-c", PROGRAM], capture_output=True, text=True, timeout=100)
     assert done.returncode == 0, done.stderr

@@ -3,6 +3,7 @@
 import pytest
 
 from raftlab.simulator.known_bugs import BUGS, CAUGHT, DOCUMENT, HEADER, find, row
+from tests.sampling import sample
 
 LIVENESS_RULES = {15, 30, 32, 33, 34, 37}  # breaking them loses nothing: the cluster stands still
 NO_PROGRESS = "TooSlowError: "
@@ -16,7 +17,7 @@ LIKELY_SEEDS = {  # they only shorten the search, which continues with the other
 RULES = {1, 2, 3, 4, 5, 6, 9, 13, 15, 16, 17, 19, 20, 21, 22, 24, 29, 30, 31, 32, 33, 34, 36, 37, 38}
 
 
-@pytest.mark.parametrize("bug", BUGS, ids=lambda bug: bug.name)
+@pytest.mark.parametrize("bug", sample(BUGS, first=5), ids=lambda bug: bug.name)
 def test_an_injected_bug_is_caught(bug):
     seed, failure = find(bug, LIKELY_SEEDS.get(bug.name, 1))
     expected = NO_PROGRESS if bug.rule in LIVENESS_RULES else CAUGHT

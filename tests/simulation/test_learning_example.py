@@ -3,10 +3,11 @@
 import pytest
 
 from raftlab.learning.lessons.grade import LESSONS
+from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION, results_of
 
 
-@pytest.mark.parametrize("lesson", LESSONS, ids=lambda lesson: lesson.title)
+@pytest.mark.parametrize("lesson", sample(LESSONS), ids=lambda lesson: lesson.title)
 def test_example_passes(lesson):
     results = results_of(SOLUTION, lesson)
     assert results[-1].failure is None

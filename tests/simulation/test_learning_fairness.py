@@ -105,6 +105,7 @@ def test_literal_step_5_is_not_told_to_follow_step_5(changed):
     assert "never decreases" in result_of(program, "FollowerCommits").failure.rule
 
 
+@pytest.mark.slow
 def test_hint_asks_for_the_missing_timer_reset(changed):
     program = changed(("self.node.save()\n            self.restart_election_timer()", "self.node.save()"))
     assert "whenever you grant a vote" in result_of(program, "ElectionTimer").failure.hint

@@ -10,8 +10,9 @@ from raftlab.playground.run import Run
 from raftlab.playground.situations import IsCommitted, MayBeLost, Situation, TwoLogs, WhoCanWin, WhoVotes
 from raftlab.playground.story import may_win
 from raftlab.texts import LANGUAGES, translate
-from tests.sampling import sample
 from tests.simulation.mistakes import SOLUTION
+
+pytestmark = pytest.mark.slow
 
 # Ten correct Rafts: other times, and other ways to write a rule.
 VARIANTS: dict[str, tuple[tuple[str, str], ...]] = {
@@ -67,7 +68,7 @@ def end_of_log(run: Run, name: str) -> tuple[int, int]:
     return log.last_term, log.last_index
 
 
-@pytest.mark.parametrize("variant", sample(VARIANTS, first=2))
+@pytest.mark.parametrize("variant", VARIANTS)
 def test_answers_follow_from_the_rules(variant, tmp_path):
     file = tmp_path / f"{variant}.py"
     file.write_text(text_of(variant))
@@ -84,7 +85,6 @@ def test_answers_follow_from_the_rules(variant, tmp_path):
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-@pytest.mark.slow
 def test_two_sheets(language, tmp_path):
     file = tmp_path / "my_raft.py"
     file.write_text(SOLUTION.read_text())

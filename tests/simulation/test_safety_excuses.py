@@ -18,8 +18,9 @@ from raftlab.safety.run import run_tests
 from raftlab.safety.scenario import NOT_SAFETY
 from raftlab.simulator.checker import ViolationError
 from raftlab.simulator.simulation import TooSlowError, UndecidedError
-from tests.sampling import sample
 from tests.simulation.planting import first_violation
+
+pytestmark = pytest.mark.slow
 
 BUG = {bug.name: bug for bug in BUGS}
 WITHOUT_A_RULE_OF_THEIR_OWN = (
@@ -31,7 +32,7 @@ WITHOUT_A_RULE_OF_THEIR_OWN = (
 )
 
 
-@pytest.mark.parametrize("name", sample(WITHOUT_A_RULE_OF_THEIR_OWN, first=2))
+@pytest.mark.parametrize("name", WITHOUT_A_RULE_OF_THEIR_OWN)
 def test_broken_guarantee_fails(name):
     with BUG[name].injected():
         assert first_violation(prefix="Nodes").rule_id == rules.ENGINE_GUARANTEES.id
@@ -65,7 +66,6 @@ def test_new_leader_that_reads_before_applying_its_backlog_fails(monkeypatch):
     assert first_violation(prefix="NodesWithSlowApply").rule_id in (rules.READ_IS_FRESH.id, rules.LINEARIZABILITY.id)
 
 
-@pytest.mark.slow
 def test_inefficiency_does_not_end_the_run():
     bug = BUG["applying_never_yields"]
     plan = bug.plan(bug.find()[0])

@@ -104,7 +104,7 @@ STORAGE_BUGS = {  # from the same page; the core's simulator does not run their 
 INJECT = {bug.name: bug.planted for bug in known_bugs.BUGS} | {bug.name: bug.injected for bug in injected_bugs.BUGS}
 
 
-@pytest.mark.parametrize("name", sample(MISTAKES, first=3))
+@pytest.mark.parametrize("name", sample(MISTAKES))
 def test_mistake_fails_at_its_root_cause(name, tmp_path):
     old, new, rule, function = MISTAKES[name]
 
@@ -130,7 +130,7 @@ def test_figure_8_is_found_without_a_no_op_and_its_replay_runs_as_printed(tmp_pa
     assert first.what in " ".join(replay.stdout.split())
 
 
-@pytest.mark.parametrize("name", ENGINE_BUGS)
+@pytest.mark.parametrize("name", sample(ENGINE_BUGS, first=2))
 def test_bug_in_the_core_fails_at_its_root_cause(name):
     with INJECT[name]():
         assert first_violation().rule_id == ENGINE_BUGS[name].id

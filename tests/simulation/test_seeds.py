@@ -27,7 +27,7 @@ def groups() -> list[list[int]]:
     return [seeds[start : start + GROUP] for start in range(0, len(seeds), GROUP)]
 
 
-@pytest.mark.parametrize("seeds", sample(groups(), first=2), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
+@pytest.mark.parametrize("seeds", sample(groups()), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 def test_random_faults_keep_every_invariant(seeds):
     for seed in seeds:
         result, world = run_plan(draw(seed))

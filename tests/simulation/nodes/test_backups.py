@@ -101,6 +101,7 @@ def test_snapshot_that_began_before_an_acknowledged_write_is_not_used(simulate, 
     assert save(cluster.client(), tmp_path / "backup").index >= acknowledged
 
 
+@pytest.mark.slow
 def test_other_nodes_are_asked_again_while_one_hangs(simulate, tmp_path):
     cluster = simulate()
     client = cluster.client()
@@ -117,5 +118,6 @@ def test_other_nodes_are_asked_again_while_one_hangs(simulate, tmp_path):
     assert client.host.now_s() - began_s < 2 * backup_source.LEADER_S
 
 
+@pytest.mark.slow
 def test_backup_does_not_wait_for_a_node_that_was_down_when_its_turn_came():
     assert not run_seed(73864).failure

@@ -11,6 +11,8 @@ from raft_zmq.node import kept_log
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import CLIENT_ERRORS, Workload, Writes
 
+pytestmark = pytest.mark.slow
+
 KIB, MIB = 1 << 10, 1 << 20
 SMALL_LOG = {"snapshot_log_bytes": 512 * KIB, "segment_bytes": 256 * KIB}
 

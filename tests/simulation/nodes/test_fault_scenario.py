@@ -9,9 +9,10 @@ from raftlab.checker import printed_verdict
 from raftlab.fault_scenario import driver, run, situations
 from raftlab.fault_scenario.phases import PHASES
 from raftlab.learning.runtime.load import load
-from tests.sampling import sample
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
+
+pytestmark = pytest.mark.slow
 
 DESIGNS = Path(__file__).parents[1] / "legal_designs"
 SEEDS = (1, 2, 3)  # which of several rules a mistake breaks may depend on the timing
@@ -40,11 +41,11 @@ EARNED_BY = {
     (situations.POWER_FAILURE, rules.LINEARIZABILITY): "never saves",
 }
 CLAIMS = [
-    pytest.param(phase, situation, rule, nodes, id=f"{situation.title}: {rule.title}, {nodes} nodes", marks=marks)
+    pytest.param(phase, situation, rule, nodes, id=f"{situation.title}: {rule.title}, {nodes} nodes")
     for phase in PHASES
     for situation in phase.situations
     for rule in situation.tests
-    for nodes, marks in ((3, ()), (4 if phase.needs_failover else 2, pytest.mark.slow))
+    for nodes in (3, 4 if phase.needs_failover else 2)
 ]
 
 
@@ -104,18 +105,17 @@ def assert_passes_in_one_attempt(lab):
     assert sum(fault.action == "pause" for fault in facts.faults) == (len(lab.node_ids()) >= 3)
 
 
-@pytest.mark.parametrize("nodes", sample([1, 2, 3, 4, 5, 6, 7], first=4))
+@pytest.mark.parametrize("nodes", [1, 2, 3, 4, 5, 6, 7])
 def test_built_in_raft_passes(tmp_path, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes))
 
 
-@pytest.mark.slow
 def test_built_in_raft_passes_with_slow_timeouts(tmp_path):
     timeouts = {"election_timeout_s_min": 2, "election_timeout_s_max": 5, "heartbeat_interval_s": 0.5}
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, 3, **timeouts))
 
 
-@pytest.mark.parametrize("nodes", sample([1, 2, 3, 4], first=3))
-@pytest.mark.parametrize("design", sample(sorted(DESIGNS.glob("[a-z]*.py"))), ids=lambda path: path.stem)
+@pytest.mark.parametrize("nodes", [1, 2, 3, 4])
+@pytest.mark.parametrize("design", sorted(DESIGNS.glob("[a-z]*.py")), ids=lambda path: path.stem)
 def test_legal_design_passes(tmp_path, design, nodes):
     assert_passes_in_one_attempt(SimulatedLab(tmp_path, nodes, load(design)))

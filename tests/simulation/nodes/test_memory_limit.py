@@ -7,6 +7,8 @@ from raft_zmq.errors import InvariantError, RejectedError
 from raft_zmq.observability.health import health
 from raftlab.node_simulator.memory import SimulatedMemory
 
+pytestmark = pytest.mark.slow
+
 KIB, MIB = 1 << 10, 1 << 20
 LIMIT_BYTES = 8 * MIB
 VALUE = bytes(64 * KIB)

@@ -82,6 +82,7 @@ def test_slow_opens_delay_no_heartbeat(simulate):
     assert not leader.logged(events.SteppedDown)
 
 
+@pytest.mark.slow
 def test_pause_between_scrubs_grows_with_the_data(simulate):
     cluster = simulate(1)
     node, passes_s = cluster["n1"], []

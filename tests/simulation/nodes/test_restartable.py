@@ -396,6 +396,7 @@ def test_crash_at_each_disk_operation_of_a_repair_loses_no_write(simulate, fault
     assert calls > 0
 
 
+@pytest.mark.slow
 def test_crash_at_each_disk_operation_keeps_uncommitted_entries(simulate):
     """The damage ends with the process, so each state in between must be a whole log."""
     for calls in itertools.count():

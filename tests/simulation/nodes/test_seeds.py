@@ -17,7 +17,7 @@ from raftlab.node_simulator.node import SimulatedNode
 from raftlab.node_simulator.run import Plan, draw, run_plan, run_seed
 from raftlab.simulator.known_bugs import DOCUMENT
 from raftlab.simulator.trace import as_text
-from tests.sampling import slow
+from tests.sampling import sample
 
 REPLAY = """
 from raftlab.node_simulator.run import draw, run_plan
@@ -26,20 +26,9 @@ from raftlab.simulator.trace import as_text
 print(*as_text(run_plan(draw(2, "large"))[1]), sep="\\n")
 """
 LIKELY_SEEDS = {"log_is_not_kept": 9}  # they only shorten the search, which continues with the other seeds
-LONG_SEARCHES = {
-    "backup_uses_an_older_snapshot",
-    "lock_expires_early",
-    "log_is_not_kept",
-    "pending_writes_are_acknowledged",
-    "timeout_counts_as_failure",
-    "unknown_write_is_repeated",
-    "watch_is_always_compacted",
-    "watch_skips_a_snapshot",
-    "watch_skips_the_rest",
-}
 
 
-@pytest.mark.parametrize("load", ["light", "large", "heavy", "filling", "store", "minority"])
+@pytest.mark.parametrize("load", sample(["light", "store", "large", "heavy", "filling", "minority"], first=2))
 def test_cluster_survives_random_faults(load):
     result, trace = run_plan(draw(int(os.environ.get("RAFT_SEED", 3)), load))
     print(*as_text(trace[-80:]), sep="\n")
@@ -53,9 +42,7 @@ def failure_without_bug(encoded_plan):
     return run_plan(msgspec.json.decode(encoded_plan, type=Plan))[0].failure
 
 
-@pytest.mark.parametrize(
-    "bug", [slow(bug) if bug.name in LONG_SEARCHES else bug for bug in BUGS], ids=lambda bug: bug.name
-)
+@pytest.mark.parametrize("bug", sample(BUGS, first=4), ids=lambda bug: bug.name)
 def test_injected_bug_is_found(bug):
     seed, failure = bug.find(LIKELY_SEEDS.get(bug.name, 1))
     print(f"seed {seed}: {failure}")
@@ -68,6 +55,7 @@ def test_the_document_lists_the_bugs():
     assert DOCUMENT.read_text().endswith(table), "run: python -m raftlab.node_simulator.injected_bugs"
 
 
+@pytest.mark.slow
 def test_seed_replays_exactly_with_any_order_of_hashes():
     first, second = (
         subprocess.run(
@@ -90,6 +78,7 @@ def test_failed_seed_names_its_replay():
     assert f"Replay it with: raftlab simulate --seeds 1 --first-seed {seed}\n" in result.output
 
 
+@pytest.mark.slow
 def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
     monkeypatch.setattr(command, "LARGE_BATCH", 1)
     seed = next(seed for seed in itertools.count() if (draw(seed).load, draw(seed).nodes) == ("light", 1))
@@ -100,6 +89,7 @@ def test_large_batch_fails_if_a_situation_never_occurs(monkeypatch):
     assert "a snapshot transfer interrupted by an election" in " ".join(result.output.split("Inconclusive")[1].split())
 
 
+@pytest.mark.slow
 def test_memory_does_not_grow_with_the_number_of_seeds():
     def nodes():
         return sum(type(each) is SimulatedNode for each in gc.get_objects())
@@ -110,6 +100,7 @@ def test_memory_does_not_grow_with_the_number_of_seeds():
     assert nodes() == before
 
 
+@pytest.mark.slow
 def test_option_chooses_the_simulator_of_the_core():
     result = CliRunner().invoke(command.simulate, ["--core", "--seeds=2", "--jobs=1"])
     assert (result.exit_code, "core_step" in result.output) == (0, True)

@@ -2,6 +2,8 @@
 
 import json
 
+import pytest
+
 from raft_zmq import events
 from raft_zmq.state_machine.kv import KeyValueStore
 from raftlab.node_simulator.workloads import Writes
@@ -111,6 +113,7 @@ def test_a_snapshot_on_demand(simulate):
         assert len(node.logged(events.SnapshotTaken)) == 1
 
 
+@pytest.mark.slow
 def test_compaction_limits_the_disk_during_many_writes(simulate):
     """A restarted node and a node without its disk also recover while the writes continue.
 

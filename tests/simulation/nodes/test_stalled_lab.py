@@ -8,6 +8,8 @@ from raftlab.fault_scenario.phases import PHASES, diverge_and_repair
 from tests.simulation.nodes.lab_mistakes import MISTAKES, example_with
 from tests.simulation.nodes.simulated_lab import SimulatedLab
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(autouse=True)
 def short_wait(monkeypatch):

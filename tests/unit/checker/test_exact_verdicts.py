@@ -43,6 +43,7 @@ def appends(count, kept):
     return [*(write("append", part) for part in parts), read("".join(parts[:kept]))]
 
 
+@pytest.mark.slow
 def test_checker_agrees_with_brute_force():
     counts = Counter()
     assert [found for seed in range(2000) for found in differential.compare(seed, counts)] == []

@@ -96,6 +96,7 @@ def test_value_that_needs_a_long_search_is_left_out(monkeypatch: pytest.MonkeyPa
     )
 
 
+@pytest.mark.slow
 def test_long_chain_of_appends_is_shortened() -> None:
     appends = [
         operation("a", number, "append", 9 * number, 9 * number + 5, value="x", output=number)

@@ -59,6 +59,7 @@ def split(history: list[Operation], read: Operation) -> tuple[list[Operation], l
     return acknowledged, [write for write in writes if write not in acknowledged]
 
 
+@pytest.mark.slow
 @settings(max_examples=700)
 @given(small_histories(right=False, ops="put cas append incr delete get get get"))
 def test_loss_is_claimed_exactly_if_it_is_true(history: list[Operation]) -> None:

@@ -139,6 +139,7 @@ def test_histories_with_a_valid_order_pass(history: list[Operation]) -> None:
     assert verdict.outcome is SearchOutcome.LINEARIZABLE
 
 
+@pytest.mark.slow
 @settings(max_examples=700)
 @given(small_histories(right=False, clients=2))
 def test_search_agrees_with_a_brute_force_search(history: list[Operation]) -> None:

@@ -63,6 +63,7 @@ def test_restart_needs_no_duration(tmp_path):
     assert {path.name for path in tmp_path.iterdir()} == {"0", "1"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["kill", "restart"])
 def test_process_starts_again_after_the_fault(tmp_path, kind):
     code, moments = run(tmp_path, (kind, 1.0))
@@ -81,6 +82,7 @@ def test_pause_suspends_all_threads(tmp_path):
     assert [path.name for path in tmp_path.iterdir()] == ["0"]
 
 
+@pytest.mark.slow
 def test_lost_disk_discards_the_data(tmp_path):
     run(tmp_path, ("lose_disk", 0.5))
     assert (tmp_path / "discarded").exists()
