@@ -18,6 +18,7 @@ SMALL = {"resources": {"requests": {"cpu": "10m"}}}
 HEADLESS = 'serviceName: {{ include "raft.headless" . | quote }}'
 SELECTOR = 'selector: {{- include "raft.selectorLabels" (list . "server") | nindent 4 }}'
 MOUNT = "{name: data, mountPath: /var/lib/raft}"
+OTHER_KEYS = "apiVersion: v1\nkind: Secret\nmetadata: {name: other-keys}\nstringData: {password: other}\n"
 
 EDITS = {  # the template, its text, the replacement, and what the last screen must show
     "serviceName": ("statefulset.yaml", HEADLESS, "serviceName: raft", "spec.serviceName"),
@@ -27,6 +28,7 @@ EDITS = {  # the template, its text, the replacement, and what the last screen m
     "mount path": ("_node.tpl", MOUNT, "{name: data, mountPath: /data}", "no persistent volume"),
     "protocol": ("service.yaml", "targetPort: client", "targetPort: client\n      protocol: UDP", "forwards UDP"),
     "hostPort": ("_node.tpl", "containerPort: 6000", "containerPort: 6000, hostPort: 6000", "have free ports"),
+    "probe": ("_node.tpl", '"/readyz"', '"/healthz"', "statuscode: 404"),
 }
 VALUES = {
     "image": ({"image": {"tag": "missing"}}, "raft-zmq-server:missing: not found"),
@@ -37,7 +39,6 @@ VALUES = {
     "half a byte": ({"resources": {"requests": {"memory": "512m"}, "limits": {"memory": "512m"}}}, "no space left"),
     "ConfigMap": ({"extraEnvFrom": [{"configMapRef": {"name": "late"}}]}, 'configmap "late" not found'),
     "nodeSelector": ({"nodeSelector": {"disk": "nvme"}}, "didn't match Pod's node affinity/selector"),
-    "probe": ({"readinessProbe": {"httpGet": {"path": "/healthz"}}}, "statuscode: 404"),
 }
 # The lab shows the evidence, names no field, and waits until its timeout.
 MAY_HEAL = ("setting", "Secret", "hostPort", "key", "half a byte", "ConfigMap", "nodeSelector", "probe")
@@ -71,8 +72,7 @@ def test_deployment_ends_with_the_cause(lab, name, tmp_path):
         file.write_text(file.read_text().replace(old, new))
 
     if name == "key":
-        lab.kubectl("create", "namespace", lab.namespace)
-        lab.kubectl("create", "secret", "generic", "other-keys", "--from-literal=password=other")
+        (chart / "templates" / "other-keys.yaml").write_text(OTHER_KEYS)
 
     settings = {"raft_release_ready_timeout_s": 60} if name in MAY_HEAL else {}
     done = play(lab, "deploy", tmp_path, raft_release_chart=str(chart), lab_chart_values=SMALL | values, **settings)
