@@ -7,6 +7,7 @@ import pytest
 
 from raft_zmq.waiting import wait
 from raftlab.remote.kubernetes import pod_states
+from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.reading import read_objects
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError, watch
 from raftlab.remote.kubernetes.objects import is_rolled_out
@@ -509,6 +510,15 @@ def test_label_that_the_leader_gives_itself_is_waited_for(cluster):
     heal(cluster, cluster.now_s + 60)
     cluster.changes[cluster.now_s + 70] = lambda: cluster.pods[0]["metadata"].update(labels=leader)
     assert deploy(cluster) == []
+
+
+def test_label_that_may_still_appear_gets_no_fix(cluster):
+    cluster.front["spec"]["selector"] = {"app": "rep", "role": "leader"}
+    cluster.set_state({"running": {}})
+
+    findings = diagnose(read_objects(cluster, "--selector=app=rep", "/data/raft", nodes="app=rep", service="front"))
+
+    assert [(found.field, found.fix) for found in findings if "no label role" in found.evidence] == [("", "")]
 
 
 def test_lookup_of_a_pod_that_has_not_started_proves_nothing_about_its_service(cluster):

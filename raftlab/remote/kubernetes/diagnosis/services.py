@@ -36,7 +36,8 @@ def selectors_without_pods(objects: Objects) -> Iterator[Finding]:
         may_be_needed = not objects.client_service and not is_headless(service)
         if (is_needed or may_be_needed) and _selects_nothing(objects, service):
             finding = _wrong_selector(objects, service, labels_of(owners[0]["spec"]["template"]), is_governing)
-            yield finding if is_needed else replace(finding, field="", fix="", timeout_s=MAY_HEAL)
+            is_mistake = is_needed and not finding.may_heal
+            yield finding if is_mistake else replace(finding, field="", fix="", timeout_s=MAY_HEAL)
 
 
 def _selects_nothing(objects: Objects, service: Object) -> bool:
