@@ -100,10 +100,11 @@ KINDS: dict[type[f.Finding], Kind] = {
         ("An assertion fails, or an error is not handled.", "The node cannot read its own files after a crash."),
     ),
     f.WritesUnavailable: Kind(
-        "The cluster does not resume accepting writes",
+        "The cluster does not accept writes",
         (
             "No leader is elected.",
             "The nodes do not reconnect.",
+            "The leader cannot bring its followers' logs up to date, so it commits nothing.",
             "The nodes keep their state only in memory, or must be told to rejoin.",
         ),
     ),
@@ -175,7 +176,7 @@ def headline(finding: f.Finding) -> str:
         case f.NodeUnresponsive(nodes, waited_s):
             return f"{listed(nodes)} kept running, but gave no valid response for {waited_s:.0f} s."
         case f.WritesUnavailable(waited_s):
-            return f"No write was acknowledged for {waited_s:.0f} s after the last fault."
+            return f"No write was acknowledged for {waited_s:.0f} s, although no fault was active."
     assert_never(finding)
 
 

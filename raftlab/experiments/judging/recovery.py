@@ -19,6 +19,7 @@ class Responses(NamedTuple):
     without_data: Sequence[str] = ()  # restarted with an empty disk; there is no standard way for such a node to rejoin
     not_rejoined: Sequence[str] = ()  # the subset that has not responded since
     exit_codes: Mapping[str, int] = {}  # of the nodes that have exited
+    exited_s: Mapping[str, float] = {}  # when they did, if that is known
 
     @property
     def overdue(self) -> list[str]:
@@ -46,7 +47,7 @@ def of_processes(seen: Responses) -> Recovery:
     silent_s = seen.now_s - seen.asked_s
     hanging = [name for name in seen.overdue if name not in seen.exit_codes]
 
-    found: list[Finding] = [NodeCrashed(name, code, at_ns=at_ns) for name, code in seen.exit_codes.items()]
+    found: list[Finding] = [_crashed(seen, name) for name in seen.exit_codes]
     problems = [f"{name} exited with code {code}" for name, code in seen.exit_codes.items()]
     if hanging:
         found.append(NodeUnresponsive(tuple(hanging), silent_s, at_ns))
@@ -62,7 +63,7 @@ def of_processes(seen: Responses) -> Recovery:
         return Recovery("failed", f"{'; '.join(problems)}{wiped}", tuple(found), broken)
 
     but = f", except {listed(seen.silent)}, which had restarted without data" if seen.silent else ""
-    return Recovery("passed", "; ".join([f"all nodes responded after the last fault{but}", *problems]), (), broken)
+    return Recovery("passed", "; ".join([f"all nodes responded at the end{but}", *problems]), (), broken)
 
 
 def of_pods(seen: Responses) -> Recovery:
@@ -75,8 +76,8 @@ def of_pods(seen: Responses) -> Recovery:
             "inconclusive", f"{listed(seen.overdue)} did not respond for {silent_s:.0f} s, and may be starting"
         )
     if seen.not_rejoined:
-        return Recovery("passed", f"the other pods responded after the last fault. {damage(seen)}")
-    return Recovery("passed", "all pods responded after the last fault")
+        return Recovery("passed", f"the other pods responded at the end. {damage(seen)}")
+    return Recovery("passed", "all pods responded at the end")
 
 
 def with_primaries(result: Recovery, primaries: Sequence[str], have_diverged: bool, at_s: float) -> Recovery:
@@ -96,9 +97,14 @@ def damage(seen: Responses) -> str:
     return f"{listed(lost)} did not rejoin after losing its volume, and may need manual repair." if lost else ""
 
 
+def _crashed(seen: Responses, name: str) -> NodeCrashed:
+    at_s = seen.exited_s.get(name, seen.now_s)
+    return NodeCrashed(name, seen.exit_codes[name], at_ns=int(at_s * 1e9))
+
+
 def _unavailable(seen: Responses) -> WritesUnavailable:
     return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9), all_responded=not seen.silent)
 
 
 def _no_write(seen: Responses) -> str:
-    return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s after the last fault"
+    return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s, although no fault was active"

@@ -1,8 +1,9 @@
 """Run experiments on a server under test. The lab injects faults and observes the server as a black box."""
 
+import math
 import random
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
@@ -49,6 +50,7 @@ class ServerPlatform(LivePlatform):
     _forwards = False  # followers also acknowledge writes
     _is_intact = True  # whether the cluster can be reused
     _primaries: Sequence[str] = ()  # set if the cluster has not settled on a single primary
+    _exited_s: Mapping[str, float] = {}  # when nodes crashed, if their supervisor has restarted them since
 
     def __init__(self, deployment: Deployment) -> None:
         self._deployment = deployment
@@ -94,6 +96,7 @@ class ServerPlatform(LivePlatform):
         """Start the server if necessary, and run the smoke test."""
         super().prepare(experiment, seed, folder)
         self._crashes = {}
+        self._exited_s = {}
         self._cluster = cluster = self._provide_cluster(experiment)
         self._is_intact = not self.starts_nodes  # an error can abort the experiment at any time
 
@@ -320,6 +323,7 @@ class ServerPlatform(LivePlatform):
             without_data=sorted(wiped_s),
             not_rejoined=[name for name, end_s in wiped_s.items() if responded_s.get(name, 0.0) < end_s],
             exit_codes=self._crashes | self._processes.ended(),
+            exited_s=self._exited_s,
         )
 
     def promises(self) -> Promises:
@@ -366,7 +370,8 @@ class ServerPlatform(LivePlatform):
         """The output of nodes that crashed or are unresponsive."""
         remarks = []
         for name in self._recovery.broken:
-            lines = "".join(f"\n    {line}" for line in some_lines(self.folder / f"{name}{OUTPUT}"))
+            output = some_lines(self.folder / f"{name}{OUTPUT}", until_s=self._exited_s.get(name, math.inf))
+            lines = "".join(f"\n    {line}" for line in output)
             what = "crashed" if name in self._responses().exit_codes else "did not respond"
             remarks.append(f"{name} {what}. It printed:{lines}")
         return remarks

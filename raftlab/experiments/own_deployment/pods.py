@@ -1,5 +1,6 @@
 """What the platform for running pods does in addition when the lab has deployed them itself."""
 
+import math
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -13,6 +14,7 @@ from raftlab.checker.facts import Promises
 from raftlab.checker.findings import LostWrite, NodeCrashed, NotLinearizable, StaleRead
 from raftlab.checker.histories.anomalies import Anomalies
 from raftlab.checker.reading.gather import OUTPUT
+from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import counted
 from raftlab.experiments.judging.recovery import Recovery
 from raftlab.experiments.other_servers.server_platform import RunningPods
@@ -120,9 +122,9 @@ class DeployedPods(RunningPods):
 
     def _raise_crash(self, folder: Path, error: RaftLabError) -> None:
         """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
-        for name, code in self._exit_codes().items():
-            if code and not isinstance(error, ServerFailedError):
-                output = some_lines(folder / f"{name}{OUTPUT}")
+        for name, end in self._exits().items():
+            if (code := end["exitCode"]) and not isinstance(error, ServerFailedError):
+                output = some_lines(folder / f"{name}{OUTPUT}", until_s=_exited_s(end))
                 raise ServerFailedError(NodeCrashed(name, code, tuple(output)), f"Besides: {error}") from None
 
     def _pods(self) -> dict[str, Object]:
@@ -133,15 +135,15 @@ class DeployedPods(RunningPods):
             for status in pod["status"].get("containerStatuses", ()):
                 yield name, (pod["metadata"]["uid"], status["name"]), status
 
-    def _exit_codes(self) -> dict[str, int]:
+    def _exits(self) -> dict[str, Object]:
         """The nodes that worked when the stage began, and have exited since. A new pod may exit until DNS knows it."""
-        codes = {}
+        exits = {}
         for name, key, status in self._containers():
             has_restarted = status["restartCount"] > self._restarts.get(key, status["restartCount"])
             end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
             if end and key in self._restarts:
-                codes[name] = end["exitCode"]
-        return codes
+                exits[name] = end
+        return exits
 
     def stop_clients(self) -> None:
         needs_service = self.experiment.name == THROUGH_SERVICE.name and self._server.service
@@ -149,8 +151,9 @@ class DeployedPods(RunningPods):
             wait(lambda: not self._missing_at_service(), SERVICE_S, POLL_S)
 
         super().stop_clients()
-        if crashes := self._exit_codes():
-            self._crashes = crashes
+        if exits := self._exits():
+            self._crashes = {name: end["exitCode"] for name, end in exits.items()}
+            self._exited_s = {name: _exited_s(end) for name, end in exits.items()}
             self._recovery = self._deployment.check_recovery(self._responses())
         elif needs_service and self._recovery.status == "passed" and self._only_service_fails():
             missing = " or ".join(self._missing_at_service())
@@ -206,6 +209,12 @@ class DeployedPods(RunningPods):
         if is_lesser and self._recovery.status != "passed" and self._recovery.detail not in row.why:
             causes.append(f"Besides: {self._recovery.detail}.")
         return causes
+
+
+def _exited_s(end: Object) -> float:
+    """The latest time at which a container may have exited. Kubernetes omits the fraction of the second."""
+    at_s = to_unix_s(end.get("finishedAt") or "")
+    return at_s + 0.999 if at_s else math.inf
 
 
 def _are_stale_reads(findings: Sequence[object]) -> bool:

@@ -12,13 +12,14 @@ from click.testing import CliRunner
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Promises
 from raftlab.checker.findings import LostWrite, NotLinearizable, StaleRead
+from raftlab.checker.times import to_unix_s
 from raftlab.experiments.commands.experiment import run_named
-from raftlab.experiments.judging.recovery import Recovery
+from raftlab.experiments.judging.recovery import Recovery, of_processes
 from raftlab.experiments.judging.situations import Limits, Seen
 from raftlab.experiments.other_servers.server_platform import ServerPlatform
 from raftlab.experiments.own_deployment import run, starting, their_client
 from raftlab.experiments.own_deployment.pods import DeployedPods, about_volumes
-from raftlab.experiments.own_deployment.stages import THROUGH_SERVICE, stages
+from raftlab.experiments.own_deployment.stages import ALL_DELETED, THROUGH_SERVICE, stages
 from raftlab.experiments.own_deployment.summary import write_summary
 from raftlab.experiments.plan.experiment_format import schedule
 from raftlab.experiments.show import NOT_RUN, Row
@@ -131,7 +132,26 @@ def test_client_with_the_labels_of_the_nodes_is_no_crashed_node():
     platform = platform_with([exited("client", "Job"), exited("raft-0", "StatefulSet")])
     platform._restarts = {("client", "main"): 0, ("raft-0", "main"): 0}
 
-    assert platform._exit_codes() == {"raft-0": 2}
+    assert [*platform._exits()] == ["raft-0"]
+
+
+def test_crash_is_shown_with_its_time_and_the_output_before_it(monkeypatch, tmp_path):
+    """Kubernetes restarts the container, whose new output soon hides the reason."""
+    end = {"exitCode": 1, "finishedAt": "2026-01-01T00:00:10Z"}
+    status = {"name": "main", "restartCount": 1, "state": {"running": {}}, "lastState": {"terminated": end}}
+    metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet", "name": "raft"}]}
+    lines = [(9.5, "applied")] * 50 + [(10.4, "entry 308 is missing")] + [(12.5, "restarted")] * 50
+    (tmp_path / "raft-0.out").write_text("".join(f"2026-01-01T00:00:{at_s:09.6f}Z {text}\n" for at_s, text in lines))
+
+    platform = platform_with([{"metadata": metadata, "status": {"containerStatuses": [status]}}])
+    vars(platform).update(_restarts={("1", "main"): 0}, _names=[], _ended_s=0.0, _asked_s=0.0, faults=[])
+    vars(platform).update(folder=tmp_path, experiment=ALL_DELETED, _deployment=MagicMock(check_recovery=of_processes))
+    vars(platform).update(_clients=MagicMock(answered=dict, acknowledged=dict), _processes=MagicMock(ended=dict))
+    monkeypatch.setattr(ServerPlatform, "stop_clients", lambda _: None)
+    platform.stop_clients()
+
+    assert platform.remarks()[0].endswith("entry 308 is missing")
+    assert platform._recovery.findings[0].at_ns // 10**9 == to_unix_s(end["finishedAt"])
 
 
 def test_lab_pod_that_cannot_start_is_no_failure_of_the_server():

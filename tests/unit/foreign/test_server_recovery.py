@@ -66,7 +66,7 @@ def test_two_primaries_at_the_end_are_no_pass(primaries, have_diverged, status, 
 def test_silent_node_without_data_is_not_said_to_answer(tmp_path):
     assert recovery(describe(tmp_path), "lose_disk", answering=("n1", "n2")) == (
         "passed",
-        "all nodes responded after the last fault, except n3, which had restarted without data",
+        "all nodes responded at the end, except n3, which had restarted without data",
     )
 
 
