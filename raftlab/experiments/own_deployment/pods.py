@@ -1,6 +1,6 @@
 """What the platform for running pods does in addition when the lab has deployed them itself."""
 
-import math
+import time
 from collections.abc import Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -214,7 +214,7 @@ class DeployedPods(RunningPods):
 def _exited_s(end: Object) -> float:
     """The latest time at which a container may have exited. Kubernetes omits the fraction of the second."""
     at_s = to_unix_s(end.get("finishedAt") or "")
-    return at_s + 0.999 if at_s else math.inf
+    return at_s + 0.999 if at_s else time.time()
 
 
 def _are_stale_reads(findings: Sequence[object]) -> bool:
