@@ -123,11 +123,10 @@ class NodeUnresponsive(_Finding, frozen=True, tag="node-unresponsive"):
 
 
 class WritesUnavailable(_Finding, frozen=True, tag="writes-unavailable"):
-    """No node acknowledged a write for `waited_s` after the last fault. With `all_responded`, none of them was down."""
+    """No node acknowledged a write for `waited_s` after the last fault."""
 
     waited_s: float
     at_ns: int = 0
-    all_responded: bool = False
 
 
 WrongValue = MisroutedResponse | UnwrittenValue | AbortedRead | DuplicateWrite | CounterOutOfRange

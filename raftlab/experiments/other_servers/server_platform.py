@@ -1,6 +1,5 @@
 """Run experiments on a server under test. The lab injects faults and observes the server as a black box."""
 
-import math
 import random
 import time
 from collections.abc import Mapping, Sequence
@@ -370,11 +369,13 @@ class ServerPlatform(LivePlatform):
         """The output of nodes that crashed or are unresponsive."""
         remarks = []
         for name in self._recovery.broken:
-            output = some_lines(self.folder / f"{name}{OUTPUT}", until_s=self._exited_s.get(name, math.inf))
-            lines = "".join(f"\n    {line}" for line in output)
+            lines = "".join(f"\n    {line}" for line in self._last_output(name))
             what = "crashed" if name in self._responses().exit_codes else "did not respond"
             remarks.append(f"{name} {what}. It printed:{lines}")
         return remarks
+
+    def _last_output(self, name: str) -> list[str]:
+        return some_lines(self.folder / f"{name}{OUTPUT}")
 
 
 class ForeignServer(ServerPlatform):

@@ -1,9 +1,10 @@
 """What the platform for running pods does in addition when the lab has deployed them itself."""
 
-import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,7 +14,6 @@ from raftlab.checker.explaining.finding_text import STALE_BY_DESIGN
 from raftlab.checker.facts import Promises
 from raftlab.checker.findings import LostWrite, NodeCrashed, NotLinearizable, StaleRead
 from raftlab.checker.histories.anomalies import Anomalies
-from raftlab.checker.reading.gather import OUTPUT
 from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import counted
 from raftlab.experiments.judging.recovery import Recovery
@@ -27,7 +27,7 @@ from raftlab.experiments.show import Row
 from raftlab.foreign.description.server_format import RunningServer
 from raftlab.foreign.pods.node_pods import current_pods, deployment_of, pods_by_node
 from raftlab.foreign.pods.running_server import RunningCluster, volumes_of
-from raftlab.foreign.smoke_test.first_operations import ServerFailedError, some_lines
+from raftlab.foreign.smoke_test.first_operations import ServerFailedError, excerpt
 from raftlab.history import SERVICE
 from raftlab.remote.kubernetes.diagnosis import diagnose
 from raftlab.remote.kubernetes.diagnosis.watching import PodsError, watch
@@ -35,6 +35,15 @@ from raftlab.remote.kubernetes.objects import Object, containers_of, name_of
 
 SERVICE_S = 10.0  # a Service reaches the leader only with some of its connections
 POLL_S = 0.5
+LOG_LINES = 10_000  # of a crashed container; a dump of all stacks can follow the reason
+
+
+class _Exit(NamedTuple):
+    """How a container has ended. `at_s` is 0 if Kubernetes gives no time."""
+
+    code: int
+    at_s: float
+    logs_command: list[str]  # the arguments of kubectl
 
 
 class DeployedPods(RunningPods):
@@ -95,7 +104,7 @@ class DeployedPods(RunningPods):
         try:
             super().prepare(experiment, seed, folder)
         except RaftLabError as error:
-            self._raise_crash(folder, error)
+            self._raise_crash(error)
             raise
         self._note_running_containers()
 
@@ -117,32 +126,41 @@ class DeployedPods(RunningPods):
         return Promises(lost_writes=True) if self._update and self._server.in_memory else super().promises()
 
     def _note_running_containers(self) -> None:
-        running = [(key, status) for _, key, status in self._containers() if "running" in status["state"]]
+        running = [(key, status) for _, _, key, status in self._containers() if "running" in status["state"]]
         self._restarts = {key: status["restartCount"] for key, status in running}
 
-    def _raise_crash(self, folder: Path, error: RaftLabError) -> None:
+    def _raise_crash(self, error: RaftLabError) -> None:
         """A mistake in the server file can explain a failed smoke test, but not a node that crashes."""
         for name, end in self._exits().items():
-            if (code := end["exitCode"]) and not isinstance(error, ServerFailedError):
-                output = some_lines(folder / f"{name}{OUTPUT}", until_s=_exited_s(end))
-                raise ServerFailedError(NodeCrashed(name, code, tuple(output)), f"Besides: {error}") from None
+            if end.code and not isinstance(error, ServerFailedError):
+                crash = NodeCrashed(name, end.code, tuple(self._last_output(name)))
+                raise ServerFailedError(crash, f"Besides: {error}") from None
+
+    def _last_output(self, name: str) -> list[str]:
+        """The node's own file continues with the restarted container, whose output hides the reason for a crash."""
+        with suppress(RaftLabError):
+            if end := self._exits().get(name):
+                return excerpt(self._applied.release.kubectl(*end.logs_command).splitlines())
+        return super()._last_output(name)
 
     def _pods(self) -> dict[str, Object]:
         return current_pods(self._applied.release, self._server)
 
-    def _containers(self) -> Iterator[tuple[str, tuple[str, str], Object]]:
+    def _containers(self) -> Iterator[tuple[str, Object, tuple[str, str], Object]]:
         for name, pod in self._pods().items():
             for status in pod["status"].get("containerStatuses", ()):
-                yield name, (pod["metadata"]["uid"], status["name"]), status
+                yield name, pod, (pod["metadata"]["uid"], status["name"]), status
 
-    def _exits(self) -> dict[str, Object]:
+    def _exits(self) -> dict[str, _Exit]:
         """The nodes that worked when the stage began, and have exited since. A new pod may exit until DNS knows it."""
         exits = {}
-        for name, key, status in self._containers():
+        for name, pod, key, status in self._containers():
             has_restarted = status["restartCount"] > self._restarts.get(key, status["restartCount"])
             end = status["lastState"].get("terminated") if has_restarted else status["state"].get("terminated")
             if end and key in self._restarts:
-                exits[name] = end
+                previous = ["--previous"] if "running" in status["state"] else []
+                logs = ["logs", name_of(pod), f"--container={status['name']}", f"--tail={LOG_LINES}", *previous]
+                exits[name] = _Exit(end["exitCode"], to_unix_s(end.get("finishedAt") or ""), logs)
         return exits
 
     def stop_clients(self) -> None:
@@ -152,8 +170,8 @@ class DeployedPods(RunningPods):
 
         super().stop_clients()
         if exits := self._exits():
-            self._crashes = {name: end["exitCode"] for name, end in exits.items()}
-            self._exited_s = {name: _exited_s(end) for name, end in exits.items()}
+            self._crashes = {name: end.code for name, end in exits.items()}
+            self._exited_s = {name: end.at_s for name, end in exits.items() if end.at_s}
             self._recovery = self._deployment.check_recovery(self._responses())
         elif needs_service and self._recovery.status == "passed" and self._only_service_fails():
             missing = " or ".join(self._missing_at_service())
@@ -209,12 +227,6 @@ class DeployedPods(RunningPods):
         if is_lesser and self._recovery.status != "passed" and self._recovery.detail not in row.why:
             causes.append(f"Besides: {self._recovery.detail}.")
         return causes
-
-
-def _exited_s(end: Object) -> float:
-    """The latest time at which a container may have exited. Kubernetes omits the fraction of the second."""
-    at_s = to_unix_s(end.get("finishedAt") or "")
-    return at_s + 0.999 if at_s else time.time()
 
 
 def _are_stale_reads(findings: Sequence[object]) -> bool:

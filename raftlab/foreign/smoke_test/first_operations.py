@@ -22,7 +22,6 @@ from raftlab import history, steady_clock
 from raftlab.checker.explaining.finding_text import render
 from raftlab.checker.findings import Finding, LostWrite, NodeCrashed
 from raftlab.checker.reading.gather import OUTPUT
-from raftlab.checker.times import to_unix_s
 from raftlab.checker.words import shortened, utc
 from raftlab.foreign.clients.client import finish
 from raftlab.foreign.clients.drivers import ERRORS
@@ -305,19 +304,19 @@ class Trial:
         self.notes += [str(shortcut) for shortcut in self._cluster.shortcuts()[:1]]
 
 
-def some_lines(path: Path, until_s: float = math.inf) -> list[str]:
-    """The first and last lines of a program's output and the last errors between them, without timestamps.
-
-    A Go panic is certain to be the reason for an exit, so only one line precedes it. Lines after the Unix time
-    `until_s` are left out.
-    """
+def some_lines(path: Path) -> list[str]:
+    """An excerpt of the output in this file, without the lab's timestamps."""
     if not path.exists():
         return []
     lines = path.read_text(encoding="utf-8", errors="replace").splitlines()
-    if path.suffix == OUTPUT:
-        stamped = (line.partition(" ") for line in lines)
-        lines = [text for ts, _, text in stamped if to_unix_s(ts) <= until_s]
+    return excerpt([line.partition(" ")[2] if path.suffix == OUTPUT else line for line in lines])
 
+
+def excerpt(lines: list[str]) -> list[str]:
+    """The first and last lines of a program's output, and the last errors between them.
+
+    A Go panic is certain to be the reason for an exit, so only one line precedes it.
+    """
     lines, panic = _split_go_panic(lines)
     if panic:
         lines = lines[-1:]

@@ -140,10 +140,11 @@ def test_crash_is_shown_with_its_time_and_the_output_before_it(monkeypatch, tmp_
     end = {"exitCode": 1, "finishedAt": "2026-01-01T00:00:10Z"}
     status = {"name": "main", "restartCount": 1, "state": {"running": {}}, "lastState": {"terminated": end}}
     metadata = {"name": "raft-0", "uid": "1", "ownerReferences": [{"kind": "StatefulSet", "name": "raft"}]}
-    lines = [(9.5, "applied")] * 50 + [(10.4, "entry 308 is missing")] + [(12.5, "restarted")] * 50
-    (tmp_path / "raft-0.out").write_text("".join(f"2026-01-01T00:00:{at_s:09.6f}Z {text}\n" for at_s, text in lines))
+    pods = json.dumps({"items": [{"metadata": metadata, "status": {"containerStatuses": [status]}}]})
+    (tmp_path / "raft-0.out").write_text("2026-01-01T00:00:12Z restarted\n" * 50)
 
-    platform = platform_with([{"metadata": metadata, "status": {"containerStatuses": [status]}}])
+    platform = platform_with([])
+    platform._applied.release.kubectl = lambda *words: "entry 308 is missing" if "--previous" in words else pods
     vars(platform).update(_restarts={("1", "main"): 0}, _names=[], _ended_s=0.0, _asked_s=0.0, faults=[])
     vars(platform).update(folder=tmp_path, experiment=ALL_DELETED, _deployment=MagicMock(check_recovery=of_processes))
     vars(platform).update(_clients=MagicMock(answered=dict, acknowledged=dict), _processes=MagicMock(ended=dict))
