@@ -109,8 +109,9 @@ class Platform(Cluster):
         """Clear the fault. Leaving the context also clears all active faults."""
         is_restarted_early = not self.starts_nodes and fault.step.kind.ends_process  # by its supervisor
         fault.acted_s = fault.acted_s[0], fault.acted_s[0] if is_restarted_early else self.now_s()
-        if fault.nodes:
-            fault.effect += self._injector(fault).end(fault)
+        ending = self._injector(fault).end(fault) if fault.nodes else Effect()
+        fault.effect += ending
+        fault.is_over = ending.state != "unknown"
         self.active.remove(fault)
         fault.end_s = self.now_s()
 

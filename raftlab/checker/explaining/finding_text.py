@@ -176,7 +176,7 @@ def headline(finding: f.Finding) -> str:
         case f.NodeUnresponsive(nodes, waited_s):
             return f"{listed(nodes)} kept running, but gave no valid response for {waited_s:.0f} s."
         case f.WritesUnavailable(waited_s):
-            return f"No write was acknowledged for {waited_s:.0f} s, although no fault was active."
+            return f"No write was acknowledged for {waited_s:.0f} s at the end of the run."
     assert_never(finding)
 
 

@@ -28,6 +28,7 @@ from raftlab.history import Operation
 
 SAFETY = (RULES, MAJORITY, "lost_writes", "linearizable")  # must hold under any fault or stall
 DOUBTS = (LAB, FAULTS, MAJORITY)  # if one of these is inconclusive, the server may not be to blame
+OVER = "over"  # the value of a doubt about faults that have all ended
 LATE_S = 0.2  # a stall this long can trigger a server's election timeout
 STILL_S = 2.0  # clients that stall this long can miss an entire fault
 CONVERGED_S = CONVERGED_NS / 1e9  # after the last write; the final reads wait a little longer for a lagging node
@@ -42,14 +43,15 @@ def verdict(results: Sequence[Result]) -> Status:
 
 
 def _status(result: Result, results: Sequence[Result]) -> Status:
-    has_doubt = any(other.kind in _doubts_about(result) and other.status == "inconclusive" for other in results)
+    has_doubt = any(_casts_doubt(other, result) for other in results)
     return "inconclusive" if has_doubt and _is_excusable(result) else result.status
 
 
-def _doubts_about(result: Result) -> set[str]:
-    """Once all nodes respond again, the cluster must accept writes, whether or not the faults hit their targets."""
-    is_outage = any(isinstance(found, WritesUnavailable) and found.all_responded for found in result.findings)
-    return {*DOUBTS} - {FAULTS} if is_outage else {*DOUBTS}
+def _casts_doubt(doubt: Result, result: Result) -> bool:
+    """Once the faults are over, the cluster must accept writes, whether or not they hit their targets."""
+    is_outage = any(isinstance(finding, WritesUnavailable) for finding in result.findings)
+    is_harmless = is_outage and (doubt.kind, doubt.value) == (FAULTS, OVER)
+    return doubt.kind in DOUBTS and doubt.status == "inconclusive" and not is_harmless
 
 
 def _is_excusable(result: Result) -> bool:
@@ -63,7 +65,8 @@ def check(experiment: Experiment, observed: Observed, time_factor: float = 1.0) 
     observed = replace(observed, faults=[as_observed(fault, observed.seen) for fault in observed.faults])
     results = [*compare(experiment, observed, time_factor), *_check_reach(experiment, observed)]
     if missed := without_effect(observed.faults):
-        results.insert(0, Result(FAULTS, "inconclusive", "; ".join(missed)))
+        are_over = all(fault.is_over for fault in observed.faults)
+        results.insert(0, Result(FAULTS, "inconclusive", "; ".join(missed), value=OVER if are_over else ""))
 
     needs_lab = not observed.evidence.logs_events  # this project's nodes do not depend on the lab
     longest_stall_s = max(observed.late_s.values(), default=0.0)

@@ -103,8 +103,8 @@ def _crashed(seen: Responses, name: str) -> NodeCrashed:
 
 
 def _unavailable(seen: Responses) -> WritesUnavailable:
-    return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9), all_responded=not seen.silent)
+    return WritesUnavailable(seen.now_s - seen.ended_s, int(seen.now_s * 1e9))
 
 
 def _no_write(seen: Responses) -> str:
-    return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s, although no fault was active"
+    return f"no write was acknowledged for {seen.now_s - seen.ended_s:.0f} s at the end of the run"

@@ -58,6 +58,7 @@ class Fault(msgspec.Struct, eq=False):
     synced_s: dict[str, float] = {}  # each node's last sync before the power failure; 0 if none
     held_s: float = 0.0  # how long the step was held past its duration
     late_s: float = 0.0  # how long after its scheduled time it started
+    is_over: bool = False  # whether it has certainly ended; a deleted pod may not have come back
 
     @property
     def can_cause_failover(self) -> bool:

@@ -209,7 +209,7 @@ def test_ids_are_stable_and_each_has_its_texts():
         (findings.NodeCrashed("n1", -11, ("boom",)), "n1 crashed with signal SIGSEGV."),
         (findings.NodeCrashed("n1", 2), "n1 crashed with exit code 2."),
         (findings.NodeUnresponsive(("n2",), 12.3), "n2 kept running, but gave no valid response for 12 s."),
-        (findings.WritesUnavailable(20.0), "No write was acknowledged for 20 s, although no fault was active."),
+        (findings.WritesUnavailable(20.0), "No write was acknowledged for 20 s at the end of the run."),
     ],
 )
 def test_recorded_finding_of_an_experiment_is_the_same_in_text_and_json(tmp_path, finding, sentence):

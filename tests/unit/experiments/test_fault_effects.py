@@ -9,6 +9,7 @@ import pytest
 
 from raft_zmq.errors import RaftLabError
 from raftlab.checker.facts import Histories
+from raftlab.checker.findings import WritesUnavailable
 from raftlab.checker.linearizability import Operation
 from raftlab.experiments.fault_injectors import NetworkFaults
 from raftlab.experiments.judging.expectations import Evidence, Observed
@@ -18,6 +19,7 @@ from raftlab.experiments.our_nodes.local import Local
 from raftlab.experiments.plan import catalog
 from raftlab.experiments.plan.experiment_format import Expectations, Experiment, Step
 from raftlab.experiments.plan.targets import Effect, Fault, find_leader, links
+from raftlab.experiments.platform import Platform
 from raftlab.experiments.runner import Runner
 from raftlab.experiments.show import NOT_RUN, Row, exit_code, json_output, show_table
 from raftlab.foreign.description.addresses import NodeProgram
@@ -45,11 +47,12 @@ def writes(node, *times_s):
     return [operation(number, "put", node, at_s, f"v{number}") for number, at_s in enumerate(times_s)]
 
 
-def judge(fault, late_s=0.0, recovery=("passed", ""), gap="3s"):
+def judge(fault, late_s=0.0, recovery=("passed", ""), gap="3s", findings=()):
     """The results of an experiment in which clients write all the time."""
     evidence = Evidence(
         histories=Histories(operations=writes("n2", *(number / 2 for number in range(20)))),
         recovery=recovery,
+        findings=findings,
         nodes=NODES,
     )
     experiment = Experiment(name="mine", lesson="-", steps=(STEP,), expect=Expectations(write_gap_above=gap))
@@ -61,6 +64,24 @@ def test_fault_without_effect_proves_nothing():
     assert judge(isolate("n1"))[0] == "failed"
     found, first = judge(isolate("n1", effect=Effect("skipped", "n1 sent no message")))
     assert (found, first.expectation, first.detail) == ("inconclusive", "faults", "partition: n1 sent no message")
+
+
+@pytest.mark.parametrize(
+    ("ending", "late_s", "status"),
+    [
+        (Effect(what="Kubernetes recreated n1"), 0.0, "failed"),
+        (Effect(what="Kubernetes recreated n1"), 0.5, "inconclusive"),
+        (Effect("unknown", "n1 did not come back within 180 s"), 0.0, "inconclusive"),
+    ],
+)
+def test_fault_that_missed_its_target_excuses_no_outage_once_it_is_over(ending, late_s, status):
+    """A cluster without a leader leaves the fault no target."""
+    fault = isolate("n1", effect=Effect("unknown", "leader unknown"))
+    injector = SimpleNamespace(end=lambda _: ending)
+    platform = SimpleNamespace(starts_nodes=False, active=[fault], now_s=lambda: 5.0, _injector=lambda _: injector)
+    Platform.end(platform, fault)
+
+    assert judge(fault, late_s, ("failed", "no write"), findings=(WritesUnavailable(70.0),))[0] == status
 
 
 def network_effect(step, messages, *shortcuts):

@@ -9,7 +9,6 @@ from raftlab.checker.facts import Expectation, Run
 from raftlab.checker.findings import NodeCrashed
 from raftlab.experiments.judging.expectations import Result
 from raftlab.experiments.judging.judge import verdict
-from raftlab.experiments.judging.recovery import Responses, of_pods, of_processes
 from raftlab.experiments.minimize import kind
 
 
@@ -37,19 +36,6 @@ def test_verdict(passed, inconclusive, failed, expected):
     kinds = {"passed": passed, "inconclusive": inconclusive, "failed": failed}
     results = [Result.of(name, "1", status, "") for status, names in kinds.items() for name in names.split()]
     assert {verdict(order) for order in permutations(results)} == {expected}
-
-
-@pytest.mark.parametrize("check_recovery", [of_pods, of_processes])
-@pytest.mark.parametrize(
-    ("doubt", "silent", "expected"),
-    [("faults", [], "failed"), ("faults", ["n1"], "inconclusive"), ("lab", [], "inconclusive")],
-)
-def test_fault_that_missed_its_target_does_not_excuse_an_outage(check_recovery, doubt, silent, expected):
-    """A cluster without a leader leaves the fault no target. But a silent node may not be back from the fault yet."""
-    outage = check_recovery(Responses(70.0, 0.0, 0.0, has_written=False, silent=silent))
-    result = Result("works_again", outage.status, outage.detail, findings=outage.findings)
-
-    assert verdict([Result(doubt, "inconclusive", ""), result]) == expected
 
 
 def test_stall_does_not_excuse_a_crash():
