@@ -138,9 +138,12 @@ class MemoryWatch:
             return message
         last_bytes = LAST_SHARE * self.limit_bytes
         if isinstance(message, AppendEntries) and message.entries:
-            if self.used_bytes + ENTRY_COPIES * self._admitted_bytes >= last_bytes:
+            size_bytes = data_bytes(message.entries)
+            # A node that still asks for entries must take a message of any size, or a large value would block the log.
+            counted_bytes = self._admitted_bytes + (size_bytes if self.level is MemoryLevel.EXHAUSTED else 0)
+            if self.used_bytes + ENTRY_COPIES * counted_bytes >= last_bytes:
                 return None
-            self._admitted_bytes += data_bytes(message.entries)
+            self._admitted_bytes += size_bytes
         elif isinstance(message, InstallSnapshot) and self._empty_bytes + message.total_bytes >= last_bytes:
             self._too_large_until_s = now_s + SNAPSHOT_RETRY_S
             return None

@@ -103,8 +103,17 @@ def test_follower_drops_entries_that_do_not_fit():
     memory = MemoryWatch(gauge=Gauge(90))
     memory.check(0.0)
     entries, heartbeat = append(1, entries=[Entry(1, 1, EntryKind.COMMAND, bytes(MIB))]), append(1)
-    admitted = [memory.admit("n1", message, 0.0) for message in (entries, entries, entries, heartbeat)]
-    assert admitted == [entries, entries, None, heartbeat]
+    admitted = [memory.admit("n1", message, 0.0) for message in (entries, entries, heartbeat)]
+    assert admitted == [entries, None, heartbeat]
+
+
+@pytest.mark.parametrize(("used_mib", "entry_mib", "is_admitted"), [(94, 2, False), (86, 2, True), (80, 6, True)])
+def test_exhausted_follower_counts_the_message_itself(used_mib, entry_mib, is_admitted):
+    memory = MemoryWatch(gauge=Gauge(used_mib))
+    memory.check(0.0)
+    message = append(1, entries=[Entry(1, 1, EntryKind.COMMAND, bytes(entry_mib * MIB))])
+
+    assert (memory.admit("n1", message, 0.0) is not None) == is_admitted
 
 
 def test_follower_reports_a_snapshot_that_does_not_fit():
