@@ -61,7 +61,12 @@ class Requests:
         self._responses = responses
         self._measures = measures
         self._writes = Writes(
-            responses, waiting_bytes_max, self._protocol_version, is_store=self._is_store, clock=clock
+            responses,
+            waiting_bytes_max,
+            self._protocol_version,
+            is_store=self._is_store,
+            has_cheap_puts=type(replica.machine) is KeyValueStore,
+            clock=clock,
         )
         self._reads = Reads(responses, measures, query, clock, self._hold)
         self._watches = Watches(replica, responses, clock, lambda: self._recent_status().membership.bootstrap_id)

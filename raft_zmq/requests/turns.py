@@ -24,6 +24,7 @@ class Turns:
         self._ends: dict[bytes, float] = {}  # where the last write of each waiting connection ends
         self._by_id: dict[tuple[bytes, int], Pending] = {}
         self._numbers = itertools.count()
+        self._maybe_costly: set[int] = set()  # the numbers of the writes that are not known to be cheap
 
     def __len__(self) -> int:
         return len(self._heap)
@@ -32,12 +33,16 @@ class Turns:
     def connections(self) -> int:
         return len(self._ends)
 
+    @property
+    def are_cheap(self) -> bool:
+        return not self._maybe_costly
+
     def is_waiting(self, write: Pending) -> bool:
         """Whether the same request has already come over this connection."""
         first = self._by_id.get((write.connection, write.request.request_id))
         return first is not None and first.request == write.request
 
-    def add(self, write: Pending, size_bytes: int) -> bool:
+    def add(self, write: Pending, size_bytes: int, is_cheap: bool = False) -> bool:
         """False if there is no space. No connection gets more than it leaves free, so a light one always finds some."""
         end = self._ends.get(write.connection, self._sent_bytes) + size_bytes + TURN_BYTES
         free_bytes = self._bytes_max - self.waiting_bytes - size_bytes
@@ -47,7 +52,11 @@ class Turns:
         self._ends[write.connection] = end
         self._by_id[write.connection, write.request.request_id] = write
         self.waiting_bytes += size_bytes
-        heappush(self._heap, (end, next(self._numbers), size_bytes, write))
+
+        number = next(self._numbers)
+        heappush(self._heap, (end, number, size_bytes, write))
+        if not is_cheap:
+            self._maybe_costly.add(number)
         return True
 
     def take(self, count: int, room_bytes: float) -> tuple[list[Pending], list[int]]:
@@ -60,7 +69,8 @@ class Turns:
             if room_bytes <= 0:
                 break
 
-            end, _, size_bytes, write = heappop(heap)
+            end, number, size_bytes, write = heappop(heap)
+            self._maybe_costly.discard(number)
             self._sent_bytes += (size_bytes + TURN_BYTES) / len(ends)
             if ends[write.connection] == end:
                 del ends[write.connection]

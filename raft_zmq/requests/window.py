@@ -1,7 +1,8 @@
 """Limit the writes that are in the log but not applied yet, because every later request has to wait for them.
 
 The window holds about QUEUED_S of work, both for the state machine and for the majority's links and disks. It judges by
-the latest writes, but the next ones may cost far more. AHEAD_MAX bounds the damage.
+the latest writes, but the next ones may cost far more. AHEAD_MAX bounds the damage. It also costs throughput,
+so writes that are known to be cheap have a higher limit.
 """
 
 import math
@@ -15,6 +16,7 @@ QUEUED_S: Final = 0.1
 AHEAD_MAX: Final = 100  # writes, besides one for each waiting connection
 AHEAD_MIN: Final = 32  # the same while the cluster is nearly idle
 GROWTH: Final = 4  # between the two, per round trip
+CHEAP_AHEAD_MAX: Final = 2048  # puts, which take tens of microseconds each
 BYTES_MIN: Final = 256 << 10  # one message to a follower
 
 
@@ -47,9 +49,10 @@ class Window:
     def room_bytes(self) -> int:
         return self._size_bytes - self.used_bytes
 
-    def room(self, connections: int) -> int:
+    def room(self, connections: int, are_cheap: bool) -> int:
         """How many more writes may enter the log while this many connections are waiting."""
-        return int(min(self._affordable, self._ahead + connections)) - self.writes
+        ahead = CHEAP_AHEAD_MAX if are_cheap else self._ahead + connections
+        return int(min(self._affordable, ahead)) - self.writes
 
     def add(self, first_index: int, sizes: list[int], proposed_s: float) -> None:
         is_smallest = self._size_bytes == BYTES_MIN

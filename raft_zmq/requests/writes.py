@@ -15,6 +15,7 @@ from raft_zmq.wire.commands import (
     UNREADABLE,
     ClaimLock,
     OpenSession,
+    Put,
     ReleaseLock,
     SessionCommand,
     decode_client_command,
@@ -31,7 +32,8 @@ command_of: Callable[[Pending], bytes] = attrgetter("request.command")  # of a w
 class Writes:
     """A node's queue of unproposed writes. It accepts only commands that every member can apply.
 
-    `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store.
+    `protocol_version` returns the cluster's protocol version. `is_store` is true for the built-in key-value store,
+    and `has_cheap_puts` if no subclass has changed it.
 
     Connections take turns (turns.py) whenever the window has room (window.py). The urgent commands, for locks and new
     sessions, need neither. They are small and never reach the state machine, and a holder would lose its lock if the
@@ -45,10 +47,12 @@ class Writes:
         protocol_version: Callable[[], int],
         *,
         is_store: bool,
+        has_cheap_puts: bool = False,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._protocol_version = protocol_version
         self._is_store = is_store
+        self._has_cheap_puts = has_cheap_puts
         self._responses = responses
         self._urgent: deque[Pending] = deque()
         self.turns = Turns(waiting_bytes_max)
@@ -64,8 +68,10 @@ class Writes:
     def may_propose(self) -> bool:
         if self._urgent:
             return True
-        connections = self.turns.connections
-        return connections > 0 and self.window.room(connections) > 0 and self.window.room_bytes > 0
+        return self.turns.connections > 0 and self._room() > 0 and self.window.room_bytes > 0
+
+    def _room(self) -> int:
+        return self.window.room(self.turns.connections, self.turns.are_cheap)
 
     def add(self, pending: Pending, command: bytes, memory_full: str) -> None:
         """Queue a write for the next proposal. `memory_full`: why only deletes are accepted, or ""."""
@@ -93,14 +99,13 @@ class Writes:
             self._urgent.append(pending)
         elif self.turns.is_waiting(pending):  # the client has resent it, and one response will do
             self._responses.admission.ended(pending.client)
-        elif not self.turns.add(pending, len(command)):
+        elif not self.turns.add(pending, len(command), kind is Put and self._has_cheap_puts):
             self._responses.retry_later(pending)
 
     def take(self, count: int) -> list[Pending]:
         """Remove at most `count` urgent commands, and as many other writes, for the next proposal."""
         urgent = [self._urgent.popleft() for _ in range(min(count, len(self._urgent)))]
-        room = self.window.room(self.turns.connections)
-        others, self._taken_sizes = self.turns.take(min(count, room), self.window.room_bytes)
+        others, self._taken_sizes = self.turns.take(min(count, self._room()), self.window.room_bytes)
         self._taken_s = self._clock()
         return urgent + others
 

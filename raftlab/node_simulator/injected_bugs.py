@@ -232,14 +232,14 @@ def ready_with_a_backlog(_original: Any, **_: Any) -> bool:
 
 
 @_bug("requests.turns.Turns.add", "snapshot", promise="bystander")
-def connections_share_one_queue(original: Any, turns: Any, write: Any, size_bytes: int) -> Any:
+def connections_share_one_queue(original: Any, turns: Any, write: Any, *details: Any) -> Any:
     """Writes enter the log in the order of their arrival, so every client waits for an import."""
     turns._ends[write.connection] = max(turns._ends.values(), default=0.0)
-    return original(turns, write, size_bytes)
+    return original(turns, write, *details)
 
 
 @_bug("requests.window.Window.room", "snapshot", promise="bystander")
-def window_trusts_cheap_writes(_original: Any, window: Any, _connections: int) -> Any:
+def window_trusts_cheap_writes(_original: Any, window: Any, *_: Any) -> Any:
     """After cheap writes, any number of costly ones enter the log at once."""
     return int(min(window._affordable, 1e6)) - window.writes
 
