@@ -82,7 +82,7 @@ class Checker:
 
         for node in self.cluster:
             assert node.node is not None
-            writes = node.node.parts.requests._writes
+            writes = node.node.parts.requests._writes  # noqa: SLF001
             if leaked_bytes := writes.turns.waiting_bytes or writes.window.used_bytes:
                 raise InvariantError(f"{node.name} is idle, but counts {leaked_bytes} bytes of writes")
 
@@ -228,7 +228,7 @@ class CheckedRaft(Raft):
             raise violated(rules.READ_IS_FRESH, f"{successor} can become leader while {self.node_id} has a lease")
 
     def _awaited_command(self, index: int) -> bytes | None:
-        pending = self._node.node.parts.requests._in_log.get(index) if self._node.node else None
+        pending = self._node.node.parts.requests._in_log.get(index) if self._node.node else None  # noqa: SLF001
         return pending.request.command if pending and isinstance(pending.request, Write) else None
 
     def _check_read_back(self, entry: Entry) -> None:

@@ -34,7 +34,7 @@ def damage_until_repaired(node: SimulatedNode, rng: Random) -> Steps:
     yield rng.choice((0.0, 1.0))
 
     while node.node is process and node.disk.files.get(path) is file:
-        process.parts.damage._scrub_at_s = 0.0
+        process.parts.damage._scrub_at_s = 0.0  # noqa: SLF001
         yield 0.1
 
 

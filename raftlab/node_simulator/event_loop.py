@@ -38,13 +38,13 @@ class EventLoop(asyncio.BaseEventLoop):
         """All simulated threads share one real thread, so the others must not see this loop as running."""
         hooks = sys.get_asyncgen_hooks()
         sys.set_asyncgen_hooks(*self._outer_hooks)
-        asyncio._set_running_loop(None)
+        asyncio._set_running_loop(None)  # noqa: SLF001
 
         self._wakeup = Wakeup()
         try:
             self._process.wait(self._wakeup, math.inf if timeout_s is None else max(timeout_s, zeromq.POLL_S))
         finally:
-            asyncio._set_running_loop(self)
+            asyncio._set_running_loop(self)  # noqa: SLF001
             sys.set_asyncgen_hooks(*hooks)
 
     def _process_events(self, _events: None) -> None:

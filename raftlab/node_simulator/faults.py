@@ -288,9 +288,9 @@ class Faults:
 
         A connection that breaks right afterwards is back before the node notices, so it loses no retransmission.
         """
-        last_s = node.node and node.node._maintenance.ran_at_s
+        last_s = node.node and node.node._maintenance.ran_at_s  # noqa: SLF001
         until_s = self.cluster.now_s + 0.2
-        while node.node and node.node._maintenance.ran_at_s == last_s and self.cluster.now_s < until_s:
+        while node.node and node.node._maintenance.ran_at_s == last_s and self.cluster.now_s < until_s:  # noqa: SLF001
             yield 0.005
 
     def _write_to(self, name: str) -> Steps:

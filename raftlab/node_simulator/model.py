@@ -87,7 +87,7 @@ class Model:
         expected = self.states[replica.last_applied]
         sessions = {
             each.session_id: Session(each.nonce, each.last_used_ms, each.acknowledged, frozenset(each.outcomes))
-            for each in replica._sessions.frozen()
+            for each in replica._sessions.frozen()  # noqa: SLF001
         }
         locks = {
             (each.name, each.owner): Claim(each.token, each.ttl_ms, each.expires_ms) for each in replica.locks.frozen()

@@ -190,9 +190,9 @@ class Stream:
 
     def reset(self) -> None:
         for stream in (self, self.reverse):
-            stream._in_flight.clear()
+            stream._in_flight.clear()  # noqa: SLF001
             if stream.is_open:
-                stream._end()
+                stream._end()  # noqa: SLF001
                 stream.on_close()
 
     def _end(self) -> None:

@@ -52,7 +52,7 @@ class Restores(Workload):
         rng = self._cluster.random("restores")
         for node in cluster:
             node.new_core = Raft
-            node.observers.remove(self._checker._observe)
+            node.observers.remove(self._checker._observe)  # noqa: SLF001
 
         with cluster.client() as client:
             for _ in range(2):

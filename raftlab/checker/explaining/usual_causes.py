@@ -1,4 +1,7 @@
-"""The mistakes that most often break each rule, in words that fit the engine and a student's class."""
+"""The mistakes that most often break each rule, in words that fit the engine and a student's class.
+
+A finding that is about no rule, such as a lost write, has its causes in `KINDS` of `finding_text.py`.
+"""
 
 from typing import NamedTuple
 

@@ -5,7 +5,7 @@ from pathlib import Path
 import click
 
 from raft_zmq.client import command_line
-from raftlab.experiments.own_deployment.files import read_deployment
+from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.foreign.description.reading import describes_pods, read_running, read_server
 
 

@@ -13,7 +13,7 @@ from raftlab.experiments import run_folder
 from raftlab.experiments.other_servers.described_server import not_tested
 from raftlab.experiments.own_deployment import their_client
 from raftlab.experiments.own_deployment.applying import Applied, RejectedManifestError
-from raftlab.experiments.own_deployment.files import read_deployment
+from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.experiments.own_deployment.pods import DeployedPods
 from raftlab.experiments.own_deployment.stages import ROLLING_UPDATE, stages
 from raftlab.experiments.own_deployment.starting import start_nodes

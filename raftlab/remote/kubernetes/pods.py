@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from raft_zmq.errors import RaftLabError, SettingsError
-from raftlab.remote.kubernetes.diagnosis.placement import rejected
+from raftlab.remote.kubernetes.diagnosis.missing_pods import rejected
 from raftlab.remote.kubernetes.diagnosis.watching import DeploymentError
 from raftlab.remote.kubernetes.objects import Object, containers_of, is_ready, is_rolled_out, labels_of, name_of
 from raftlab.remote.kubernetes.pod_states import named, wait_until_ready

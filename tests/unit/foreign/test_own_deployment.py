@@ -12,7 +12,7 @@ from raft_zmq.errors import RaftLabError, SettingsError
 from raftlab.experiments.commands.experiment import run_named
 from raftlab.experiments.own_deployment import their_client
 from raftlab.experiments.own_deployment.applying import Applied, RejectedManifestError
-from raftlab.experiments.own_deployment.files import read_deployment
+from raftlab.experiments.own_deployment.folder_checks import read_deployment
 from raftlab.experiments.show import Row
 from raftlab.foreign.description.server_format import Image
 from raftlab.foreign.manifests.inspection import matches
@@ -209,7 +209,7 @@ def docker(tmp_path, monkeypatch):
     monkeypatch.setattr(kind_cluster, "run_tool", programs)
     monkeypatch.setattr(kind_cluster, "lab_context", lambda: LAB)
     monkeypatch.setattr(kind_cluster, "find_registry", lambda *_: MagicMock(address="localhost:5001"))
-    monkeypatch.setattr("raftlab.experiments.own_deployment.files.require_linux", lambda: None)
+    monkeypatch.setattr("raftlab.experiments.own_deployment.folder_checks.require_linux", lambda: None)
     return programs
 
 

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[3]
-SOURCES = [file for package in ("raft_zmq", "raftlab", "client") for file in (ROOT / package).rglob("*.py")]
+FOLDERS = ("raft_zmq", "raftlab", "client", "playbooks", "roles", "tools", "examples")
+SOURCES = [file for folder in FOLDERS for file in (ROOT / folder).rglob("*.py")]
 PRIVATE = re.compile(r"_[^_]")
 
 

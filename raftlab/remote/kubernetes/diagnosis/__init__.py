@@ -1,12 +1,15 @@
-"""Show why a deployment does not work, from its Kubernetes objects and logs. Nothing here assumes the lab's chart."""
+"""Show why a deployment does not work, from its Kubernetes objects and logs. Nothing here assumes the lab's chart.
 
-from raftlab.remote.kubernetes.diagnosis import dns, placement, pods, services, volumes
+Start with `RULES` below. `reading.py` fetches the objects, and `watching.py` repeats the diagnosis during a wait.
+"""
+
+from raftlab.remote.kubernetes.diagnosis import dns, missing_pods, pods, services, volumes
 from raftlab.remote.kubernetes.diagnosis.finding import Finding
 from raftlab.remote.kubernetes.diagnosis.objects import Objects
 
 # The first two report what Kubernetes says. The others find mistakes about which it says nothing.
 RULES = (
-    placement.missing_pods,
+    missing_pods.missing_pods,
     pods.unready_pods,
     services.selectors_without_pods,
     dns.names_that_do_not_resolve,
