@@ -38,7 +38,10 @@ jobs:
         with:
           go-version: "1.25"  # the lessons for MIT solutions need testing/synctest
           cache: false  # it needs a go.mod at the root
-      - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server prometheus redis-server python3-venv
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "22"  # from 22.18, it runs TypeScript
+      - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server python3-venv
         if: runner.os == 'Linux'
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
         if: runner.os == 'Linux'
