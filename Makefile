@@ -106,7 +106,7 @@ test-root: $(DEV) ## run the tests that need root, with sudo
 quick: $(DEV) ## lint and run the fastest tests, within a minute
 	ruff format --check $(CODE)
 	ruff check $(CODE)
-	lint-imports
+	lint-imports --no-logo
 	pytest -q -n 2 --dist worksteal $(CORE_TESTS) $(QUICK_SIMULATIONS)
 
 coverage: $(DEV) ## print the unit tests' coverage of the core
@@ -120,7 +120,7 @@ check: check-python check-yaml check-javascript ## lint Python, JavaScript and A
 check-python: $(DEV)
 	ruff format --check $(CODE)
 	ruff check $(CODE)
-	lint-imports | sed '/ KEPT$$/d; /^$$/d'
+	lint-imports --no-logo
 	mypy
 
 check-yaml: $(DEV)
