@@ -41,7 +41,9 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: "22"  # from 22.18, it runs TypeScript
-      - run: sudo apt-get update && sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server python3-venv
+      - run: |
+          sudo apt-get update
+          sudo apt-get install -y btrfs-progs etcd-server postgresql prometheus redis-server python3-venv
         if: runner.os == 'Linux'
       - run: go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
         if: runner.os == 'Linux'
