@@ -6,6 +6,7 @@ from typing import TypeVar
 
 import pytest
 
+from raftlab.experiments import run_folder
 from raftlab.experiments.judging.expectations import LAB, Result
 from raftlab.experiments.judging.judge import verdict
 from raftlab.experiments.plan import catalog
@@ -44,8 +45,7 @@ def assert_passes(name: str, new_platform: Callable[[], Platform], parent: Path)
     """Run a built-in experiment, and return the directory of the run that passed."""
 
     def attempt(number: int) -> tuple[Path, list[Result]]:
-        folder = parent / f"run-{number}"
-        folder.mkdir()
+        folder = run_folder.create(f"run-{number}", f"raftlab experiment run {name}", parent)
         with new_platform() as platform:
             return folder, run(catalog.read(catalog.find(name)), platform, 1, folder, print)
 

@@ -1,13 +1,17 @@
-"""How the tests of experiments treat a stall of the machine."""
+"""How the tests of experiments treat a stall of the machine, and a kill at an unlucky moment."""
 
+import json
 import subprocess
 from contextlib import nullcontext
 
 import pytest
 
+from raftlab.checker.check import check_run
+from raftlab.checker.reading.gather import gather
 from raftlab.experiments.judging.expectations import LAB, Result
 from tests import verdicts
 from tests.servers.foreign import run_experiment
+from tests.unit.verify_samples import Sample
 
 STALL = Result(LAB, "inconclusive", "too slow to check everything (longest stall: proxy 2.50 s)")
 PASSED, FAILED = Result("lost_writes", "passed", ""), Result("lost_writes", "failed", "")
@@ -27,7 +31,7 @@ def test_only_a_stall_is_repeated(monkeypatch, tmp_path, runs, error, message):
     remaining = list(runs)
     monkeypatch.setattr(verdicts, "run", lambda *_: remaining.pop(0))
     with pytest.raises(error, match=message) if error else nullcontext():
-        assert verdicts.assert_passes("leader-killed", nullcontext, tmp_path).name == "run-3"
+        assert verdicts.assert_passes("leader-killed", nullcontext, tmp_path).name.endswith("-run-3")
     assert remaining == []
 
 
@@ -37,3 +41,15 @@ def test_command_is_repeated_only_after_a_stall(monkeypatch, tmp_path, outputs):
     monkeypatch.setattr(subprocess, "run", lambda *_, **__: subprocess.CompletedProcess([], 0, remaining.pop(0)))
     assert run_experiment(tmp_path, "leader-killed")[1].split()[-1] == outputs[-1].split()[-1]
     assert remaining == []
+
+
+def test_term_that_a_killed_node_stored_but_never_logged_is_no_gap(monkeypatch, tmp_path):
+    """A node logs a term after it has synced it. Only in logs saved by hand does such a jump suggest a missing run."""
+    monkeypatch.setattr(verdicts, "run", lambda *_: [PASSED])
+    folder = verdicts.assert_passes("leader-killed", nullcontext, tmp_path)
+
+    sample = Sample()
+    restarted = sample.logs["raft-2"][0] | {"ts": "2026-05-04T12:00:30.000000Z", "term": 7, "last_log_index": 700}
+    (sample.write(folder) / "raft-2-later.log").write_text(json.dumps(restarted))
+
+    assert [gap for node in check_run(gather(folder)).coverage.nodes for gap in node.gaps] == []
