@@ -35,10 +35,6 @@ class Anomalies:
         additions = [finding for finding in self._of_aggregates if isinstance(finding, findings.LostWrite)]
         return [*additions, *(findings.LostWrite(loss.read, loss.writes) for loss in self._lost.values())]
 
-    def unconfirmed_losses(self) -> list[Loss]:
-        """Reads that miss a write, where the history does not show whether the write is lost."""
-        return [found.loss for found in self._histories.explanations if found.loss and self._doubt(found.key)]
-
     def doubts(self) -> list[str]:
         """Why the history does not show whether some keys have lost a write."""
         return [doubt for found in self._histories.explanations if (doubt := self._doubt(found.key))]
