@@ -2,4 +2,10 @@
 
 from raft_zmq import old_modules
 
-old_modules.install(__path__)
+MOVED_MODULES = {
+    "client.history": "raftlab.workload.history",
+    "client.loop": "raftlab.workload.loop",
+    "client.workload": "raftlab.workload.clients",
+}
+
+old_modules.install(__path__, {}, MOVED_MODULES)

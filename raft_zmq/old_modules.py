@@ -2,7 +2,7 @@
 
 import os
 import sys
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import partial
 from importlib import import_module
@@ -11,10 +11,13 @@ from importlib.util import spec_from_loader
 from types import CodeType, ModuleType
 from typing import Any
 
-from raft_zmq.old_names import MOVED, MOVED_MODULES, find, warn
+from raft_zmq.old_names import find, warn
 
-WITH_OLD_NAMES = frozenset(name.rpartition(".")[0] for name in MOVED)
-_roots: set[str] = set()  # of this project's packages
+# Each of this project's packages adds its own entries through `install`.
+MOVED: dict[str, str] = {}
+MOVED_MODULES: dict[str, str] = {}
+_with_old_names: set[str] = set()
+_roots: set[str] = set()
 
 
 def new_name(old: str) -> str:
@@ -39,7 +42,7 @@ def _module_with_old_names(spec: ModuleSpec) -> ModuleType:
 def _missing_name(module: ModuleType, name: str) -> Any:
     """Without `__all__`, `from module import *` would import only the names that the module still defines."""
     if name != "__all__":
-        return find(module.__name__, name)
+        return find(module.__name__, name, MOVED)
     moved = [old.rpartition(".")[2] for old in MOVED if old.rpartition(".")[0] == module.__name__]
     return [public for public in (*vars(module), *moved) if not public.startswith("_")]
 
@@ -75,7 +78,7 @@ def _find_spec(
     if new_name(fullname):
         return spec_from_loader(fullname, OldModules())  # type: ignore[arg-type]  # no base class
     spec = find_file(fullname, target)
-    if spec and fullname in WITH_OLD_NAMES:
+    if spec and fullname in _with_old_names:
         vars(spec.loader)["create_module"] = _module_with_old_names
     return spec
 
@@ -91,11 +94,15 @@ def _path_hook(directory: str) -> Any:
     raise ImportError(path=directory)
 
 
-def install(directories: Iterable[str] = ()) -> None:
+def install(directories: Iterable[str], moved: Mapping[str, str], moved_modules: Mapping[str, str]) -> None:
     """Support old names below a package's `__path__`.
 
     Python calls a path hook once per directory, so this code never sees the modules of other packages.
     """
+    MOVED.update(moved)
+    MOVED_MODULES.update(moved_modules)
+    _with_old_names.update(name.rpartition(".")[0] for name in moved)
+
     if _path_hook not in sys.path_hooks:
         sys.path_hooks.insert(0, _path_hook)
     for directory in directories:

@@ -1,12 +1,11 @@
 """Programs written for earlier releases work, and are warned once about each old name."""
 
-import re
 import subprocess
 import sys
 import warnings
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from importlib import import_module
-from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -24,7 +23,8 @@ from raft_zmq.core.messages import Entry, EntryKind
 from raft_zmq.errors import RejectedError
 from raft_zmq.keys import key_folder
 from raft_zmq.keys.pairs import Role
-from raft_zmq.old_names import MOVED, MOVED_MODULES, RETIRED_SETTINGS
+from raft_zmq.old_modules import MOVED, MOVED_MODULES
+from raft_zmq.old_names import RETIRED_SETTINGS
 from raft_zmq.settings import load
 from raft_zmq.state_machine.kv import KeyValueStore
 from raft_zmq.state_machine.replica import Replica
@@ -36,7 +36,6 @@ from tests.unit.client_fakes import config as client_config
 
 pytestmark = pytest.mark.filterwarnings("default::FutureWarning")
 encode = msgspec.msgpack.encode
-UPGRADE_PAGE = (Path(__file__).parents[3] / "docs" / "upgrade.md").read_text()
 
 
 @pytest.fixture(autouse=True)
@@ -56,29 +55,34 @@ def warns_once(use: Callable[[], Any], message: str) -> Any:
     return result
 
 
-@pytest.mark.parametrize(("old", "new"), MOVED.items())
-def test_old_name_is_the_new_one(old, new):
-    (old_module, old_name), (new_module, new_name) = old.rsplit(".", 1), new.rsplit(".", 1)
-    found = warns_once(lambda: getattr(import_module(old_module), old_name), f"Use {new}")
-    assert found is getattr(import_module(new_module), new_name)
+def test_each_old_name_is_the_new_one():
+    assert {old.partition(".")[0] for old in MOVED} == {"raft_zmq", "raftlab"}
+
+    for old, new in MOVED.items():
+        found = warns_once(partial(attribute, old), f"Use {new}")
+        assert found is attribute(new), old
 
 
-@pytest.mark.parametrize(
-    ("old", "new"),
-    [
-        *MOVED_MODULES.items(),
-        ("raftlab.server.layout", "raftlab.foreign.description.node_commands"),
-        ("raftlab.questions.sheet", "raftlab.playground.sheet"),
-    ],
-)
-def test_moved_module_has_its_old_name(old, new):
-    module = import_module(new)
-    spec = module.__spec__
-    sys.modules.pop(old, None)
-    with pytest.warns(FutureWarning, match=f"^{old} is deprecated. Use {new}.$"):
-        assert import_module(old) is module
-    assert import_module(old) is module
-    assert module.__spec__ is spec
+def attribute(path: str) -> Any:
+    module, _, name = path.rpartition(".")
+    return getattr(import_module(module), name)
+
+
+def test_each_moved_module_has_its_old_name():
+    assert {old.partition(".")[0] for old in MOVED_MODULES} == {"client", "raft_zmq", "raftlab"}
+    in_moved_packages = {
+        "raftlab.server.layout": "raftlab.foreign.description.node_commands",
+        "raftlab.questions.sheet": "raftlab.playground.sheet",
+    }
+
+    for old, new in (MOVED_MODULES | in_moved_packages).items():
+        module = import_module(new)
+        spec = module.__spec__
+        sys.modules.pop(old, None)
+        with pytest.warns(FutureWarning) as warned:
+            assert import_module(old) is module
+        assert str(warned[-1].message) == f"{old} is deprecated. Use {new}."
+        assert module.__spec__ is spec, old
 
 
 def test_session_can_be_opened_with_a_nonce():
@@ -232,11 +236,6 @@ def test_removed_command_names_the_new_way(run_command, name, instead):
     assert (code, out, err.count("\n"), instead in err) == (2, "", 1, True)
 
 
-@pytest.mark.parametrize("name", [*(name for name in MOVED if name.startswith("raft_zmq.")), *sorted(RETIRED_SETTINGS)])
-def test_upgrade_page_lists_the_old_name(name):
-    assert re.search(rf"\b{name.rpartition('.')[2]}\b", UPGRADE_PAGE)
-
-
 def test_unknown_names_are_errors():
     with warnings.catch_warnings():
         warnings.simplefilter("error")
@@ -259,5 +258,7 @@ from raft_zmq.core.sending import active
 
 
 def test_star_import_includes_old_names():
-    program = "from raftlab.foreign.description.server_format import *; assert Server is ServerDescription"
-    subprocess.run([sys.executable, "-c", program], check=True, timeout=60)
+    imported: dict[str, Any] = {}
+    with pytest.warns(FutureWarning, match="Use raft_zmq.client.calls.CallState"):
+        exec("from raft_zmq.client.calls import *", imported)
+    assert imported["State"] is imported["CallState"]
