@@ -1,14 +1,13 @@
-"""What a release offers: Python names with their parameters, commands, settings and chart values.
+"""What releases offered to users: Python names with their parameters, commands, settings and chart values.
 
-    python tests/released/names.py COMMIT    records them in COMMIT-names.txt.xz; read it with xzless
+    python tests/released/names.py COMMIT    adds that release's names to offered-names.txt
 
-A record has one name in each line. "*" marks a name that users were offered; all others are internal.
+A Python name is offered if it is in a stable module, or if the manual, an example, a template or `--help` mentions it.
 """
 
 import ast
 import inspect
 import json
-import lzma
 import os
 import pkgutil
 import re
@@ -28,7 +27,7 @@ import click
 import yaml
 
 HERE = Path(__file__).parent
-RELEASES = ("a38d18e7", "a5a3668f", "fb44c36f", "15bab09a")
+RECORD = HERE / "offered-names.txt"
 PACKAGES = ("raft_zmq", "raftlab", "client")
 PROGRAMS = {
     "raftctl": "raft_zmq.cli.ctl:raftctl",
@@ -59,22 +58,21 @@ PYTHON_PATH = r"\b(?:raft_zmq|raftlab)(?:\.\w+)*"
 
 
 class Name(NamedTuple):
-    """A line of a record. `path` is "module" or "module:name.member" for Python, and has spaces for all other names."""
+    """A line of the record. `path` is "module" or "module:name.member" for Python; all other names have spaces."""
 
     path: str
     parameters: tuple[str, ...] | None = None
-    is_offered: bool = False
 
     def line(self) -> str:
         parameters = "" if self.parameters is None else f"({', '.join(self.parameters)})"
-        return "*" * self.is_offered + self.path + parameters
+        return self.path + parameters
 
 
-def recorded(commit: str) -> list[Name]:
-    text = lzma.decompress((HERE / f"{commit}-names.txt.xz").read_bytes()).decode()
+def recorded() -> list[Name]:
+    """A name has several lines if its parameters differ between releases."""
     return [
-        Name(path, tuple(filter(None, parameters[1:-1].split(", "))) if parameters else None, bool(star))
-        for star, path, parameters in re.findall(r"(?m)^(\*?)([^(\n]+)(.*)$", text)
+        Name(path, tuple(filter(None, parameters[1:-1].split(", "))) if parameters else None)
+        for path, parameters in re.findall(r"(?m)^([^(\n]+)(.*)$", RECORD.read_text(encoding="utf-8"))
     ]
 
 
@@ -121,9 +119,10 @@ def python_names(root: Path) -> Iterator[Name]:
         for name in dict.fromkeys(_defined(ast.parse(file.read_bytes()).body, file.stem == "__init__")):
             if not name.startswith("_"):
                 yield from _with_members(f"{module}:{name}")
-    old_names = import_module("raft_zmq.old_names")
-    yield from (Name(module) for module in old_names.MOVED_MODULES)
-    yield from (Name(":".join(name.rsplit(".", 1))) for name in old_names.MOVED)
+
+    old_modules = import_module("raft_zmq.old_modules")
+    yield from (Name(module) for module in old_modules.MOVED_MODULES)
+    yield from (Name(":".join(name.rsplit(".", 1))) for name in old_modules.MOVED)
 
 
 def _defined(statements: list[ast.stmt], is_package: bool) -> Iterator[str]:
@@ -220,8 +219,8 @@ def offered(paths: Iterable[str], texts: list[str]) -> set[str]:
     """The Python names that are promised or that the texts mention, with their members."""
     paths = list(paths)
     mentioned = {path for text in texts for path in _mentioned(text)}
-    # A plain word such as "tick", or a name that several modules define, counts only together with its module.
-    words = {word for text in texts for word in re.findall(r"\w*(?:[^\W_]_[^\W_]|[a-z][A-Z])\w*", text)}
+    # Without its module, only a class or a constant counts: "lost_writes" may be a key in a file, not the function.
+    words = {word for text in texts for word in re.findall(r"\w*(?:[a-z][A-Z]|[A-Z]_[A-Z])\w*", text)}
     definitions = Counter(_last(path) for path in paths if ":" in path)
     found = {
         path
@@ -259,8 +258,7 @@ def _origin(path: str) -> str:
 def _print_names(root: Path) -> None:
     names = list(python_names(root))
     marked = offered((name.path for name in names), user_texts(root))
-    print(*(name._replace(is_offered=name.path in marked).line() for name in names), sep="\n")
-    print(*(Name(path, is_offered=True).line() for path in dict.fromkeys(other_names(root))), sep="\n")
+    print(*(name.line() for name in names if name.path in marked), *other_names(root), sep="\n")
 
 
 def _record(commit: str) -> None:
@@ -270,7 +268,9 @@ def _record(commit: str) -> None:
         subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
         command = [sys.executable, "-W", "ignore::FutureWarning", str(Path(__file__).resolve())]
         lines = subprocess.check_output(command, cwd=tree, env={**os.environ, "PYTHONPATH": tree, "PYTHONUTF8": "1"})
-    (HERE / f"{commit}-names.txt.xz").write_bytes(lzma.compress(lines))
+
+    known = {*RECORD.read_bytes().splitlines(keepends=True), *lines.splitlines(keepends=True)}
+    RECORD.write_bytes(b"".join(sorted(known)))
 
 
 if __name__ == "__main__":
