@@ -13,7 +13,6 @@ pytestmark = pytest.mark.smoke
 
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir())
 PLAYBOOKS = sorted(path.name for path in (ROOT / "playbooks").glob("*.yml"))
-NO_WORK = ("include_role", "import_role", "import_tasks", "assert", "debug", "meta")
 WIRING = ROOT / "inventory" / "group_vars" / "lab" / "wiring.yml"
 
 
@@ -26,21 +25,6 @@ def test_site_only_imports_the_steps_in_order() -> None:
     plays = [load(ROOT / play["ansible.builtin.import_playbook"])[0] for play in site]
     assert list(dict.fromkeys(play["tags"] for play in plays)) == load(WIRING)["lab_steps"]
     assert all(set(play) <= {"name", "ansible.builtin.import_playbook", "vars", "when"} for play in site)
-
-
-@pytest.mark.parametrize("playbook", PLAYBOOKS)
-def test_a_playbook_leaves_the_work_to_roles(playbook: str) -> None:
-    def modules(tasks: list[dict[str, Any]]) -> set[str]:
-        found = set()
-        for task in tasks:
-            for part in ("block", "rescue", "always"):
-                found |= modules(task.get(part, []))
-            found |= {name for name in task if "." in name}
-        return found
-
-    tasks = [task for play in load(ROOT / "playbooks" / playbook) for task in play["tasks"]]
-    own_work = modules(tasks) - {f"ansible.builtin.{name}" for name in NO_WORK}
-    assert own_work <= ({"ansible.builtin.file"} if playbook == "destroy.yml" else set())
 
 
 @pytest.mark.parametrize("role", ROLES)

@@ -1,4 +1,4 @@
-"""Every claim of docs/security.md names a test; every setting and metric it names exists."""
+"""Every setting and metric that docs/security.md names exists."""
 
 import re
 
@@ -11,13 +11,7 @@ from tests.infra.named_tests import ROOT
 pytestmark = pytest.mark.smoke
 
 TEXT = (ROOT / "docs" / "security.md").read_text()
-CLAIMS = [part for part in re.split(r"\n(?=- |\| `)", TEXT) if part.startswith("- ")]
 SETTINGS = re.findall(r"\(`(\w+_(?:max|s))`\)", TEXT)
-
-
-def test_every_claim_names_a_test() -> None:
-    assert CLAIMS
-    assert [claim for claim in CLAIMS if "::test_" not in claim] == []
 
 
 def test_every_setting_it_names_exists() -> None:

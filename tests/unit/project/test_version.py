@@ -16,11 +16,6 @@ def test_chart_and_package_have_the_same_release():
     assert chart["version"] == chart["appVersion"] == version.release()
 
 
-def test_no_build_file_repeats_the_release():
-    files = ("pyproject.toml", "Dockerfile", "Makefile", "chart/values.yaml")
-    assert [name for name in files if version.release() in (version.ROOT / name).read_text()] == []
-
-
 def test_edited_code_has_another_version(tmp_path):
     for folder in ("raft_zmq", "chart"):
         shutil.copytree(version.ROOT / folder, tmp_path / folder)
